@@ -20,7 +20,7 @@ import java.util.function.ToDoubleFunction;
  * @param rounds the number of rounds before the level is raised, and again afterwards
  * @param scale the factor by which durations are multiplied
  */
-record AccountingBenchmark(Path work, int basePort, int queues, int rounds, double scale) {
+record AccountingBenchmark(Path workDirectory, int basePort, int queues, int rounds, double scale) {
 
     private static final int LEVEL_WITHOUT_ACCOUNTING = 15;
     private static final String TOPIC = "accounting";
@@ -38,12 +38,12 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
     private static final int SETTLING_ROUNDS = 3;
 
     /** The threads that run the accounting: the applier counts the bytes, and retention computes the backlogs. */
-    private static final List<String> THREADS = List.of("raft-applier", "housekeeping", "log-retention");
+    private static final List<String> ACCOUNTING_THREADS = List.of("raft-applier", "housekeeping", "log-retention");
 
     /**
      * The result of one broker in one round. CPU times are per message.
      *
-     * @param threadsMicros the part of {@code serverMicros} that {@link #THREADS} use
+     * @param threadsMicros the part of {@code serverMicros} that {@link #ACCOUNTING_THREADS} use
      */
     private record Run(double messagesPerSecond, double clientMicros, double serverMicros, double threadsMicros) {}
 
@@ -57,12 +57,12 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
     void run() throws Exception {
         List<Round> before;
         List<Round> after;
-        try (ScriptedCluster held = new ScriptedCluster(work.resolve("held"), basePort + 40, 1);
-                ScriptedCluster raised = new ScriptedCluster(work.resolve("primary"), basePort, 1);
+        try (ScriptedCluster held = new ScriptedCluster(workDirectory.resolve("held"), basePort + 40, 1);
+                ScriptedCluster raised = new ScriptedCluster(workDirectory.resolve("primary"), basePort, 1);
                 LoadedBroker control = new LoadedBroker("control", held);
                 LoadedBroker subject = new LoadedBroker("subject", raised)) {
             before = measure(control, subject, WARM_UP_ROUNDS, false);
-            raised.argosy("raft", "features", "--raise");
+            raised.runCli("raft", "features", "--raise");
             after = measure(control, subject, SETTLING_ROUNDS, true);
         }
         summarize("messages/s", before, after, Run::messagesPerSecond);
@@ -99,13 +99,13 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
 
     /** Prints the figure for both brokers, and returns the median ratio of subject to control. */
     private static double printPhase(String phase, List<Round> rounds, ToDoubleFunction<Run> figure) {
-        print(phase + ", control", rounds, round -> figure.applyAsDouble(round.control));
-        print(phase + ", subject", rounds, round -> figure.applyAsDouble(round.subject));
-        return print(phase + ", ratio", rounds, round -> round.ratio(figure));
+        printMedianAndRange(phase + ", control", rounds, round -> figure.applyAsDouble(round.control));
+        printMedianAndRange(phase + ", subject", rounds, round -> figure.applyAsDouble(round.subject));
+        return printMedianAndRange(phase + ", ratio", rounds, round -> round.ratio(figure));
     }
 
     /** Prints the median and the range, and returns the median. */
-    private static double print(String name, List<Round> rounds, ToDoubleFunction<Round> figure) {
+    private static double printMedianAndRange(String name, List<Round> rounds, ToDoubleFunction<Round> figure) {
         MedianAndRange values =
                 MedianAndRange.of(rounds.stream().mapToDouble(figure).boxed().toList());
         System.out.printf(
@@ -148,8 +148,8 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
         /** Sends at maximum speed for one round. Rounds below 1 are not printed. */
         Run measure(int round) throws Exception {
             LoadStatistics statistics = new LoadStatistics();
-            double threadsBefore = threadSeconds();
-            ResourceUsageMeter.OpenInterval interval = cluster.meter().begin();
+            double threadsBefore = threadCpuSeconds();
+            ResourceUsageMeter.OpenInterval interval = cluster.meter().startInterval();
             LoadGenerator load = LoadGenerator.start(
                     LoadGenerator.LoadProfile.unthrottled(
                             new SendTargetSelector(List.of(TOPIC), queues, true), BODY_BYTES, 1, 0),
@@ -157,15 +157,15 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
                     statistics);
             DeadlineSleeper.seconds(ROUND_SECONDS * scale);
             load.finish();
-            IntervalMeasurements used = interval.end(statistics.doneCount(), statistics.failedCount());
+            IntervalMeasurements used = interval.end(statistics.completedCount(), statistics.failedCount());
             if (used.failures() > 0) {
                 throw new IOException(used.failures() + " sends have failed: " + statistics.firstFailure());
             }
             Run run = new Run(
                     used.rate(),
                     1e6 * used.client() / used.messages(),
-                    1e6 * used.serversTotal() / used.messages(),
-                    1e6 * (threadSeconds() - threadsBefore) / used.messages());
+                    1e6 * used.totalServerCpu() / used.messages(),
+                    1e6 * (threadCpuSeconds() - threadsBefore) / used.messages());
             if (round > 0) {
                 System.out.printf(
                         Locale.ROOT,
@@ -177,13 +177,13 @@ record AccountingBenchmark(Path work, int basePort, int queues, int rounds, doub
                         run.clientMicros,
                         run.serverMicros,
                         run.threadsMicros,
-                        100 * used.othersShare());
+                        100 * used.externalCpuShare());
             }
             return run;
         }
 
-        private double threadSeconds() throws IOException {
-            return ProcStatReader.ofThisMachine().threads(cluster.leaderPid(), THREADS);
+        private double threadCpuSeconds() throws IOException {
+            return ProcStatReader.ofThisMachine().threads(cluster.leaderPid(), ACCOUNTING_THREADS);
         }
 
         @Override

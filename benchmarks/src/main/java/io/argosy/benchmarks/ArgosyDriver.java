@@ -66,7 +66,7 @@ final class ArgosyDriver implements Driver {
             "tlsKey");
 
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(20);
-    private static final Duration CLOSE_MAX = Duration.ofSeconds(20);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(20);
 
     private final Setup setup;
     private final ArgosyClient client;
@@ -102,8 +102,8 @@ final class ArgosyDriver implements Driver {
     /** Returns a client builder with the same endpoints, TLS settings and user as other CLI commands. */
     static ArgosyClient.Builder client(Setup setup) {
         ArgosyClient.Builder builder =
-                ArgosyClient.builder().endpoints(setup.endpoints()).tls(isOn(setup, "tls"));
-        if (isOn(setup, "tlsInsecure")) {
+                ArgosyClient.builder().endpoints(setup.endpoints()).tls(isOptionEnabled(setup, "tls"));
+        if (isOptionEnabled(setup, "tlsInsecure")) {
             builder.tlsInsecure();
         }
         file(setup, "tlsAuthority").ifPresent(builder::trustedCertificates);
@@ -120,7 +120,7 @@ final class ArgosyDriver implements Driver {
         }
     }
 
-    private static boolean isOn(Setup setup, String option) {
+    private static boolean isOptionEnabled(Setup setup, String option) {
         return Boolean.parseBoolean(setup.option(option, "false"));
     }
 
@@ -207,11 +207,11 @@ final class ArgosyDriver implements Driver {
         }
     }
 
-    private record ProducerSender(ArgosyClient client, Producer producer, Kind kind, AtomicInteger sent)
+    private record ProducerSender(ArgosyClient client, Producer producer, Kind kind, AtomicInteger sentCount)
             implements Sender {
 
         /** The number of message groups (ordering keys) over which FIFO messages are spread in round-robin order. */
-        private static final int GROUPS = 1000;
+        private static final int MESSAGE_GROUPS = 1000;
 
         private static final Duration DELAY = Duration.ofMinutes(1);
 
@@ -234,7 +234,7 @@ final class ArgosyDriver implements Driver {
                 case NORMAL, TRANSACTION -> Message.of(topic, body);
                 case FIFO ->
                     Message.builder(topic, body)
-                            .messageGroup("group-" + Math.floorMod(sent.getAndIncrement(), GROUPS))
+                            .messageGroup("group-" + Math.floorMod(sentCount.getAndIncrement(), MESSAGE_GROUPS))
                             .build();
                 case DELAY -> Message.builder(topic, body).deliverAfter(DELAY).build();
             };
@@ -298,11 +298,11 @@ final class ArgosyDriver implements Driver {
     public Closeable consumer(String topic, boolean fromStart, Consumer<ByteBuffer> receiver) {
         String group = "bench-" + UUID.randomUUID();
         return setup.option("consumer", "pull").equals("push")
-                ? push(group, topic, receiver)
-                : pull(group, topic, fromStart, receiver);
+                ? startPushConsumer(group, topic, receiver)
+                : startPullConsumer(group, topic, fromStart, receiver);
     }
 
-    private Closeable push(String group, String topic, Consumer<ByteBuffer> receiver) {
+    private Closeable startPushConsumer(String group, String topic, Consumer<ByteBuffer> receiver) {
         ArgosyClient own = connect();
         PushConsumer consumer = own.pushConsumer(group)
                 .subscribe(topic)
@@ -317,7 +317,7 @@ final class ArgosyDriver implements Driver {
         };
     }
 
-    private Closeable pull(String group, String topic, boolean fromStart, Consumer<ByteBuffer> receiver) {
+    private Closeable startPullConsumer(String group, String topic, boolean fromStart, Consumer<ByteBuffer> receiver) {
         ArgosyClient own = connect();
         PullConsumer consumer = own.pullConsumer(group).build();
         for (QueueRef queue : own.queues(topic)) {
@@ -337,16 +337,16 @@ final class ArgosyDriver implements Driver {
                     "bench-close");
             closing.setDaemon(true);
             closing.start();
-            if (!joined(closing)) {
-                System.err.println("    WARNING: the consumer did not close within " + CLOSE_MAX.toSeconds() + " s: "
-                        + List.of(closing.getStackTrace()));
+            if (!tryJoin(closing)) {
+                System.err.println("    WARNING: the consumer did not close within " + CLOSE_TIMEOUT.toSeconds()
+                        + " s: " + List.of(closing.getStackTrace()));
             }
         };
     }
 
-    private static boolean joined(Thread thread) {
+    private static boolean tryJoin(Thread thread) {
         try {
-            thread.join(CLOSE_MAX.toMillis());
+            thread.join(CLOSE_TIMEOUT.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -38,15 +38,15 @@ final class BacklogImpactBenchmark {
             LoadGenerator load = LoadGenerator.start(paced, List.of(sender), published);
             Closeable consumers = () -> {};
             try {
-                BenchmarkContext.Measured calm = context.measure(published);
+                BenchmarkContext.LoadMeasurement calm = context.measure(published);
                 LongAdder drained = new LongAdder();
                 context.printProgress("draining");
                 consumers = context.consume(fill.target(), true, body -> drained.increment());
-                awaitFirst(drained);
+                awaitFirstMessage(drained);
                 DeadlineSleeper.seconds(DRAIN_WARM_UP_SECONDS);
                 long before = drained.sum();
                 long startNanos = System.nanoTime();
-                BenchmarkContext.Measured draining = context.measureWarm(published);
+                BenchmarkContext.LoadMeasurement draining = context.measureAfterWarmUp(published);
                 long read = drained.sum() - before;
                 double seconds = (System.nanoTime() - startNanos) / 1e9;
                 BenchmarkResult result = new BenchmarkResult()
@@ -59,8 +59,8 @@ final class BacklogImpactBenchmark {
                 result.with("p99Ratio", drainMicros / calmMicros);
                 result.with("drainPerSecond", read / seconds);
                 result.with("publishPerSecond", draining.slices().total().rate());
-                result.with("drainedToTheEnd", drained.sum() >= filled.doneCount() ? 1 : 0);
-                result.with("backlogGigabytes", (double) filled.doneCount() * fill.bodyBytes() / 1e9);
+                result.with("drainedToTheEnd", drained.sum() >= filled.completedCount() ? 1 : 0);
+                result.with("backlogGigabytes", (double) filled.completedCount() * fill.bodyBytes() / 1e9);
                 return result.withMemory(context.meter().residentMebibytes());
             } finally {
                 consumers.close();
@@ -69,7 +69,7 @@ final class BacklogImpactBenchmark {
         }
     }
 
-    private static void awaitFirst(LongAdder drained) {
+    private static void awaitFirstMessage(LongAdder drained) {
         double deadline = System.nanoTime() + FIRST_MESSAGE_SECONDS_MAX * 1e9;
         while (drained.sum() == 0) {
             if (System.nanoTime() > deadline) {

@@ -26,18 +26,18 @@ final class BacklogReadBenchmark {
 
         context.printProgress("filling with %,d messages", fill.limit());
         LoadStatistics counters = context.fill(fill);
-        long stored = counters.doneCount();
+        long stored = counters.completedCount();
         MeasurementSeries slices = new MeasurementSeries();
         List<Double> first = new ArrayList<>();
         for (int i = 1; i <= times; i++) {
-            Drained drained = drain(fill.target(), stored);
+            DrainResult drained = drain(fill.target(), stored);
             context.printProgress(
                     "%,12.0f/s, the first message after %,.0f ms%s",
-                    drained.slice.rate(), drained.firstMillis, drained.slice.quiet() ? "" : "  noisy");
+                    drained.slice.rate(), drained.firstMessageMillis, drained.slice.isUndisturbed() ? "" : "  noisy");
             // The first read of the topic only warms up the client, so it is not reported unless it is the only read.
             if (i > 1 || times == 1) {
                 slices.add(drained.slice);
-                first.add(drained.firstMillis);
+                first.add(drained.firstMessageMillis);
             }
         }
         return new BenchmarkResult()
@@ -54,9 +54,9 @@ final class BacklogReadBenchmark {
      *
      * @param slice the message count and CPU use between the arrival of the first message and of the last
      */
-    private record Drained(IntervalMeasurements slice, double firstMillis) {}
+    private record DrainResult(IntervalMeasurements slice, double firstMessageMillis) {}
 
-    private Drained drain(SendTargetSelector target, long expected) throws Exception {
+    private DrainResult drain(SendTargetSelector target, long expected) throws Exception {
         LongAdder received = new LongAdder();
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch done = new CountDownLatch(1);
@@ -76,13 +76,13 @@ final class BacklogReadBenchmark {
                 throw new IllegalStateException("no message within " + SECONDS_MAX + " s");
             }
             double firstMillis = (System.nanoTime() - startNanos) / 1e6;
-            ResourceUsageMeter.OpenInterval stretch = context.meter().begin();
+            ResourceUsageMeter.OpenInterval stretch = context.meter().startInterval();
             boolean complete = done.await(SECONDS_MAX, TimeUnit.SECONDS);
             IntervalMeasurements slice = stretch.end(received.sum(), 0);
             if (!complete) {
                 context.printProgress("only %,d of %,d messages within %d s", received.sum(), expected, SECONDS_MAX);
             }
-            return new Drained(slice, firstMillis);
+            return new DrainResult(slice, firstMillis);
         } finally {
             consumer.close();
         }

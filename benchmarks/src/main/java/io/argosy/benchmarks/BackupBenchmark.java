@@ -63,7 +63,7 @@ final class BackupBenchmark {
     }
 
     /** Compares the latency of sends with and without the backup. */
-    void latency(int replicas) throws Exception {
+    void measureLatency(int replicas) throws Exception {
         new BackupLatencyBenchmark(megabytesPerSecond, scale).run(setup, LOG_SIZE, replicas, rounds);
     }
 
@@ -74,7 +74,7 @@ final class BackupBenchmark {
     }
 
     /** Measures the leader's peak memory without a backup, and then while the backup grows tenfold, and the recovery point. */
-    void memory() throws Exception {
+    void measureMemory() throws Exception {
         try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, MEMORY_LOG_SIZE, REPLICAS);
                 BackupBenchmarkLoad load = new BackupBenchmarkLoad(cluster).start(megabytesPerSecond)) {
             DeadlineSleeper.seconds(MEMORY_BASELINE_SECONDS * scale);
@@ -92,7 +92,7 @@ final class BackupBenchmark {
     }
 
     /** Writes a backup, and measures the rate and the peak memory with which three replicas replay it at once. */
-    void replay() throws Exception {
+    void measureReplay() throws Exception {
         List<ReplicaReplay> replays = new ArrayList<>();
         try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE, REPLICAS)) {
             cluster.enableBackup();
@@ -147,10 +147,10 @@ final class BackupBenchmark {
     /**
      * Kills the primary cluster while it is under load, and measures how long it takes to promote its standby cluster.
      */
-    void promotion() throws Exception {
+    void measurePromotion() throws Exception {
         List<Failover> failovers = new ArrayList<>();
         for (int round = 1; round <= rounds; round++) {
-            Failover failover = failover();
+            Failover failover = measureFailover();
             failovers.add(failover);
             print(
                     "round %d: command %.1f s, first send %.1f s, lost %.1f s",
@@ -161,7 +161,7 @@ final class BackupBenchmark {
         summarize("from the last restored entry to the kill, s", failovers, Failover::lostSeconds);
     }
 
-    private Failover failover() throws Exception {
+    private Failover measureFailover() throws Exception {
         try (BackupBenchmarkCluster cluster = BackupBenchmarkCluster.start(setup, LOG_SIZE, REPLICAS)) {
             cluster.enableBackup();
             cluster.startStandby(LOG_SIZE);

@@ -21,34 +21,35 @@ final class BackupBenchmarkCluster implements AutoCloseable {
     static final int REPLICAS = 3;
 
     /** The value of the metric {@code argosy_backup_state} while the backup is running normally. */
-    private static final double ARCHIVING = 2;
+    private static final double STATE_ARCHIVING = 2;
 
     /**
      * The locations of a run.
      *
-     * @param work the directory for data and logs
+     * @param workDirectory the directory for data and logs
      * @param backup the directory of the backup, which must not exist
      * @param basePort the name server's port; the replicas use the next 80 ports
      */
-    record Setup(Path work, Path backup, int basePort) {
+    record Setup(Path workDirectory, Path backup, int basePort) {
 
         /** Returns the locations of a second cluster that runs at the same time, in place of the standby. */
-        Setup second() {
-            return new Setup(work.resolve("second"), Path.of(backup + "-second"), basePort + 10 * (REPLICAS + 1));
+        Setup forSecondCluster() {
+            return new Setup(
+                    workDirectory.resolve("second"), Path.of(backup + "-second"), basePort + 10 * (REPLICAS + 1));
         }
     }
 
     private final Setup setup;
     private final ScriptedCluster primary;
-    private final Path standby;
+    private final Path standbyDirectory;
     private final Path keyFile;
     private final List<Process> standbys = new ArrayList<>();
 
     private BackupBenchmarkCluster(Setup setup, int replicas) {
         this.setup = setup;
-        primary = new ScriptedCluster(setup.work.resolve("primary"), setup.basePort, replicas);
-        standby = setup.work.resolve("standby");
-        keyFile = setup.work.resolve("backup.key");
+        primary = new ScriptedCluster(setup.workDirectory.resolve("primary"), setup.basePort, replicas);
+        standbyDirectory = setup.workDirectory.resolve("standby");
+        keyFile = setup.workDirectory.resolve("backup.key");
     }
 
     /** Starts the primary cluster with an encrypted backup that is configured, but not enabled. */
@@ -65,7 +66,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
     }
 
     private void startPrimary(String logSize) throws Exception {
-        Files.createDirectories(setup.work);
+        Files.createDirectories(setup.workDirectory);
         primary.execute(new ProcessBuilder("scripts/argosy", "backup", "keygen", keyFile.toString()));
         primary.start(Map.of(
                 "ARGOSY_RAFT_MAX_BYTES",
@@ -103,18 +104,18 @@ final class BackupBenchmarkCluster implements AutoCloseable {
 
     /** Enables the backup, and waits until it has uploaded the existing log. */
     void enableBackup() throws Exception {
-        primary.argosy("backup", "enable");
-        await("the first checkpoint of the backup", () -> leaderMetric("argosy_backup_state") == ARCHIVING);
+        primary.runCli("backup", "enable");
+        await("the first checkpoint of the backup", () -> leaderMetric("argosy_backup_state") == STATE_ARCHIVING);
     }
 
     /** Disables the backup, without deleting the files in the backup directory. */
     void disableBackup() throws IOException, InterruptedException {
-        primary.argosy("backup", "disable", "--yes");
+        primary.runCli("backup", "disable", "--yes");
     }
 
     /** Kills all replicas of the primary cluster at once. The cluster's name server keeps running. */
     void killPrimary() throws IOException, InterruptedException {
-        primary.script("kill", "all");
+        primary.runScript("kill", "all");
     }
 
     /**
@@ -122,9 +123,9 @@ final class BackupBenchmarkCluster implements AutoCloseable {
      * the entries that are added to it.
      */
     void startStandby(String logSize) throws IOException {
-        Files.createDirectories(standby);
+        Files.createDirectories(standbyDirectory);
         for (int replica = 1; replica <= REPLICAS; replica++) {
-            Path config = standby.resolve("broker-" + replica + ".yaml");
+            Path config = standbyDirectory.resolve("broker-" + replica + ".yaml");
             Files.writeString(
                     config,
                     String.join(
@@ -133,16 +134,18 @@ final class BackupBenchmarkCluster implements AutoCloseable {
                             "hosts: [" + standbyAddress(1, 0) + ", " + standbyAddress(2, 0) + ", "
                                     + standbyAddress(3, 0) + "]",
                             "self: " + replica,
-                            "dataDir: " + quoted(standby.resolve("broker-" + replica)),
-                            "secretFile: " + quoted(primary.secretFile()),
+                            "dataDir: " + quoteYaml(standbyDirectory.resolve("broker-" + replica)),
+                            "secretFile: " + quoteYaml(primary.secretFile()),
                             "namesrv: 127.0.0.1:" + (setup.basePort + 1),
                             "raft: {maxBytes: " + logSize + "}",
-                            "backup: {url: " + quoted("file:" + setup.backup) + ", keyFile: " + quoted(keyFile) + "}",
-                            "restore: {from: " + quoted("file:" + setup.backup) + "}"));
+                            "backup: {url: " + quoteYaml("file:" + setup.backup) + ", keyFile: " + quoteYaml(keyFile)
+                                    + "}",
+                            "restore: {from: " + quoteYaml("file:" + setup.backup) + "}"));
             standbys.add(new ProcessBuilder("scripts/argosy", "broker", "--config", config.toString())
                     .redirectErrorStream(true)
-                    .redirectOutput(Redirect.appendTo(
-                            setup.work.resolve("standby-" + replica + ".log").toFile()))
+                    .redirectOutput(Redirect.appendTo(setup.workDirectory
+                            .resolve("standby-" + replica + ".log")
+                            .toFile()))
                     .start());
         }
     }
@@ -150,7 +153,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
     /** Returns how far a standby replica has replayed the backup, or empty if the replay has not begun. */
     Optional<ReplayProgress> standbyProgress(int replica) throws IOException, InterruptedException {
         if (!standbys.get(replica - 1).isAlive()) {
-            throw new IOException("standby replica " + replica + " has exited; see its log in " + setup.work);
+            throw new IOException("standby replica " + replica + " has exited; see its log in " + setup.workDirectory);
         }
         return ReplicaMetricsScraper.readiness(Integer.toString(standbyPort(replica, 3)))
                 .flatMap(ReplayProgress::parse);
@@ -165,7 +168,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
      * command's JSON output.
      */
     String promoteStandby() throws IOException, InterruptedException {
-        return primary.argosy(
+        return primary.runCli(
                 "backup", "promote", "--admin", standbyAddress(1, 2), "--take-over", "--yes", "-o", "json");
     }
 
@@ -174,7 +177,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         standbys.forEach(Process::destroyForcibly);
         standbys.forEach(process -> process.onExit().join());
         standbys.clear();
-        delete(standby);
+        delete(standbyDirectory);
     }
 
     @Override
@@ -199,7 +202,7 @@ final class BackupBenchmarkCluster implements AutoCloseable {
         return primary.port(REPLICAS + replica) + portOffset;
     }
 
-    private static String quoted(Object yamlValue) {
+    private static String quoteYaml(Object yamlValue) {
         return "'" + yamlValue.toString().replace("'", "''") + "'";
     }
 }

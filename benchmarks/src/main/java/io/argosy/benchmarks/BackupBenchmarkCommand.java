@@ -45,10 +45,10 @@ final class BackupBenchmarkCommand implements Callable<Integer> {
                     options.roundsOr(part == Part.LATENCY ? 40 : 2),
                     options.scale());
             switch (part) {
-                case LATENCY -> benchmark.latency(replicas);
-                case MEMORY -> benchmark.memory();
-                case REPLAY -> benchmark.replay();
-                case PROMOTION -> benchmark.promotion();
+                case LATENCY -> benchmark.measureLatency(replicas);
+                case MEMORY -> benchmark.measureMemory();
+                case REPLAY -> benchmark.measureReplay();
+                case PROMOTION -> benchmark.measurePromotion();
             }
         }
         return 0;

@@ -46,9 +46,9 @@ final class BackupBenchmarkLoad implements AutoCloseable {
      * Returns the number of acknowledged messages. Throws if any send has failed, because failed sends would be missing
      * from the latency results.
      */
-    long acknowledged() throws IOException {
+    long acknowledgedCount() throws IOException {
         requireNoFailure();
-        return statistics.doneCount();
+        return statistics.completedCount();
     }
 
     void requireNoFailure() throws IOException {

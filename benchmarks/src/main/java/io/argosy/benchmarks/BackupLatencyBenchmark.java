@@ -42,14 +42,14 @@ final class BackupLatencyBenchmark {
      * @param lagSeconds the backup lag at the end of the turn, which shows whether the backup kept up
      */
     private record Turn(Histogram nanos, double leaderSecondsPerGigabyte, double stealShare, double lagSeconds) {
-        double millisAt(double percentile) {
+        double percentileMillis(double percentile) {
             return nanos.getValueAtPercentile(percentile) / 1e6;
         }
     }
 
     private record Round(Turn withBackup, Turn withoutBackup) {
         double p99ChangePercent() {
-            return 100 * (withBackup.millisAt(99) / withoutBackup.millisAt(99) - 1);
+            return 100 * (withBackup.percentileMillis(99) / withoutBackup.percentileMillis(99) - 1);
         }
     }
 
@@ -66,7 +66,8 @@ final class BackupLatencyBenchmark {
 
     void run(BackupBenchmarkCluster.Setup setup, String logSize, int replicas, int roundCount) throws Exception {
         try (BackupBenchmarkCluster first = BackupBenchmarkCluster.start(setup, logSize, replicas);
-                BackupBenchmarkCluster second = BackupBenchmarkCluster.start(setup.second(), logSize, replicas)) {
+                BackupBenchmarkCluster second =
+                        BackupBenchmarkCluster.start(setup.forSecondCluster(), logSize, replicas)) {
             first.enableBackup();
             second.enableBackup();
             try (BackupBenchmarkLoad firstLoad = new BackupBenchmarkLoad(first);
@@ -101,33 +102,33 @@ final class BackupLatencyBenchmark {
         warmUp(withBackup, withoutBackup, SETTLING_ROUNDS);
         for (int i = 0; i < roundCount; i++) {
             boolean backupFirst = random.nextBoolean();
-            Turn first = turn(backupFirst ? withBackup : withoutBackup);
-            Turn second = turn(backupFirst ? withoutBackup : withBackup);
+            Turn first = measureTurn(backupFirst ? withBackup : withoutBackup);
+            Turn second = measureTurn(backupFirst ? withoutBackup : withBackup);
             Round round = backupFirst ? new Round(first, second) : new Round(second, first);
             rounds.add(round);
             print(
                     "round %2d: p99 %6.1f ms with backup, %6.1f ms without (%+4.0f %%); steal %2.0f %% and %2.0f %%",
                     rounds.size(),
-                    round.withBackup.millisAt(99),
-                    round.withoutBackup.millisAt(99),
+                    round.withBackup.percentileMillis(99),
+                    round.withoutBackup.percentileMillis(99),
                     round.p99ChangePercent(),
                     100 * round.withBackup.stealShare,
                     100 * round.withoutBackup.stealShare);
         }
     }
 
-    private Turn turn(Side side) throws Exception {
+    private Turn measureTurn(Side side) throws Exception {
         ScriptedCluster servers = side.cluster.primary();
         side.load.start(megabytesPerSecond);
         DeadlineSleeper.seconds(LEAD_IN_SECONDS * scale);
-        ResourceUsageMeter.OpenInterval interval = servers.meter().begin();
-        long before = side.load.acknowledged();
+        ResourceUsageMeter.OpenInterval interval = servers.meter().startInterval();
+        long before = side.load.acknowledgedCount();
         side.load.takeLatencies();
         DeadlineSleeper.seconds(TURN_SECONDS * scale);
         side.load.finish();
         Histogram nanos = newHistogram();
         nanos.add(side.load.takeLatencies());
-        long messages = side.load.acknowledged() - before;
+        long messages = side.load.acknowledgedCount() - before;
         IntervalMeasurements used = interval.end(messages, 0);
         // This call fails if the leader has changed or the backup has a gap.
         double lagSeconds = side.cluster.leaderMetric("argosy_backup_lag_seconds");
@@ -178,8 +179,8 @@ final class BackupLatencyBenchmark {
 
     private void printSide(String name, Function<Round, Turn> side) {
         List<Turn> turns = rounds.stream().map(side).toList();
-        summarize("send p50 " + name + ", ms", turns, turn -> turn.millisAt(50));
-        summarize("send p99 " + name + ", ms", turns, turn -> turn.millisAt(99));
+        summarize("send p50 " + name + ", ms", turns, turn -> turn.percentileMillis(50));
+        summarize("send p99 " + name + ", ms", turns, turn -> turn.percentileMillis(99));
         summarize("leader CPU seconds per GB " + name, turns, Turn::leaderSecondsPerGigabyte);
         summarize("steal time " + name + ", %", turns, turn -> 100 * turn.stealShare);
     }

@@ -17,7 +17,7 @@ final class BenchFailoverCommand extends BaseBenchmarkCommand.WithTarget {
 
     @Override
     public Integer call() throws Exception {
-        NodeControlScript control = bed.requireControl();
+        NodeControlScript control = bed.requireControlScript();
         Map<String, String> parameters = target.parameters();
         parameters.put("kills", Integer.toString(kills));
         return bed.run(parameters, on -> new FailoverBenchmark(on, control).run(target.target(), kills));

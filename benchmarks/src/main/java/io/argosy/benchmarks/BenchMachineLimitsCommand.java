@@ -28,23 +28,23 @@ final class BenchMachineLimitsCommand extends BaseBenchmarkCommand {
     public Integer call() throws Exception {
         Duration time = bed.timing().measured().dividedBy(8).plusSeconds(1);
         BenchmarkResult result = new BenchmarkResult();
-        result.with("memcpyGigabytesPerSecond", memcpy(time) / 1e9);
+        result.with("memcpyGigabytesPerSecond", measureCopyRate(time) / 1e9);
         result.with("loopbackMegabytesPerSecond", GrpcLoopbackBenchmark.bytesPerSecond(time) / 1e6);
         DiskWriteBenchmark.DiskResult small =
                 DiskWriteBenchmark.measure(folder, SMALL_WRITE_BYTES, 1, WriteMode.WRITTEN_BEFORE, time);
         result.with("fsyncsPerSecond", small.fsyncsPerSecond());
-        result.with("fsyncP50Micros", micros(small, 50));
-        result.with("fsyncP99Micros", micros(small, 99));
+        result.with("fsyncP50Micros", fsyncMicros(small, 50));
+        result.with("fsyncP99Micros", fsyncMicros(small, 99));
         DiskWriteBenchmark.DiskResult growing =
                 DiskWriteBenchmark.measure(folder, SMALL_WRITE_BYTES, 1, WriteMode.NEW, time);
-        result.with("growingFsyncP50Micros", micros(growing, 50));
+        result.with("growingFsyncP50Micros", fsyncMicros(growing, 50));
         DiskWriteBenchmark.DiskResult large =
                 DiskWriteBenchmark.measure(folder, LARGE_WRITE_BYTES, 1, WriteMode.WRITTEN_BEFORE, time);
         result.with("diskMegabytesPerSecond", large.writerBytesPerSecond() / 1e6);
         DiskWriteBenchmark.DiskResult three =
                 DiskWriteBenchmark.measure(folder, BATCH_BYTES, 3, WriteMode.WRITTEN_BEFORE, time);
         result.with("threeWritersMegabytesPerSecond", three.writerBytesPerSecond() / 1e6);
-        result.with("threeWritersFsyncP99Micros", micros(three, 99));
+        result.with("threeWritersFsyncP99Micros", fsyncMicros(three, 99));
         result.with(
                 "growingThreeWritersMegabytesPerSecond",
                 DiskWriteBenchmark.measure(folder, BATCH_BYTES, 3, WriteMode.NEW, time)
@@ -54,12 +54,12 @@ final class BenchMachineLimitsCommand extends BaseBenchmarkCommand {
         return 0;
     }
 
-    private static double micros(DiskWriteBenchmark.DiskResult figures, double percentile) {
+    private static double fsyncMicros(DiskWriteBenchmark.DiskResult figures, double percentile) {
         return figures.fsyncNanos().getValueAtPercentile(percentile) / 1e3;
     }
 
     /** Measures the copy rate in bytes per second between two buffers that exceed the CPU caches. */
-    private static double memcpy(Duration time) {
+    private static double measureCopyRate(Duration time) {
         ByteBuffer from = ByteBuffer.allocateDirect(COPY_BYTES);
         ByteBuffer to = ByteBuffer.allocateDirect(COPY_BYTES);
         long bytes = 0;

@@ -31,7 +31,7 @@ final class BenchOverloadCommand extends BaseBenchmarkCommand.WithTarget {
         return bed.run(parameters, on -> {
             // Use producers that fail instead of blocking when their buffer is full. Blocking would slow them down to
             // the cluster's peak throughput, so there would be no overload.
-            try (Driver impatient = bed.open(Map.of("maxBlockMillis", "0"))) {
+            try (Driver impatient = bed.openDriver(Map.of("maxBlockMillis", "0"))) {
                 return new OverloadBenchmark(on).run(peak, impatient, producers, factor);
             }
         });

@@ -44,7 +44,7 @@ record BenchmarkContext(
         Closeable all = () -> {};
         try {
             for (String topic : target.topics()) {
-                all = both(driver.consumer(topic, fromStart, receiver), all);
+                all = closerOfBoth(driver.consumer(topic, fromStart, receiver), all);
             }
             return all;
         } catch (Exception e) {
@@ -54,7 +54,7 @@ record BenchmarkContext(
     }
 
     /** Returns a closeable that closes both arguments, even if closing the first fails. */
-    private static Closeable both(Closeable one, Closeable other) {
+    private static Closeable closerOfBoth(Closeable one, Closeable other) {
         return () -> {
             try (other) {
                 one.close();
@@ -80,22 +80,22 @@ record BenchmarkContext(
      * @param slices the message counts and CPU use of each measurement interval
      * @param latencies the latencies in nanoseconds, from only those intervals that count toward the benchmark result
      */
-    record Measured(MeasurementSeries slices, Histogram latencies) {}
+    record LoadMeasurement(MeasurementSeries slices, Histogram latencies) {}
 
     /**
      * Waits for the warm-up, then measures the running load in intervals. An interval counts only if other processes on
      * the machine did not disturb it. Stops once enough intervals count.
      */
-    Measured measure(LoadStatistics counters) {
+    LoadMeasurement measure(LoadStatistics counters) {
         warmUp();
-        return measureWarm(counters);
+        return measureAfterWarmUp(counters);
     }
 
     /** Creates a producer, sends the given load through it, and measures that load after the warm-up time. */
-    Measured measure(LoadGenerator.LoadProfile profile, LoadStatistics counters) throws Exception {
+    LoadMeasurement measure(LoadGenerator.LoadProfile profile, LoadStatistics counters) throws Exception {
         try (Driver.Sender sender = driver.sender()) {
             LoadGenerator load = LoadGenerator.start(profile, List.of(sender), counters);
-            Measured measured;
+            LoadMeasurement measured;
             try {
                 measured = measure(counters);
             } finally {
@@ -120,7 +120,7 @@ record BenchmarkContext(
         return counters;
     }
 
-    Measured measureWarm(LoadStatistics counters) {
+    LoadMeasurement measureAfterWarmUp(LoadStatistics counters) {
         MeasurementSeries slices = new MeasurementSeries();
         Histogram quiet = new Histogram(3);
         Histogram all = new Histogram(3);
@@ -128,17 +128,17 @@ record BenchmarkContext(
         counters.takeLatencies();
         while (slices.quietSeconds() < timing.measured().toNanos() / 1e9 - 0.01
                 && System.nanoTime() - startNanos
-                        < timing.longest().toNanos() - timing.slice().toNanos() / 2) {
-            long doneBefore = counters.doneCount();
+                        < timing.durationMax().toNanos() - timing.slice().toNanos() / 2) {
+            long doneBefore = counters.completedCount();
             long failedBefore = counters.failedCount();
-            ResourceUsageMeter.OpenInterval stretch = meter.begin();
+            ResourceUsageMeter.OpenInterval stretch = meter.startInterval();
             DeadlineSleeper.until(System.nanoTime() + timing.slice().toNanos());
             IntervalMeasurements slice =
-                    stretch.end(counters.doneCount() - doneBefore, counters.failedCount() - failedBefore);
+                    stretch.end(counters.completedCount() - doneBefore, counters.failedCount() - failedBefore);
             Histogram latencies = counters.takeLatencies();
             slices.add(slice);
             all.add(latencies);
-            if (slice.quiet()) {
+            if (slice.isUndisturbed()) {
                 quiet.add(latencies);
             }
             printProgress(
@@ -152,11 +152,12 @@ record BenchmarkContext(
                                     latencies.getValueAtPercentile(50) / 1e3,
                                     latencies.getValueAtPercentile(99) / 1e3),
                     slice.failures() == 0 ? "" : "  failed " + slice.failures(),
-                    slice.quiet()
+                    slice.isUndisturbed()
                             ? ""
-                            : String.format(Locale.ROOT, "  noisy: others had %.0f %%", slice.othersShare() * 100));
+                            : String.format(
+                                    Locale.ROOT, "  noisy: others had %.0f %%", slice.externalCpuShare() * 100));
         }
-        return new Measured(slices, slices.quiet() ? quiet : all);
+        return new LoadMeasurement(slices, slices.hasQuietInterval() ? quiet : all);
     }
 
     void printProgress(String format, Object... arguments) {

@@ -24,7 +24,7 @@ final class BenchmarkOptions {
     private static final String ENDPOINTS = "127.0.0.1:8081";
 
     /** The default data directory of {@code scripts/cluster.sh}. */
-    private static final Path CLUSTER = Path.of("data");
+    private static final Path CLUSTER_DIRECTORY = Path.of("data");
 
     private static final Path CLUSTER_SCRIPT = Path.of("scripts", "cluster.sh");
 
@@ -148,10 +148,10 @@ final class BenchmarkOptions {
         WarmUpAndMeasureTimes timing =
                 new WarmUpAndMeasureTimes(duration(warmUpSeconds), duration(seconds), duration(sliceSeconds));
         ResourceUsageMeter meter = meter();
-        try (Driver opened = open(Map.of());
+        try (Driver opened = openDriver(Map.of());
                 BenchmarkContext context = new BenchmarkContext(
                         opened, meter, timing, Optional.ofNullable(control).map(NodeControlScript::new))) {
-            if (!meter.knowsServers()) {
+            if (!meter.hasServerPids()) {
                 context.printProgress(
                         "without --pids, the benchmark cannot identify the server processes. It therefore measures"
                                 + " neither their CPU and memory use nor other load on the machine");
@@ -186,7 +186,7 @@ final class BenchmarkOptions {
      * Opens a new driver (client adapter) for the system under test, with the command line's driver options plus
      * {@code more}.
      */
-    Driver open(Map<String, String> more) throws Exception {
+    Driver openDriver(Map<String, String> more) throws Exception {
         Driver.Provider provider = ServiceLoader.load(Driver.Provider.class).stream()
                 .map(ServiceLoader.Provider::get)
                 .filter(each -> each.name().equals(driver))
@@ -219,7 +219,7 @@ final class BenchmarkOptions {
     }
 
     /** Returns the program that kills and restarts nodes, or fails with a usage error if there is none. */
-    NodeControlScript requireControl() {
+    NodeControlScript requireControlScript() {
         return Optional.ofNullable(control)
                 .or(() -> isClusterLocal() ? Optional.of(CLUSTER_SCRIPT).filter(Files::isExecutable) : Optional.empty())
                 .map(NodeControlScript::new)
@@ -240,13 +240,13 @@ final class BenchmarkOptions {
         if (pids != null && !Files.isDirectory(pids)) {
             throw usageError("--pids: there is no directory " + pids);
         }
-        return Optional.ofNullable(pids).or(() -> isClusterLocal() ? Optional.of(CLUSTER) : Optional.empty());
+        return Optional.ofNullable(pids).or(() -> isClusterLocal() ? Optional.of(CLUSTER_DIRECTORY) : Optional.empty());
     }
 
     private boolean isClusterLocal() {
         return driver.equals("argosy")
                 && targetEndpoints().equals(ENDPOINTS)
-                && Files.exists(CLUSTER.resolve("cluster.env"));
+                && Files.exists(CLUSTER_DIRECTORY.resolve("cluster.env"));
     }
 
     private ParameterException usageError(String message) {
@@ -263,7 +263,7 @@ final class BenchmarkOptions {
      */
     private Optional<String> optionValue(@Nullable String here, String option) {
         return Optional.ofNullable(here)
-                .or(() -> ConnectionOptionDefaults.given(command, option))
+                .or(() -> ConnectionOptionDefaults.commandLineValue(command, option))
                 .or(() -> defaults().of(option))
                 .filter(text -> !text.isBlank());
     }
@@ -288,7 +288,7 @@ final class BenchmarkOptions {
             optionValue(secretFile, "secret-file").ifPresent(file -> all.put("secretFile", file));
             optionValue(user, "user").ifPresent(name -> all.put("user", name));
             optionValue(userSecretFile, "user-secret-file").ifPresent(file -> all.put("userSecretFile", file));
-            all.put("tls", Boolean.toString(tls.isOn()));
+            all.put("tls", Boolean.toString(tls.isEnabled()));
             all.put("tlsInsecure", Boolean.toString(tls.isInsecure()));
             tls.caFile().ifPresent(file -> all.put("tlsAuthority", file.toString()));
             tls.certificate().ifPresent(files -> {

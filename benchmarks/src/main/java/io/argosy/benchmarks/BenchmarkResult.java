@@ -25,7 +25,7 @@ final class BenchmarkResult {
         IntervalMeasurements total = measured.total();
         with("messagesPerSecond", total.rate());
         with("megabytesPerSecond", total.rate() * bodyBytes / 1e6);
-        double[] rates = measured.counted().stream()
+        double[] rates = measured.countedIntervals().stream()
                 .mapToDouble(IntervalMeasurements::rate)
                 .sorted()
                 .toArray();
@@ -34,13 +34,13 @@ final class BenchmarkResult {
         boolean serversKnown = !total.servers().isEmpty();
         if (total.messages() > 0) {
             if (serversKnown) {
-                with("cpuSecondsPerMillion", (total.client() + total.serversTotal()) * 1e6 / total.messages());
+                with("cpuSecondsPerMillion", (total.client() + total.totalServerCpu()) * 1e6 / total.messages());
             }
             with("clientCpuSecondsPerMillion", total.client() * 1e6 / total.messages());
         }
         with("clientCores", total.client() / total.seconds());
         if (serversKnown) {
-            with("serverCores", total.serversTotal() / total.seconds());
+            with("serverCores", total.totalServerCpu() / total.seconds());
         }
         total.servers().forEach((name, used) -> with("cores." + name, used / total.seconds()));
         with("othersCores", (total.others() + total.stolen()) / total.seconds());
@@ -65,7 +65,7 @@ final class BenchmarkResult {
     }
 
     /** Adds the largest resident memory of any server, or 0 if the servers are unknown. */
-    BenchmarkResult withLargest(String metric, Map<String, Double> residentMebibytes) {
+    BenchmarkResult withLargestMemory(String metric, Map<String, Double> residentMebibytes) {
         return with(metric, residentMebibytes.values().stream().reduce(0.0, Math::max));
     }
 

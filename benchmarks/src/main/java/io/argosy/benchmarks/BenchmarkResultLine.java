@@ -17,11 +17,12 @@ record BenchmarkResultLine(
         WarmUpAndMeasureTimes timing,
         BenchmarkResult result) {
 
-    private static final int FORMAT = 1;
+    private static final int FORMAT_VERSION = 1;
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
     ObjectNode json() {
-        ObjectNode line = MAPPER.createObjectNode().put("format", FORMAT).put("command", command);
+        ObjectNode line =
+                MAPPER.createObjectNode().put("format", FORMAT_VERSION).put("command", command);
         labels.forEach(line::put);
         line.put("at", at.toString()).put("driver", driver);
         ObjectNode settings = line.putObject("options");
@@ -49,7 +50,7 @@ record BenchmarkResultLine(
                         Locale.ROOT,
                         "%-32s %18s%n",
                         "quiet slices",
-                        slices.quietCount() + "/" + slices.count() + (slices.quiet() ? "" : " NOISY"))));
+                        slices.quietCount() + "/" + slices.count() + (slices.hasQuietInterval() ? "" : " NOISY"))));
         return text.toString();
     }
 

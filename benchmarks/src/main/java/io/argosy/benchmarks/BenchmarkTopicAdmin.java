@@ -61,12 +61,12 @@ public final class BenchmarkTopicAdmin implements AutoCloseable {
     }
 
     void createTopic(String topic, int queues, TopicType type) throws Exception {
-        createTopic(connected(), topic, queues, type);
+        createTopic(connectToLeader(), topic, queues, type);
     }
 
     private static void createTopic(ManagedChannel leader, String topic, int queues, TopicType type) {
         CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder().setName(topic);
-        require(stub(leader)
+        requireOk(stub(leader)
                 .createTopic(request.setQueueCount(queues).setType(type).build())
                 .getStatus());
     }
@@ -76,28 +76,28 @@ public final class BenchmarkTopicAdmin implements AutoCloseable {
      * may exist.
      */
     public void createTopics(Map<String, Integer> queuesByTopic) throws Exception {
-        ManagedChannel leader = connected();
+        ManagedChannel leader = connectToLeader();
         queuesByTopic.forEach((topic, queues) -> createTopic(leader, topic, queues, TopicType.TOPIC_TYPE_UNSPECIFIED));
     }
 
     void deleteTopic(String topic) throws Exception {
         DeleteTopicRequest request =
                 DeleteTopicRequest.newBuilder().setName(topic).setForGood(true).build();
-        require(stub(connected()).deleteTopic(request).getStatus());
+        requireOk(stub(connectToLeader()).deleteTopic(request).getStatus());
     }
 
     private static AdminGrpc.AdminBlockingStub stub(ManagedChannel leader) {
         return AdminGrpc.newBlockingStub(leader).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
-    private static void require(AdminStatus status) {
+    private static void requireOk(AdminStatus status) {
         if (status.getCode() != AdminCode.ADMIN_CODE_OK) {
             throw new IllegalStateException(status.getMessage());
         }
     }
 
     /** Opens and authenticates a new connection to the leader, which may have changed since the last call. */
-    private ManagedChannel connected() throws Exception {
+    private ManagedChannel connectToLeader() throws Exception {
         close();
         ClusterDescription.Group group = client.describeCluster().groups().get(0);
         int leader = group.leaderId().orElseThrow(() -> new IllegalStateException("no leader"));

@@ -64,10 +64,10 @@ final class BrokerComparisonRunner {
     private static final int FAILURES_MAX = 2;
     private static final long BACKLOG_MESSAGES = 1_000_000;
 
-    private static final WarmUpPolicy ARGOSY_START = WarmUpPolicy.ofSeconds(80, 120);
-    private static final WarmUpPolicy KAFKA_START = WarmUpPolicy.ofSeconds(180, 220);
+    private static final WarmUpPolicy ARGOSY_WARM_UP = WarmUpPolicy.ofSeconds(80, 120);
+    private static final WarmUpPolicy KAFKA_WARM_UP = WarmUpPolicy.ofSeconds(180, 220);
     /** The short warm-up before a new workload on a system that an earlier workload has already warmed up. */
-    private static final WarmUpPolicy NEXT_WORKLOAD = WarmUpPolicy.ofSeconds(20, 30);
+    private static final WarmUpPolicy SHORT_WARM_UP = WarmUpPolicy.ofSeconds(20, 30);
 
     private static final Map<String, String> ARGOSY_BATCHING = Map.of("lingerMillis", "5");
     private static final Map<String, String> KAFKA_BATCHING =
@@ -96,26 +96,26 @@ final class BrokerComparisonRunner {
     /** Runs the given groups of workloads. Stops each broker system as soon as no remaining workload needs it. */
     void run(List<Part> parts) throws IOException, InterruptedException {
         if (parts.contains(Part.THROUGHPUT)) {
-            throughput();
+            measureThroughput();
         }
         if (parts.contains(Part.LATENCY)) {
-            latency();
+            measureLatency();
         }
         stop(ComparisonWorkload.LATENCY, KAFKA);
         stop(ComparisonWorkload.LATENCY, BASELINE);
         if (parts.contains(Part.REMOTING)) {
-            singleSends();
+            measureSingleSends();
         }
         stop(ComparisonWorkload.SINGLE_SENDS, ROCKETMQ);
         if (parts.contains(Part.QUEUES)) {
-            manyQueues();
+            measureManyQueues();
         }
         stop(ComparisonWorkload.MANY_QUEUES, ARGOSY);
     }
 
-    private void throughput() throws IOException, InterruptedException {
+    private void measureThroughput() throws IOException, InterruptedException {
         ComparisonWorkload row = ComparisonWorkload.THROUGHPUT_1K;
-        alternate(row, List.of(batched(ARGOSY), batched(KAFKA)), (candidate, round) -> {
+        runInterleaved(row, List.of(batchedCandidate(ARGOSY), batchedCandidate(KAFKA)), (candidate, round) -> {
             warmUp(row, candidate);
             if (round > 0 && candidate.name.equals(ARGOSY)) {
                 measureDisk(round);
@@ -124,10 +124,11 @@ final class BrokerComparisonRunner {
         });
         List<Candidate> small = new ArrayList<>();
         for (String name : List.of(ARGOSY, KAFKA)) {
-            small.add(new Candidate(name, system(name), batched(name).workload.withBodyBytes(100), NEXT_WORKLOAD));
+            small.add(new Candidate(
+                    name, system(name), batchedCandidate(name).workload.withBodyBytes(100), SHORT_WARM_UP));
         }
-        alternate(ComparisonWorkload.THROUGHPUT_100, small, (candidate, round) -> {
-            warmUp(ComparisonWorkload.THROUGHPUT_100, batched(candidate.name));
+        runInterleaved(ComparisonWorkload.THROUGHPUT_100, small, (candidate, round) -> {
+            warmUp(ComparisonWorkload.THROUGHPUT_100, batchedCandidate(candidate.name));
             produce(ComparisonWorkload.THROUGHPUT_100, candidate, round, 8);
         });
     }
@@ -136,13 +137,14 @@ final class BrokerComparisonRunner {
      * Returns the throughput workload with batched 1 KiB messages for the named system. This workload also serves as
      * the first warm-up after the system starts.
      */
-    private Candidate batched(String name) {
+    private Candidate batchedCandidate(String name) {
         return name.equals(KAFKA)
-                ? new Candidate(name, system(name), Workload.of(KAFKA, KAFKA_BATCHING, "batched", 64), KAFKA_START)
-                : new Candidate(name, system(name), Workload.of(ARGOSY, ARGOSY_BATCHING, "batched", 64), ARGOSY_START);
+                ? new Candidate(name, system(name), Workload.of(KAFKA, KAFKA_BATCHING, "batched", 64), KAFKA_WARM_UP)
+                : new Candidate(
+                        name, system(name), Workload.of(ARGOSY, ARGOSY_BATCHING, "batched", 64), ARGOSY_WARM_UP);
     }
 
-    private void latency() throws IOException, InterruptedException {
+    private void measureLatency() throws IOException, InterruptedException {
         List<Candidate> candidates = new ArrayList<>();
         // Kafka runs first, so that the large topic from its throughput test is deleted early. That frees disk space
         // for BASELINE, the second Argosy version that this one is compared with.
@@ -151,20 +153,20 @@ final class BrokerComparisonRunner {
                 // Use each client's default linger time. At 2,000 messages per second, Kafka's p99 latency is higher
                 // without lingering.
                 Map<String, String> options = Map.of("lingerMillis", name.equals(KAFKA) ? "5" : "1");
-                Workload paced = Workload.of(batched(name).workload.driver(), options, "paced", 4)
+                Workload paced = Workload.of(batchedCandidate(name).workload.driver(), options, "paced", 4)
                         .withRate(2000);
-                candidates.add(new Candidate(name, system(name), paced, NEXT_WORKLOAD));
+                candidates.add(new Candidate(name, system(name), paced, SHORT_WARM_UP));
             }
         }
-        alternate(ComparisonWorkload.LATENCY, candidates, (candidate, round) -> {
-            Candidate batched = batched(candidate.name);
+        runInterleaved(ComparisonWorkload.LATENCY, candidates, (candidate, round) -> {
+            Candidate batched = batchedCandidate(candidate.name);
             warmUp(ComparisonWorkload.LATENCY, batched);
             if (round == 0) {
                 candidate.system.run(LoadWorkerRequest.deleteTopic(batched.workload));
-                candidate.system.settle();
+                candidate.system.awaitIdle();
             }
             produce(ComparisonWorkload.LATENCY, candidate, round, 6);
-            drain(
+            measureDrain(
                     candidate,
                     Workload.of(batched.workload.driver(), batched.workload.options(), "backlog" + round, 4),
                     round);
@@ -175,24 +177,24 @@ final class BrokerComparisonRunner {
      * Writes a backlog and measures how fast it is read, then measures send latency while it is read again. Each round
      * writes a new backlog, so that its first read cannot benefit from data that an earlier read cached.
      */
-    private void drain(Candidate paced, Workload backlog, int round) throws IOException, InterruptedException {
+    private void measureDrain(Candidate paced, Workload backlog, int round) throws IOException, InterruptedException {
         ComparedSystem system = paced.system;
         system.run(LoadWorkerRequest.fill(backlog, (long) (BACKLOG_MESSAGES * settings.scale)));
-        system.settle();
+        system.awaitIdle();
         measure(ComparisonWorkload.DRAIN, paced, round, LoadWorkerRequest.drain(backlog));
         measure(
                 ComparisonWorkload.LATENCY_DURING_DRAIN,
                 paced,
                 round,
-                LoadWorkerRequest.produceDuringDrain(paced.workload, scaled(1), scaled(5)));
+                LoadWorkerRequest.produceDuringDrain(paced.workload, scaledSeconds(1), scaledSeconds(5)));
         system.run(LoadWorkerRequest.deleteTopic(backlog));
-        system.settle();
+        system.awaitIdle();
     }
 
-    private void singleSends() throws IOException, InterruptedException {
+    private void measureSingleSends() throws IOException, InterruptedException {
         Workload single =
                 Workload.of(ROCKETMQ, Map.of("mode", "async"), "single", 8).withConcurrency(2, 1024);
-        alternate(
+        runInterleaved(
                 ComparisonWorkload.SINGLE_SENDS,
                 List.of(
                         new Candidate(ARGOSY, system(ARGOSY), single, WarmUpPolicy.ofSeconds(60, 90)),
@@ -200,16 +202,16 @@ final class BrokerComparisonRunner {
                 (candidate, round) -> produce(ComparisonWorkload.SINGLE_SENDS, candidate, round, 8));
     }
 
-    private void manyQueues() throws IOException, InterruptedException {
+    private void measureManyQueues() throws IOException, InterruptedException {
         Workload many = Workload.of(ARGOSY, ARGOSY_BATCHING, "many", 50_000).toEveryQueue();
         Workload few = Workload.of(ARGOSY, ARGOSY_BATCHING, "few", 8).toEveryQueue();
-        alternate(
+        runInterleaved(
                 ComparisonWorkload.MANY_QUEUES,
                 List.of(
                         new Candidate(ARGOSY, system(ARGOSY), many, WarmUpPolicy.ofSeconds(30, 45)),
                         new Candidate(FEW_QUEUES, system(ARGOSY), few, WarmUpPolicy.ofSeconds(10, 15))),
                 (candidate, round) -> {
-                    warmUp(ComparisonWorkload.MANY_QUEUES, batched(ARGOSY));
+                    warmUp(ComparisonWorkload.MANY_QUEUES, batchedCandidate(ARGOSY));
                     produce(ComparisonWorkload.MANY_QUEUES, candidate, round, 8);
                 });
     }
@@ -218,7 +220,7 @@ final class BrokerComparisonRunner {
      * Runs the task once per round for each candidate (a workload on a system), one candidate after another. Round 0 is
      * the warm-up and has no results.
      */
-    private void alternate(ComparisonWorkload row, List<Candidate> candidates, Task task)
+    private void runInterleaved(ComparisonWorkload row, List<Candidate> candidates, Task task)
             throws IOException, InterruptedException {
         Map<String, Integer> failures = new HashMap<>();
         for (int round = 0; round <= settings.rounds; round++) {
@@ -254,14 +256,14 @@ final class BrokerComparisonRunner {
                     row,
                     candidate,
                     round,
-                    LoadWorkerRequest.produce(candidate.workload, scaled(leadIn), scaled(seconds)));
+                    LoadWorkerRequest.produce(candidate.workload, scaledSeconds(leadIn), scaledSeconds(seconds)));
         }
     }
 
     private void measure(ComparisonWorkload row, Candidate candidate, int round, LoadWorkerRequest request)
             throws IOException, InterruptedException {
         Map<String, Double> metrics = new HashMap<>(candidate.system.run(request));
-        double deferredSeconds = candidate.system.settle();
+        double deferredSeconds = candidate.system.awaitIdle();
         metrics.put(
                 ComparisonMetricNames.DEFERRED_CPU,
                 deferredSeconds * 1e6 / Objects.requireNonNull(metrics.get(ComparisonMetricNames.MESSAGES)));
@@ -281,12 +283,12 @@ final class BrokerComparisonRunner {
         candidate.system.run(LoadWorkerRequest.connect(candidate.workload));
         WarmUpPolicy warmUp = candidate.warmUp.scaled(settings.scale);
         LoadWorkerRequest step =
-                LoadWorkerRequest.produce(candidate.workload, 0, Math.max(1, scaled(WarmUpPolicy.STEP_SECONDS)));
+                LoadWorkerRequest.produce(candidate.workload, 0, Math.max(1, scaledSeconds(WarmUpPolicy.STEP_SECONDS)));
         List<Double> cpu = new ArrayList<>();
         while (!warmUp.isFinished(cpu)) {
             cpu.add(Objects.requireNonNull(candidate.system.run(step).get(ComparisonMetricNames.CPU)));
         }
-        candidate.system.settle();
+        candidate.system.awaitIdle();
         candidate.system.markWarm(candidate.workload);
         recorder.record(
                 Kind.WARM_UP,
@@ -296,7 +298,7 @@ final class BrokerComparisonRunner {
                 Map.of(
                         ComparisonMetricNames.SECONDS,
                         cpu.size() * step.seconds(),
-                        ComparisonMetricNames.STABLE,
+                        ComparisonMetricNames.WARM_UP_STABLE,
                         WarmUpPolicy.isStable(cpu) ? 1.0 : 0),
                 Map.of(
                         ComparisonMetricNames.CPU,
@@ -308,7 +310,7 @@ final class BrokerComparisonRunner {
 
     private void measureDisk(int round) throws IOException {
         try {
-            Map<String, Double> metrics = Map.of(ComparisonMetricNames.DISK, diskMegabytesPerSecond.call());
+            Map<String, Double> metrics = Map.of(ComparisonMetricNames.DISK_RATE, diskMegabytesPerSecond.call());
             recorder.record(Kind.ROUND, ComparisonWorkload.DISK, MACHINE, round, metrics, Map.of());
         } catch (Exception e) {
             recordFailure(ComparisonWorkload.DISK, MACHINE, round, e);
@@ -333,7 +335,7 @@ final class BrokerComparisonRunner {
         return Objects.requireNonNull(systems.get(name), name);
     }
 
-    private double scaled(double seconds) {
+    private double scaledSeconds(double seconds) {
         return seconds * settings.scale;
     }
 }

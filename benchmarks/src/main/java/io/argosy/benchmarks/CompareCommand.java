@@ -81,12 +81,13 @@ final class CompareCommand implements Callable<Integer> {
     private void report() throws IOException {
         ComparisonResults results = ComparisonResults.read(resultFile()).latest();
         Path report = directory.resolve("comparison.md");
-        Files.writeString(report, new ComparisonTables(results, DocumentationLanguage.ENGLISH).all());
+        Files.writeString(report, new ComparisonTables(results, DocumentationLanguage.ENGLISH).allTables());
         System.out.println("\n" + new ComparisonTables(results, DocumentationLanguage.ENGLISH).summary());
         System.out.println("every round: " + report + ", results: " + resultFile());
         if (publish && results.lines().stream().anyMatch(line -> line.kind() == Kind.ROUND)) {
             BenchmarkDocsGenerator.publish(ROOT, results.forPublication());
-            System.out.println("updated " + BenchmarkDocsGenerator.RESULTS + ", the benchmark pages and the READMEs");
+            System.out.println(
+                    "updated " + BenchmarkDocsGenerator.RESULTS_FILE + ", the benchmark pages and the READMEs");
         }
     }
 

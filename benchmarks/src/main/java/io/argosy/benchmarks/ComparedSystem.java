@@ -28,7 +28,7 @@ interface ComparedSystem {
      *
      * @return the CPU seconds that this system's servers used during the wait
      */
-    double settle() throws IOException, InterruptedException;
+    double awaitIdle() throws IOException, InterruptedException;
 
     /** Returns whether the processes that are running now have been warmed up with this workload. */
     boolean isWarm(Workload workload);

@@ -32,13 +32,13 @@ final class ComparisonMetricNames {
      * The percentage of the machine's CPU time that was used outside the benchmark: by other processes (including the
      * brokers that are not being measured) and by other virtual machines.
      */
-    static final String OTHERS = "othersPercent";
+    static final String EXTERNAL_CPU = "othersPercent";
 
     static final String SECONDS = "seconds";
     /** 1 if the CPU time per message had stopped falling at the end of a warm-up, otherwise 0. */
-    static final String STABLE = "stable";
+    static final String WARM_UP_STABLE = "stable";
     /** The disk's write throughput per writer, measured with three concurrent writers. */
-    static final String DISK = "megabytesPerSecond";
+    static final String DISK_RATE = "megabytesPerSecond";
 
     private ComparisonMetricNames() {}
 }

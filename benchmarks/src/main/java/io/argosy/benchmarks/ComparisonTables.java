@@ -40,7 +40,7 @@ final class ComparisonTables {
         for (ComparisonWorkload row : ComparisonWorkload.values()) {
             for (String other : systems(row)) {
                 if (!other.equals(ComparisonResultLine.ARGOSY)) {
-                    row.headline().forEach(figure -> text.append(summaryLine(row, other, figure)));
+                    row.summaryMetrics().forEach(figure -> text.append(summaryLine(row, other, figure)));
                 }
             }
         }
@@ -49,7 +49,7 @@ final class ComparisonTables {
                         "Each result is the median of the rounds, followed by their range. The ratio is Argosy's median"
                                 + " divided by the other median.\n",
                         "每项结果是各轮的中位数，括号内是各轮的范围。比值是 Argosy 的中位数除以对比对象的中位数。\n"));
-        results.machine().ifPresent(machine -> text.append(machine(machine)));
+        results.machine().ifPresent(machine -> text.append(describeMachine(machine)));
         return text.append('\n').append(conditions()).toString();
     }
 
@@ -67,19 +67,19 @@ final class ComparisonTables {
     }
 
     /** Returns the summary table, followed by one table per workload with the results of each measurement round. */
-    String all() {
+    String allTables() {
         StringBuilder text = new StringBuilder(summary());
         for (ComparisonWorkload row : ComparisonWorkload.values()) {
             if (systems(row).stream().anyMatch(system -> hasRounds(row, system))) {
-                text.append("\n### ").append(title(row)).append("\n\n").append(rounds(row));
+                text.append("\n### ").append(title(row)).append("\n\n").append(roundsTable(row));
             }
         }
         return text.toString();
     }
 
     private List<String> systems(ComparisonWorkload row) {
-        return Stream.of(ComparisonResultLine.ARGOSY, row.reference(), ComparisonResultLine.BASELINE)
-                .filter(system -> system.equals(row.reference()) || hasRounds(row, system))
+        return Stream.of(ComparisonResultLine.ARGOSY, row.referenceSystem(), ComparisonResultLine.BASELINE)
+                .filter(system -> system.equals(row.referenceSystem()) || hasRounds(row, system))
                 .toList();
     }
 
@@ -110,7 +110,7 @@ final class ComparisonTables {
         double failed = results.of(Kind.ROUND, row, system).stream()
                 .mapToDouble(round -> round.figures().getOrDefault(ComparisonMetricNames.FAILURES, 0.0))
                 .sum();
-        String note = failed > 0 && figure.equals(row.headline().get(0))
+        String note = failed > 0 && figure.equals(row.summaryMetrics().get(0))
                 ? format(language.pick("; failed sends: %,.0f", "；发送失败 %,.0f 次"), failed)
                 : "";
         return results.summary(row, system, figure)
@@ -120,7 +120,7 @@ final class ComparisonTables {
                 .orElse(language.pick("not measured", "未测量"));
     }
 
-    private String machine(ComparisonResultLine machine) {
+    private String describeMachine(ComparisonResultLine machine) {
         Map<String, String> details = machine.details();
         return format(
                 language.pick(
@@ -138,7 +138,7 @@ final class ComparisonTables {
                 details.get("java"));
     }
 
-    private String rounds(ComparisonWorkload row) {
+    private String roundsTable(ComparisonWorkload row) {
         List<String> labels = new ArrayList<>(List.of(language.pick("System", "系统"), language.pick("Round", "轮次")));
         row.columns().forEach(figure -> labels.add(label(figure)));
         StringBuilder table = new StringBuilder(header(labels));
@@ -177,7 +177,7 @@ final class ComparisonTables {
         StringBuilder text = new StringBuilder();
         for (ComparisonResultLine warmUp : results.of(Kind.WARM_UP, row, system)) {
             text.append(format(
-                    warmUp.figures().getOrDefault(ComparisonMetricNames.STABLE, 0.0) > 0
+                    warmUp.figures().getOrDefault(ComparisonMetricNames.WARM_UP_STABLE, 0.0) > 0
                             ? language.pick(
                                     "- %s: warmed up for %.0f s, until the CPU time per message stopped falling.\n",
                                     "- %s：预热 %.0f 秒，直到每条消息的 CPU 时间不再下降。\n")
@@ -240,8 +240,8 @@ final class ComparisonTables {
             case ComparisonMetricNames.FAILURES -> language.pick("Failed sends", "发送失败数");
             case ComparisonMetricNames.DRAIN_RATE -> language.pick("Messages read/s", "读取的消息数/秒");
             case ComparisonMetricNames.IO_WAIT -> language.pick("I/O wait, %", "I/O 等待，%");
-            case ComparisonMetricNames.OTHERS -> language.pick("Other load, %", "其他负载，%");
-            case ComparisonMetricNames.DISK -> language.pick("MB/s for each of three writers", "三个写入者各自的 MB/s");
+            case ComparisonMetricNames.EXTERNAL_CPU -> language.pick("Other load, %", "其他负载，%");
+            case ComparisonMetricNames.DISK_RATE -> language.pick("MB/s for each of three writers", "三个写入者各自的 MB/s");
             default -> throw new IllegalArgumentException("unknown figure " + figure);
         };
     }
@@ -251,8 +251,8 @@ final class ComparisonTables {
             case ComparisonMetricNames.RATE,
                     ComparisonMetricNames.DRAIN_RATE,
                     ComparisonMetricNames.FAILURES,
-                    ComparisonMetricNames.DISK -> format("%,.0f", value);
-            case ComparisonMetricNames.IO_WAIT, ComparisonMetricNames.OTHERS -> format("%.1f", value);
+                    ComparisonMetricNames.DISK_RATE -> format("%,.0f", value);
+            case ComparisonMetricNames.IO_WAIT, ComparisonMetricNames.EXTERNAL_CPU -> format("%.1f", value);
             default -> format(value < 10 ? "%.2f" : "%,.1f", value);
         };
     }

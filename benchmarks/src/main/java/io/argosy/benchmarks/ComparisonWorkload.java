@@ -4,9 +4,9 @@ import static io.argosy.benchmarks.ComparisonMetricNames.CLIENT_CPU;
 import static io.argosy.benchmarks.ComparisonMetricNames.CPU;
 import static io.argosy.benchmarks.ComparisonMetricNames.DEFERRED_CPU;
 import static io.argosy.benchmarks.ComparisonMetricNames.DRAIN_RATE;
+import static io.argosy.benchmarks.ComparisonMetricNames.EXTERNAL_CPU;
 import static io.argosy.benchmarks.ComparisonMetricNames.FAILURES;
 import static io.argosy.benchmarks.ComparisonMetricNames.IO_WAIT;
-import static io.argosy.benchmarks.ComparisonMetricNames.OTHERS;
 import static io.argosy.benchmarks.ComparisonMetricNames.P50;
 import static io.argosy.benchmarks.ComparisonMetricNames.P99;
 import static io.argosy.benchmarks.ComparisonMetricNames.RATE;
@@ -27,17 +27,17 @@ enum ComparisonWorkload {
 
     private final String reference;
 
-    ComparisonWorkload(String reference) {
-        this.reference = reference;
+    ComparisonWorkload(String referenceSystem) {
+        this.reference = referenceSystem;
     }
 
     /** Returns the system that Argosy is compared with. */
-    String reference() {
+    String referenceSystem() {
         return reference;
     }
 
     /** Returns the metrics that the summary table shows. */
-    List<String> headline() {
+    List<String> summaryMetrics() {
         return switch (this) {
             case THROUGHPUT_1K, THROUGHPUT_100, MANY_QUEUES, SINGLE_SENDS -> List.of(RATE, CPU);
             case LATENCY -> List.of(P99);
@@ -54,11 +54,11 @@ enum ComparisonWorkload {
     List<String> columns() {
         return switch (this) {
             case THROUGHPUT_1K, THROUGHPUT_100, MANY_QUEUES, SINGLE_SENDS ->
-                List.of(RATE, CPU, CLIENT_CPU, DEFERRED_CPU, FAILURES, IO_WAIT, OTHERS);
-            case LATENCY -> List.of(P99, P50, RATE, CPU, FAILURES, IO_WAIT, OTHERS);
-            case DRAIN -> List.of(RATE, CPU, CLIENT_CPU, IO_WAIT, OTHERS);
-            case LATENCY_DURING_DRAIN -> List.of(P99, P50, RATE, DRAIN_RATE, FAILURES, IO_WAIT, OTHERS);
-            case DISK -> List.of(ComparisonMetricNames.DISK);
+                List.of(RATE, CPU, CLIENT_CPU, DEFERRED_CPU, FAILURES, IO_WAIT, EXTERNAL_CPU);
+            case LATENCY -> List.of(P99, P50, RATE, CPU, FAILURES, IO_WAIT, EXTERNAL_CPU);
+            case DRAIN -> List.of(RATE, CPU, CLIENT_CPU, IO_WAIT, EXTERNAL_CPU);
+            case LATENCY_DURING_DRAIN -> List.of(P99, P50, RATE, DRAIN_RATE, FAILURES, IO_WAIT, EXTERNAL_CPU);
+            case DISK -> List.of(ComparisonMetricNames.DISK_RATE);
         };
     }
 }

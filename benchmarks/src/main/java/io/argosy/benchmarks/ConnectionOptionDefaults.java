@@ -25,16 +25,19 @@ public interface ConnectionOptionDefaults {
      * variables.
      */
     static ConnectionOptionDefaults ofCommand(CommandSpec command) {
-        return command.root().userObject() instanceof Source source ? source.defaultsOf(command) : in(System.getenv());
+        return command.root().userObject() instanceof Source source
+                ? source.defaultsOf(command)
+                : fromEnvironment(System.getenv());
     }
 
     /** Returns defaults that come from environment variables. A blank variable is treated as unset. */
-    static ConnectionOptionDefaults in(Map<String, String> environment) {
-        return option -> Optional.ofNullable(environment.get(variable(option))).filter(text -> !text.isBlank());
+    static ConnectionOptionDefaults fromEnvironment(Map<String, String> environment) {
+        return option ->
+                Optional.ofNullable(environment.get(variableName(option))).filter(text -> !text.isBlank());
     }
 
     /** Returns an option's environment variable, such as {@code ARGOSY_SECRET_FILE} for {@code secret-file}. */
-    static String variable(String option) {
+    static String variableName(String option) {
         return "ARGOSY_" + option.toUpperCase(Locale.ROOT).replace('-', '_');
     }
 
@@ -42,7 +45,7 @@ public interface ConnectionOptionDefaults {
      * Returns the option's value on the command line, before or after the subcommand, or empty if it is missing or
      * blank.
      */
-    static Optional<String> given(CommandSpec command, String option) {
+    static Optional<String> commandLineValue(CommandSpec command, String option) {
         return valueIn(command, option).or(() -> valueIn(command.root(), option));
     }
 

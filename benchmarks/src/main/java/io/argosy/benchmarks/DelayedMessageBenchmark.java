@@ -57,7 +57,7 @@ final class DelayedMessageBenchmark {
             Instant month = Instant.now().plus(MONTH);
             result.with(
                     "waitingPerSecond", fill(shape.pendingCount, i -> sendDelayed(producer, topic, shape, i, month)));
-            result.with("halfPerSecond", fill(shape.halfCount, i -> half(producer, topic, shape, i)));
+            result.with("halfPerSecond", fill(shape.halfCount, i -> sendHalfMessage(producer, topic, shape, i)));
             producer.send(Message.of(topic, new byte[shape.sizeBytes])); // The first message auto-creates the topic.
             try (PullConsumer consumer = client.pullConsumer("bench-delay").build()) {
                 client.queues(topic).forEach(queue -> consumer.assign(queue, consumer.endOffset(queue)));
@@ -110,7 +110,8 @@ final class DelayedMessageBenchmark {
                 Message.builder(topic, body(shape, number, due)).deliverAt(due).build());
     }
 
-    private static CompletableFuture<?> half(Producer producer, String topic, DelayWorkload shape, int number) {
+    private static CompletableFuture<?> sendHalfMessage(
+            Producer producer, String topic, DelayWorkload shape, int number) {
         return producer.sendInTransactionAsync(Message.of(topic, body(shape, number, Instant.EPOCH)));
     }
 

@@ -27,7 +27,7 @@ final class DiskWriteBenchmark {
 
     private static final int WRITERS = 3;
     private static final long SEGMENT_BYTES = 256L << 20;
-    private static final Duration TIME = Duration.ofSeconds(8);
+    private static final Duration RUN_DURATION = Duration.ofSeconds(8);
 
     private DiskWriteBenchmark() {}
 
@@ -47,7 +47,7 @@ final class DiskWriteBenchmark {
     }
 
     static DiskResult measure(Path directory, int batchBytes) throws Exception {
-        return measure(directory, batchBytes, WRITERS, WriteMode.WRITTEN_BEFORE, TIME);
+        return measure(directory, batchBytes, WRITERS, WriteMode.WRITTEN_BEFORE, RUN_DURATION);
     }
 
     /** Whether the benchmark overwrites disk blocks that are already allocated, or appends new ones. */

@@ -21,7 +21,7 @@ final class EndToEndLatencyBenchmark {
      * Returns the body of the initial message, which is sent only to auto-create a topic. Like all other bodies, it
      * starts with a send timestamp, because a consumer may receive this message and compute its latency.
      */
-    private static byte[] first(int bodyBytes) {
+    private static byte[] firstMessageBody(int bodyBytes) {
         return ByteBuffer.allocate(bodyBytes).putLong(System.nanoTime()).array();
     }
 
@@ -29,23 +29,23 @@ final class EndToEndLatencyBenchmark {
         context.create(profile.target());
         LoadStatistics sent = new LoadStatistics();
         LoadStatistics received = new LoadStatistics();
-        Consumer<ByteBuffer> receiver = body -> received.doneSince(body.getLong(body.position()));
+        Consumer<ByteBuffer> receiver = body -> received.recordCompletion(body.getLong(body.position()));
         try (Sender sender = context.driver().sender()) {
             // Send one message to each topic before the consumers start. This auto-creates the topics if the driver
             // could not create them.
             for (String topic : profile.target().topics()) {
-                sender.sendAndWait(topic, first(profile.bodyBytes()));
+                sender.sendAndWait(topic, firstMessageBody(profile.bodyBytes()));
             }
             Closeable consumer = context.consume(profile.target(), false, receiver);
-            LoadGenerator load = LoadGenerator.start(profile.withStamps(), List.of(sender), sent);
+            LoadGenerator load = LoadGenerator.start(profile.withTimestamps(), List.of(sender), sent);
             try {
                 // Wait for the consumers, because a consumer group can take seconds to form and that delay must not be
                 // measured as latency.
                 double deadline = System.nanoTime() + ATTACH_SECONDS_MAX * 1e9;
-                while (received.doneCount() == 0 && System.nanoTime() < deadline) {
+                while (received.completedCount() == 0 && System.nanoTime() < deadline) {
                     DeadlineSleeper.seconds(0.1);
                 }
-                BenchmarkContext.Measured measured = context.measure(received);
+                BenchmarkContext.LoadMeasurement measured = context.measure(received);
                 BenchmarkResult result = new BenchmarkResult()
                         .with(measured.slices(), profile.bodyBytes())
                         .with(measured.latencies());

@@ -21,7 +21,7 @@ final class FailoverBenchmark {
     private static final int BODY_BYTES = 32;
     private static final double CALM_SECONDS = 6;
     /** An outage is over once acknowledgments have arrived for this many consecutive seconds. */
-    private static final int GOOD_SECONDS = 5;
+    private static final int RECOVERED_SECONDS = 5;
 
     private static final double OUTAGE_SECONDS_MAX = 120;
     private static final double REJOIN_SECONDS = 15;
@@ -55,7 +55,7 @@ final class FailoverBenchmark {
                 int leader = context.driver().leader(topic);
                 gaps.reset();
                 control.run("kill", Integer.toString(leader));
-                awaitAcknowledgements(GOOD_SECONDS);
+                awaitAcknowledgements(RECOVERED_SECONDS);
                 double millis = gaps.longestNanos() / 1e6;
                 gapsMillis.add(millis);
                 context.printProgress("kill %d: node %d, longest gap %,.0f ms", kill, leader, millis);
@@ -78,20 +78,20 @@ final class FailoverBenchmark {
         for (int number = 0; !finished; number++) {
             byte[] body = new byte[BODY_BYTES];
             ByteBuffer.wrap(body).putLong(number);
-            while (!finished && !sent(sender, topic, body)) {
+            while (!finished && !trySend(sender, topic, body)) {
                 DeadlineSleeper.seconds(0.005);
             }
             if (finished) {
                 return;
             }
-            gaps.acknowledged(System.nanoTime());
+            gaps.onAck(System.nanoTime());
             synchronized (acknowledged) {
                 acknowledged.set(number);
             }
         }
     }
 
-    private boolean sent(Sender sender, String topic, byte[] body) {
+    private boolean trySend(Sender sender, String topic, byte[] body) {
         try {
             sender.sendAndWait(topic, body);
             return true;

@@ -56,10 +56,10 @@ final class GrpcLoopbackBenchmark {
             // The server counts the bytes, so the client has no use for the response.
             call.start(new ClientCall.Listener<>() {}, new Metadata());
             call.request(1);
-            pump(call, Duration.ofSeconds(2));
+            sendUnthrottled(call, Duration.ofSeconds(2));
             long before = received.get();
             long startNanos = System.nanoTime();
-            pump(call, time);
+            sendUnthrottled(call, time);
             double rate = (received.get() - before) / ((System.nanoTime() - startNanos) / 1e9);
             call.halfClose();
             return rate;
@@ -88,7 +88,7 @@ final class GrpcLoopbackBenchmark {
     }
 
     /** Sends as fast as flow control allows, for the given time. */
-    private static void pump(ClientCall<byte[], byte[]> call, Duration time) {
+    private static void sendUnthrottled(ClientCall<byte[], byte[]> call, Duration time) {
         byte[] message = new byte[STREAM_MESSAGE_BYTES];
         long endNanos = System.nanoTime() + time.toNanos();
         while (System.nanoTime() - endNanos < 0) {

@@ -31,11 +31,11 @@ final class IdleUsageBenchmark {
 
     /** Measures the servers' resource use without sending anything. */
     BenchmarkResult measure() {
-        BenchmarkContext.Measured measured = context.measureWarm(new LoadStatistics());
+        BenchmarkContext.LoadMeasurement measured = context.measureAfterWarmUp(new LoadStatistics());
         BenchmarkResult result = new BenchmarkResult()
                 .with(measured.slices(), 0)
                 .withMemory(context.meter().residentMebibytes());
         IntervalMeasurements total = measured.slices().total();
-        return result.with("cpuPercentOfACore", 100 * total.serversTotal() / total.seconds());
+        return result.with("cpuPercentOfACore", 100 * total.totalServerCpu() / total.seconds());
     }
 }

@@ -36,17 +36,17 @@ record IntervalMeasurements(
         return messages / seconds;
     }
 
-    double serversTotal() {
+    double totalServerCpu() {
         return servers.values().stream().mapToDouble(Double::doubleValue).sum();
     }
 
     /** Returns the share of the machine's CPU that other processes and virtual machines used. */
-    double othersShare() {
+    double externalCpuShare() {
         return (others + stolen) / (seconds * processors);
     }
 
-    boolean quiet() {
-        return othersShare() <= OTHERS_SHARE_MAX;
+    boolean isUndisturbed() {
+        return externalCpuShare() <= OTHERS_SHARE_MAX;
     }
 
     IntervalMeasurements plus(IntervalMeasurements other) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Sends messages to a system from background threads until it is stopped or reaches its message limit. */
 final class LoadGenerator {
 
-    private static final int BODIES = 64;
+    private static final int BODY_COUNT = 64;
     private static final Duration END_MAX = Duration.ofSeconds(60);
     /**
      * If messages are due at intervals shorter than this, the sending thread oversleeps by this time and then sends all
@@ -31,7 +31,7 @@ final class LoadGenerator {
      * @param ratePerSecond the send rate, or 0 for maximum speed
      * @param threads the number of sending threads, which share the rate equally
      * @param inFlight the maximum number of unacknowledged messages, or 0 for the client's own limit
-     * @param stamped whether each body starts with its scheduled send time
+     * @param timestamped whether each body starts with its scheduled send time
      * @param limit the total number of messages, or 0 for no limit
      */
     record LoadProfile(
@@ -40,7 +40,7 @@ final class LoadGenerator {
             double ratePerSecond,
             int threads,
             int inFlight,
-            boolean stamped,
+            boolean timestamped,
             long limit) {
 
         static LoadProfile unthrottled(SendTargetSelector target, int bodyBytes, int threads, int inFlight) {
@@ -51,21 +51,21 @@ final class LoadGenerator {
             return new LoadProfile(target, bodyBytes, ratePerSecond, 1, 0, false, 0);
         }
 
-        LoadProfile withStamps() {
+        LoadProfile withTimestamps() {
             return new LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, true, limit);
         }
 
         LoadProfile withLimit(long messages) {
-            return new LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, stamped, messages);
+            return new LoadProfile(target, bodyBytes, ratePerSecond, threads, inFlight, timestamped, messages);
         }
     }
 
     private final LoadProfile profile;
     private final List<Sender> senders;
     private final LoadStatistics counters;
-    private final byte[][] bodies = new byte[BODIES][];
+    private final byte[][] bodies = new byte[BODY_COUNT][];
     private final Optional<Semaphore> inFlightPermits;
-    private final AtomicLong next = new AtomicLong();
+    private final AtomicLong nextSequence = new AtomicLong();
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopped;
     private volatile boolean finishing;
@@ -76,7 +76,7 @@ final class LoadGenerator {
         this.counters = counters;
         this.inFlightPermits = profile.inFlight > 1 ? Optional.of(new Semaphore(profile.inFlight)) : Optional.empty();
         Random random = new Random(1);
-        for (int i = 0; i < BODIES; i++) {
+        for (int i = 0; i < BODY_COUNT; i++) {
             bodies[i] = new byte[profile.bodyBytes];
             random.nextBytes(bodies[i]);
         }
@@ -99,9 +99,9 @@ final class LoadGenerator {
         Sender sender = senders.get(thread % senders.size());
         try {
             if (profile.ratePerSecond > 0) {
-                paced(sender, thread);
+                sendAtFixedRate(sender, thread);
             } else if (profile.inFlight == 1) {
-                oneByOne(sender);
+                sendSequentially(sender);
             } else {
                 sendUnthrottled(sender);
             }
@@ -122,7 +122,9 @@ final class LoadGenerator {
                 }
             }
         };
-        for (long number = next.getAndIncrement(); !isFinished(number); number = next.getAndIncrement()) {
+        for (long number = nextSequence.getAndIncrement();
+                !isFinished(number);
+                number = nextSequence.getAndIncrement()) {
             if (inFlightPermits.isPresent()) {
                 inFlightPermits.get().acquire();
             }
@@ -130,12 +132,14 @@ final class LoadGenerator {
         }
     }
 
-    private void oneByOne(Sender sender) throws InterruptedException {
-        for (long number = next.getAndIncrement(); !isFinished(number); number = next.getAndIncrement()) {
+    private void sendSequentially(Sender sender) throws InterruptedException {
+        for (long number = nextSequence.getAndIncrement();
+                !isFinished(number);
+                number = nextSequence.getAndIncrement()) {
             long startNanos = System.nanoTime();
             try {
                 sender.sendAndWait(profile.target.topic(number), body(number, startNanos));
-                counters.doneSince(startNanos);
+                counters.recordCompletion(startNanos);
             } catch (InterruptedException e) {
                 throw e;
             } catch (Exception e) {
@@ -150,7 +154,7 @@ final class LoadGenerator {
      * Sends on a fixed schedule (open loop). Latency is measured from the scheduled time, so that it includes queueing
      * delay.
      */
-    private void paced(Sender sender, int thread) throws InterruptedException {
+    private void sendAtFixedRate(Sender sender, int thread) throws InterruptedException {
         double periodNanos = TimeUnit.SECONDS.toNanos(1) * profile.threads / profile.ratePerSecond;
         long startNanos = System.nanoTime() + (long) (periodNanos * thread / profile.threads);
         for (long i = 0; !stopped; i++) {
@@ -158,13 +162,13 @@ final class LoadGenerator {
             for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {
                 LockSupport.parkNanos(periodNanos < BURST_NANOS ? left + BURST_NANOS : left);
             }
-            long number = next.getAndIncrement();
+            long number = nextSequence.getAndIncrement();
             if (isFinished(number)) {
                 return;
             }
             submit(sender, number, body(number, dueNanos), (messages, failure) -> {
                 if (failure == null) {
-                    counters.doneSince(dueNanos);
+                    counters.recordCompletion(dueNanos);
                 } else if (!stopped) {
                     counters.failed(messages, failure);
                 }
@@ -190,8 +194,8 @@ final class LoadGenerator {
     }
 
     private byte[] body(long number, long dueNanos) {
-        byte[] body = bodies[(int) (number % BODIES)];
-        if (!profile.stamped) {
+        byte[] body = bodies[(int) (number % BODY_COUNT)];
+        if (!profile.timestamped) {
             return body;
         }
         byte[] stamped = body.clone();
@@ -220,7 +224,7 @@ final class LoadGenerator {
 
     /** Throws if no message was acknowledged, because the results would be meaningless. */
     void requireAcknowledged() throws Exception {
-        if (counters.doneCount() == 0) {
+        if (counters.completedCount() == 0) {
             // Asynchronous sends can take a long time to fail, so send one message synchronously to throw the
             // underlying error.
             senders.get(0).sendAndWait(profile.target.topic(0), body(0, System.nanoTime()));

@@ -16,7 +16,7 @@ final class LoadStatistics {
     private final LongAdder failed = new LongAdder();
     private final AtomicReference<@Nullable Throwable> firstFailure = new AtomicReference<>();
     private final Recorder latencies = new Recorder(3);
-    private @Nullable Histogram recycled;
+    private @Nullable Histogram recycledHistogram;
 
     void done(int messages) {
         done.add(messages);
@@ -25,7 +25,7 @@ final class LoadStatistics {
     /**
      * Counts one message, and records its latency from {@code dueNanos}, the time at which it was scheduled to be sent.
      */
-    void doneSince(long dueNanos) {
+    void recordCompletion(long dueNanos) {
         done.increment();
         latencies.recordValue(Math.max(0, System.nanoTime() - dueNanos));
     }
@@ -35,7 +35,7 @@ final class LoadStatistics {
         firstFailure.compareAndSet(null, failure);
     }
 
-    long doneCount() {
+    long completedCount() {
         return done.sum();
     }
 
@@ -51,8 +51,8 @@ final class LoadStatistics {
      * Returns the latencies recorded since the last call, in nanoseconds. The histogram is valid until the next call.
      */
     Histogram takeLatencies() {
-        Histogram taken = latencies.getIntervalHistogram(recycled);
-        recycled = taken;
+        Histogram taken = latencies.getIntervalHistogram(recycledHistogram);
+        recycledHistogram = taken;
         return taken;
     }
 }

@@ -21,7 +21,7 @@ import org.HdrHistogram.Histogram;
  */
 final class LoadWorker {
 
-    private static final Duration STALL_MAX = Duration.ofSeconds(20);
+    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(20);
     private static final int CONNECT_ATTEMPTS = 10;
     private static final double POLL_SECONDS = 0.005;
     /**
@@ -99,12 +99,12 @@ final class LoadWorker {
         LoadStatistics counters = new LoadStatistics();
         LoadGenerator load = LoadGenerator.start(workload.profile(), List.of(sender(workload)), counters);
         try {
-            activity.runUntil(after(request.leadInSeconds()));
+            activity.runUntil(deadlineAfter(request.leadInSeconds()));
             counters.takeLatencies();
-            long before = counters.doneCount();
+            long before = counters.completedCount();
             Window window = new Window();
-            long drained = activity.runUntil(after(request.seconds()));
-            long acknowledged = counters.doneCount() - before;
+            long drained = activity.runUntil(deadlineAfter(request.seconds()));
+            long acknowledged = counters.completedCount() - before;
             Histogram latencies = counters.takeLatencies();
             Map<String, Double> figures = window.end(acknowledged);
             // Wait for the sends that are still in flight, so that their timeouts are counted here and they do not slow
@@ -117,7 +117,7 @@ final class LoadWorker {
             if (drained > 0) {
                 figures.put(ComparisonMetricNames.DRAIN_RATE, drained / window.seconds);
             }
-            figures.put(ComparisonMetricNames.MESSAGES, (double) counters.doneCount());
+            figures.put(ComparisonMetricNames.MESSAGES, (double) counters.completedCount());
             figures.put(ComparisonMetricNames.FAILURES, (double) counters.failedCount());
             return figures;
         } finally {
@@ -131,8 +131,8 @@ final class LoadWorker {
         LoadStatistics counters = new LoadStatistics();
         LoadGenerator.start(workload.profile().withLimit(messages), List.of(sender(workload)), counters)
                 .awaitLimit();
-        backlog = Optional.of(new Backlog(driver(workload), workload.topic(), counters.doneCount()));
-        return Map.of(ComparisonMetricNames.MESSAGES, (double) counters.doneCount());
+        backlog = Optional.of(new Backlog(driver(workload), workload.topic(), counters.completedCount()));
+        return Map.of(ComparisonMetricNames.MESSAGES, (double) counters.completedCount());
     }
 
     /**
@@ -178,7 +178,7 @@ final class LoadWorker {
             if (now > seen) {
                 seen = now;
                 progressNanos = System.nanoTime();
-            } else if (System.nanoTime() - progressNanos > STALL_MAX.toNanos()) {
+            } else if (System.nanoTime() - progressNanos > STALL_TIMEOUT.toNanos()) {
                 throw new IllegalStateException("the consumer stalled after " + seen + " of " + count + " messages");
             }
         }
@@ -227,7 +227,7 @@ final class LoadWorker {
         return sender;
     }
 
-    private static long after(double seconds) {
+    private static long deadlineAfter(double seconds) {
         return System.nanoTime() + (long) (seconds * 1e9);
     }
 
@@ -235,7 +235,7 @@ final class LoadWorker {
     private final class Window {
         private final ProcStatReader proc = ProcStatReader.ofThisMachine();
         private final double ioWaitBefore = proc.ioWait();
-        private final ResourceUsageMeter.OpenInterval interval = meter.begin();
+        private final ResourceUsageMeter.OpenInterval interval = meter.startInterval();
         private double seconds;
 
         Map<String, Double> end(long messages) {
@@ -247,9 +247,9 @@ final class LoadWorker {
             Map<String, Double> figures = new TreeMap<>();
             figures.put(ComparisonMetricNames.SECONDS, seconds);
             figures.put(ComparisonMetricNames.RATE, slice.rate());
-            figures.put(ComparisonMetricNames.CPU, (slice.client() + slice.serversTotal()) * 1e6 / messages);
+            figures.put(ComparisonMetricNames.CPU, (slice.client() + slice.totalServerCpu()) * 1e6 / messages);
             figures.put(ComparisonMetricNames.CLIENT_CPU, slice.client() * 1e6 / messages);
-            figures.put(ComparisonMetricNames.OTHERS, slice.othersShare() * 100);
+            figures.put(ComparisonMetricNames.EXTERNAL_CPU, slice.externalCpuShare() * 100);
             figures.put(
                     ComparisonMetricNames.IO_WAIT,
                     (proc.ioWait() - ioWaitBefore) * 100 / (seconds * slice.processors()));

@@ -19,22 +19,22 @@ final class LoadWorkerCommand extends BaseBenchmarkCommand {
      * The prefix of an output line with results as JSON. It is needed because client libraries also write to standard
      * output.
      */
-    static final String RESULT = "@result ";
+    static final String RESULT_PREFIX = "@result ";
     /** The prefix of an output line with the reason why a request failed. */
-    static final String ERROR = "@error ";
+    static final String ERROR_PREFIX = "@error ";
 
     @Override
     public Integer call() throws IOException {
         ObjectMapper mapper = new ObjectMapper();
-        LoadWorker worker = new LoadWorker(bed::open, bed.meter());
+        LoadWorker worker = new LoadWorker(bed::openDriver, bed.meter());
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             try {
-                System.out.println(RESULT
+                System.out.println(RESULT_PREFIX
                         + mapper.writeValueAsString(worker.run(mapper.readValue(line, LoadWorkerRequest.class))));
             } catch (Exception e) {
                 e.printStackTrace(System.err);
-                System.out.println(ERROR + e.toString().replace('\n', ' '));
+                System.out.println(ERROR_PREFIX + e.toString().replace('\n', ' '));
             }
         }
         return 0;

@@ -17,12 +17,12 @@ import java.util.concurrent.TimeUnit;
 final class LoadWorkerProcess {
 
     private static final ObjectMapper MAPPER = new ObjectMapper();
-    private static final String EXITED = "the client process exited";
+    private static final String EXITED_MESSAGE = "the client process exited";
     /**
      * How much longer than its requested duration a benchmark step may take before the child process is killed. The
      * extra time covers work such as creating a topic or writing a backlog.
      */
-    private static final Duration GRACE = Duration.ofSeconds(75);
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(75);
 
     private final Process process;
     private final BlockingQueue<String> responses = new LinkedBlockingQueue<>();
@@ -37,13 +37,14 @@ final class LoadWorkerProcess {
     private void readResponses() {
         try (BufferedReader out = process.inputReader(UTF_8)) {
             for (String line = out.readLine(); line != null; line = out.readLine()) {
-                if (line.startsWith(LoadWorkerCommand.RESULT) || line.startsWith(LoadWorkerCommand.ERROR)) {
+                if (line.startsWith(LoadWorkerCommand.RESULT_PREFIX)
+                        || line.startsWith(LoadWorkerCommand.ERROR_PREFIX)) {
                     responses.add(line);
                 }
             }
-            responses.add(EXITED);
+            responses.add(EXITED_MESSAGE);
         } catch (IOException e) {
-            responses.add(EXITED + ": " + e);
+            responses.add(EXITED_MESSAGE + ": " + e);
         }
     }
 
@@ -56,17 +57,18 @@ final class LoadWorkerProcess {
     Map<String, Double> call(LoadWorkerRequest request) throws IOException, InterruptedException {
         process.getOutputStream().write((MAPPER.writeValueAsString(request) + "\n").getBytes(UTF_8));
         process.getOutputStream().flush();
-        long seconds = (long) (request.leadInSeconds() + request.seconds()) + GRACE.toSeconds();
+        long seconds = (long) (request.leadInSeconds() + request.seconds()) + GRACE_PERIOD.toSeconds();
         String response = responses.poll(seconds, TimeUnit.SECONDS);
-        if (response == null || response.startsWith(EXITED)) {
+        if (response == null || response.startsWith(EXITED_MESSAGE)) {
             kill();
             throw new IOException(response == null ? "the client did not respond within " + seconds + " s" : response);
         }
-        if (response.startsWith(LoadWorkerCommand.ERROR)) {
-            throw new IOException(response.substring(LoadWorkerCommand.ERROR.length()));
+        if (response.startsWith(LoadWorkerCommand.ERROR_PREFIX)) {
+            throw new IOException(response.substring(LoadWorkerCommand.ERROR_PREFIX.length()));
         }
         return MAPPER.readValue(
-                response.substring(LoadWorkerCommand.RESULT.length()), new TypeReference<TreeMap<String, Double>>() {});
+                response.substring(LoadWorkerCommand.RESULT_PREFIX.length()),
+                new TypeReference<TreeMap<String, Double>>() {});
     }
 
     boolean isAlive() {

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class LocalBenchmarkCluster implements ComparedSystem {
 
-    private static final Duration COMMAND_MAX = Duration.ofMinutes(2);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
     private static final double IDLE_CORES_MAX = 0.25;
     private static final double SAMPLE_SECONDS = 0.5;
     private static final long DATA_MIB_MAX =
@@ -46,7 +46,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     private final Setup setup;
     private final Duration settleMax;
     private final Map<String, LoadWorkerProcess> workers = new HashMap<>();
-    private final Set<Workload> warm = new HashSet<>();
+    private final Set<Workload> warmedWorkloads = new HashSet<>();
     private Optional<Process> suspender = Optional.empty();
     private boolean started;
 
@@ -104,11 +104,11 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     }
 
     @Override
-    public double settle() throws IOException, InterruptedException {
-        ResourceUsageMeter.OpenInterval stretch = new ResourceUsageMeter(Optional.of(setup.pids)).begin();
+    public double awaitIdle() throws IOException, InterruptedException {
+        ResourceUsageMeter.OpenInterval stretch = new ResourceUsageMeter(Optional.of(setup.pids)).startInterval();
         execute(command(List.of("sync", "--file-system", setup.pids.toString())));
         awaitIdleMachine();
-        return stretch.end(0, 0).serversTotal();
+        return stretch.end(0, 0).totalServerCpu();
     }
 
     private void awaitIdleMachine() {
@@ -116,16 +116,16 @@ final class LocalBenchmarkCluster implements ComparedSystem {
         long startNanos = System.nanoTime();
         double cores = Double.MAX_VALUE;
         while (cores > IDLE_CORES_MAX && System.nanoTime() - startNanos < settleMax.toNanos()) {
-            double before = proc.machine().busy() + proc.ioWait();
+            double before = proc.machineCpu().busySeconds() + proc.ioWait();
             DeadlineSleeper.seconds(SAMPLE_SECONDS);
-            cores = (proc.machine().busy() + proc.ioWait() - before) / SAMPLE_SECONDS;
+            cores = (proc.machineCpu().busySeconds() + proc.ioWait() - before) / SAMPLE_SECONDS;
         }
     }
 
     private LoadWorkerProcess worker(String driver) throws IOException {
         LoadWorkerProcess worker = workers.get(driver);
         if (worker == null || !worker.isAlive()) {
-            warm.removeIf(workload -> workload.driver().equals(driver));
+            warmedWorkloads.removeIf(workload -> workload.driver().equals(driver));
             // Only argosy.sh needs to be told which client library to use; the scripts for Kafka and RocketMQ choose
             // their own.
             boolean isForeignClient = setup.script.endsWith("argosy.sh") && !driver.equals("argosy");
@@ -148,12 +148,12 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     @Override
     public boolean isWarm(Workload workload) {
         LoadWorkerProcess worker = workers.get(workload.driver());
-        return worker != null && worker.isAlive() && warm.contains(workload);
+        return worker != null && worker.isAlive() && warmedWorkloads.contains(workload);
     }
 
     @Override
     public void markWarm(Workload workload) {
-        warm.add(workload);
+        warmedWorkloads.add(workload);
     }
 
     @Override
@@ -167,7 +167,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
             worker.kill();
         }
         workers.clear();
-        warm.clear();
+        warmedWorkloads.clear();
         execute(script("wipe"));
     }
 
@@ -184,7 +184,7 @@ final class LocalBenchmarkCluster implements ComparedSystem {
     }
 
     private void execute(ProcessBuilder command) throws IOException, InterruptedException {
-        execute(command.redirectOutput(Redirect.appendTo(setup.log.toFile())), COMMAND_MAX);
+        execute(command.redirectOutput(Redirect.appendTo(setup.log.toFile())), COMMAND_TIMEOUT);
     }
 
     private void execute(ProcessBuilder command, Duration timeout) throws IOException, InterruptedException {

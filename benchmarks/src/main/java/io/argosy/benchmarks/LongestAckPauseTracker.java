@@ -3,17 +3,17 @@ package io.argosy.benchmarks;
 /** Tracks the longest gap between two consecutive acknowledgments. Thread-safe. */
 final class LongestAckPauseTracker {
 
-    private long lastNanos;
+    private long lastAckNanos;
     private boolean hasAck;
     private long longestNanos;
     private long count;
 
-    synchronized void acknowledged(long nowNanos) {
+    synchronized void onAck(long nowNanos) {
         if (hasAck) {
-            longestNanos = Math.max(longestNanos, nowNanos - lastNanos);
+            longestNanos = Math.max(longestNanos, nowNanos - lastAckNanos);
         }
         hasAck = true;
-        lastNanos = nowNanos;
+        lastAckNanos = nowNanos;
         count++;
     }
 

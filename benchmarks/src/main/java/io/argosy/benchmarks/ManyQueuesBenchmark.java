@@ -28,7 +28,7 @@ final class ManyQueuesBenchmark {
         BenchmarkResult idle = new IdleUsageBenchmark(context).measure();
 
         LoadStatistics sent = new LoadStatistics();
-        BenchmarkContext.Measured measured = context.measure(paced, sent);
+        BenchmarkContext.LoadMeasurement measured = context.measure(paced, sent);
         BenchmarkResult result =
                 new BenchmarkResult().with(measured.slices(), paced.bodyBytes()).with(measured.latencies());
         sent.firstFailure().ifPresent(failure -> context.printProgress("first failure: %s", failure));
@@ -39,19 +39,20 @@ final class ManyQueuesBenchmark {
                 context.printProgress("as fast as possible");
                 result.with(
                         "peakPerSecond",
-                        context.measureWarm(counters).slices().total().rate());
+                        context.measureAfterWarmUp(counters).slices().total().rate());
             } finally {
                 load.stop();
             }
         }
         Map<String, Double> resident = context.meter().residentMebibytes();
-        result.withMemory(resident).withLargest("residentMaxMiB", resident);
+        result.withMemory(resident).withLargestMemory("residentMaxMiB", resident);
         result.with("createSeconds", createSeconds);
         result.with("idlePercentOfACore", idle.metrics.getOrDefault("cpuPercentOfACore", 0.0));
         result.with("idleResidentMiB", idle.metrics.getOrDefault("residentMiB", 0.0));
         if (context.control().isPresent()) {
             result.with("restartMillis", restart(context.control().get(), target));
-            result.withLargest("residentAfterRestartMaxMiB", context.meter().residentMebibytes());
+            result.withLargestMemory(
+                    "residentAfterRestartMaxMiB", context.meter().residentMebibytes());
         }
         return result;
     }

@@ -9,23 +9,24 @@ import java.util.List;
  */
 final class MeasurementSeries {
 
-    private final List<IntervalMeasurements> all = new ArrayList<>();
+    private final List<IntervalMeasurements> intervals = new ArrayList<>();
 
     void add(IntervalMeasurements slice) {
-        all.add(slice);
+        intervals.add(slice);
     }
 
     int count() {
-        return all.size();
+        return intervals.size();
     }
 
     int quietCount() {
-        return (int) all.stream().filter(IntervalMeasurements::quiet).count();
+        return (int)
+                intervals.stream().filter(IntervalMeasurements::isUndisturbed).count();
     }
 
     double quietSeconds() {
-        return all.stream()
-                .filter(IntervalMeasurements::quiet)
+        return intervals.stream()
+                .filter(IntervalMeasurements::isUndisturbed)
                 .mapToDouble(IntervalMeasurements::seconds)
                 .sum();
     }
@@ -34,12 +35,14 @@ final class MeasurementSeries {
      * Returns whether at least one measurement interval was quiet, meaning that unrelated processes used little CPU
      * during it.
      */
-    boolean quiet() {
+    boolean hasQuietInterval() {
         return quietCount() > 0;
     }
 
-    List<IntervalMeasurements> counted() {
-        return quiet() ? all.stream().filter(IntervalMeasurements::quiet).toList() : List.copyOf(all);
+    List<IntervalMeasurements> countedIntervals() {
+        return hasQuietInterval()
+                ? intervals.stream().filter(IntervalMeasurements::isUndisturbed).toList()
+                : List.copyOf(intervals);
     }
 
     /**
@@ -47,7 +50,7 @@ final class MeasurementSeries {
      * every one was disturbed.
      */
     IntervalMeasurements total() {
-        return counted().stream()
+        return countedIntervals().stream()
                 .reduce(IntervalMeasurements::plus)
                 .orElseThrow(() -> new IllegalStateException("nothing measured"));
     }
@@ -57,6 +60,6 @@ final class MeasurementSeries {
      * result because other processes disturbed them.
      */
     long failures() {
-        return all.stream().mapToLong(IntervalMeasurements::failures).sum();
+        return intervals.stream().mapToLong(IntervalMeasurements::failures).sum();
     }
 }

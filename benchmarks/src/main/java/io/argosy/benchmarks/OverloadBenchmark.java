@@ -39,7 +39,7 @@ final class OverloadBenchmark {
                 new LoadGenerator.LoadProfile(target, peakShape.bodyBytes(), peak * factor, producers, 0, false, 0),
                 senders,
                 counters);
-        BenchmarkContext.Measured measured;
+        BenchmarkContext.LoadMeasurement measured;
         try {
             measured = context.measure(counters);
         } finally {
@@ -58,7 +58,7 @@ final class OverloadBenchmark {
         result.with("goodputShare", total.rate() / peak);
         result.with("refusedRetryable", retryable.doubleValue());
         result.with("refusedForGood", permanently.doubleValue());
-        return result.withMemory(resident).withLargest("residentMaxMiB", resident);
+        return result.withMemory(resident).withLargestMemory("residentMaxMiB", resident);
     }
 
     private Sender countingErrors(Sender sender, Driver driver, LongAdder retryable, LongAdder permanently) {

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 final class ProcStatReader {
 
     private static final double TICKS_PER_SECOND = 100;
-    private static final long KTHREADD = 2;
+    private static final long KTHREADD_PID = 2;
     private static final int IO_WAIT_FIELD = 5;
     private static final int STEAL_FIELD = 8;
 
@@ -32,17 +32,17 @@ final class ProcStatReader {
     /**
      * The machine's cumulative CPU seconds.
      *
-     * @param busy the sum of the CPU time of all processes. The kernel's machine-wide total is not used, because it is
+     * @param busySeconds the sum of the CPU time of all processes. The kernel's machine-wide total is not used, because it is
      *     sampled at timer ticks and overcounts load that coincides with them. Kernel threads are excluded, because
      *     work such as writeback cannot be attributed to one process
-     * @param stolen the steal time, which the host gave to other virtual machines
+     * @param stealSeconds the steal time, which the host gave to other virtual machines
      */
-    record Machine(double busy, double stolen) {}
+    record Machine(double busySeconds, double stealSeconds) {}
 
-    Machine machine() {
+    Machine machineCpu() {
         double busy = processes().stream()
-                .filter(process -> process.parent != KTHREADD)
-                .mapToDouble(Cpu::withChildren)
+                .filter(process -> process.parentPid != KTHREADD_PID)
+                .mapToDouble(Cpu::secondsWithChildren)
                 .sum();
         return new Machine(busy, total(STEAL_FIELD));
     }
@@ -63,7 +63,7 @@ final class ProcStatReader {
     /** Returns the CPU seconds of a process, or empty if it has exited. */
     OptionalDouble process(long pid) {
         return read(proc.resolve(Long.toString(pid)))
-                .map(process -> OptionalDouble.of(process.own))
+                .map(process -> OptionalDouble.of(process.ownSeconds))
                 .orElseGet(OptionalDouble::empty);
     }
 
@@ -114,9 +114,9 @@ final class ProcStatReader {
     /**
      * The CPU seconds of a process.
      *
-     * @param withChildren the total including its terminated children
+     * @param secondsWithChildren the total including its terminated children
      */
-    private record Cpu(long parent, double own, double withChildren) {}
+    private record Cpu(long parentPid, double ownSeconds, double secondsWithChildren) {}
 
     private List<Cpu> processes() {
         List<Cpu> processes = new ArrayList<>();

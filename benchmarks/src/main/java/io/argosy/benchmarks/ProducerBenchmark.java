@@ -32,14 +32,14 @@ final class ProducerBenchmark {
             for (int i = 0; i < producers; i++) {
                 senders.add(context.driver().sender());
             }
-            BenchmarkContext.Measured measured;
+            BenchmarkContext.LoadMeasurement measured;
             Optional<LogWrites> before;
             Optional<LogWrites> after;
             LoadGenerator load = LoadGenerator.start(profile, senders, counters);
             try {
                 context.warmUp();
                 before = context.driver().logWrites();
-                measured = context.measureWarm(counters);
+                measured = context.measureAfterWarmUp(counters);
                 after = context.driver().logWrites();
             } finally {
                 load.stop();

@@ -43,8 +43,8 @@ final class ReserveBenchmarkCommand implements Callable<Integer> {
                                     options.roundsOr(8),
                                     options.scale())
                             .run();
-                case LATENCY -> pool.latency(options.megabytesPerSecondOr(40), options.roundsOr(4));
-                case MEMORY -> pool.memory();
+                case LATENCY -> pool.measureLatency(options.megabytesPerSecondOr(40), options.roundsOr(4));
+                case MEMORY -> pool.measureMemory();
             }
         }
         return 0;

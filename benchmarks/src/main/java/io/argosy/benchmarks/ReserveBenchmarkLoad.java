@@ -14,7 +14,7 @@ final class ReserveBenchmarkLoad implements AutoCloseable {
 
     static final int BODY_BYTES = 1024;
 
-    private static final String FLOOD = "flood";
+    private static final String FLOOD_TOPIC = "flood";
     private static final int QUEUES = 4;
 
     /** The quiet topic gets one of this many messages, so that a full pool spans most of the log. */
@@ -25,15 +25,15 @@ final class ReserveBenchmarkLoad implements AutoCloseable {
     private final Driver driver;
     private final Driver.Sender sender;
     private final LoadGenerator generator;
-    private volatile String quietTopic = FLOOD;
+    private volatile String quietTopic = FLOOD_TOPIC;
 
     ReserveBenchmarkLoad(ScriptedCluster cluster, double megabytesPerSecond) throws Exception {
         driver = cluster.openDriver();
-        createTopic(FLOOD);
+        createTopic(FLOOD_TOPIC);
         sender = new DivertingSender(driver.sender());
         generator = LoadGenerator.start(
                 LoadGenerator.LoadProfile.paced(
-                        SendTargetSelector.of(FLOOD, QUEUES), BODY_BYTES, megabytesPerSecond * 1e6 / BODY_BYTES),
+                        SendTargetSelector.of(FLOOD_TOPIC, QUEUES), BODY_BYTES, megabytesPerSecond * 1e6 / BODY_BYTES),
                 List.of(sender),
                 statistics);
     }
@@ -43,7 +43,7 @@ final class ReserveBenchmarkLoad implements AutoCloseable {
     }
 
     /** Starts to send bodies of this total size to the topic. */
-    void divert(String topic, long bytes) {
+    void divertToTopic(String topic, long bytes) {
         quietTopic = topic;
         quietMessagesLeft.set(bytes / BODY_BYTES);
     }
@@ -55,7 +55,7 @@ final class ReserveBenchmarkLoad implements AutoCloseable {
                     statistics.failedCount() + " sends have failed",
                     statistics.firstFailure().get());
         }
-        return statistics.doneCount() * BODY_BYTES;
+        return statistics.completedCount() * BODY_BYTES;
     }
 
     /** Returns the latencies since the last call, in nanoseconds. The result is valid until the next call. */

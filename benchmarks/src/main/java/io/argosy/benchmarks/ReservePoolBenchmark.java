@@ -19,7 +19,7 @@ import org.HdrHistogram.Histogram;
  *
  * @param scale the factor by which data sizes are multiplied
  */
-record ReservePoolBenchmark(Path work, int basePort, double scale) {
+record ReservePoolBenchmark(Path workDirectory, int basePort, double scale) {
 
     private static final int LATENCY_LOG_MEBIBYTES = 768;
     private static final int MEMORY_LOG_MEBIBYTES = 1024;
@@ -48,7 +48,8 @@ record ReservePoolBenchmark(Path work, int basePort, double scale) {
         FULL
     }
 
-    private record Sample(Histogram latencyNanos, double peakMebibytes, double savedMebibytes, double othersShare) {
+    private record Sample(
+            Histogram latencyNanos, double peakMebibytes, double savedMebibytes, double externalCpuShare) {
 
         double p99Millis() {
             return latencyNanos.getValueAtPercentile(99) / 1e6;
@@ -56,25 +57,25 @@ record ReservePoolBenchmark(Path work, int basePort, double scale) {
     }
 
     /** Measures the p99 of sends to three replicas in each phase. */
-    void latency(double megabytesPerSecond, int rounds) throws Exception {
+    void measureLatency(double megabytesPerSecond, int rounds) throws Exception {
         List<Map<Phase, Sample>> results = measure(3, LATENCY_LOG_MEBIBYTES, megabytesPerSecond, 0, rounds);
         for (Phase phase : Phase.values()) {
             summarize(
                     "send p99, pool " + nameOf(phase) + ", ms",
                     results,
-                    round -> of(round, phase).p99Millis());
+                    round -> sampleOf(round, phase).p99Millis());
         }
         for (Phase phase : List.of(Phase.FILLING, Phase.FULL)) {
             summarize(
                     "ratio of " + nameOf(phase) + " to empty",
                     results,
-                    round -> of(round, phase).p99Millis()
-                            / of(round, Phase.EMPTY).p99Millis());
+                    round -> sampleOf(round, phase).p99Millis()
+                            / sampleOf(round, Phase.EMPTY).p99Millis());
         }
     }
 
     /** Measures the resident memory of one replica in each phase, with a small pool and with one ten times as large. */
-    void memory() throws Exception {
+    void measureMemory() throws Exception {
         for (int factor : List.of(1, 10)) {
             measure(1, factor * MEMORY_LOG_MEBIBYTES, MEMORY_MEGABYTES_PER_SECOND, 1, 1);
         }
@@ -89,14 +90,14 @@ record ReservePoolBenchmark(Path work, int basePort, double scale) {
                 "%d MiB of log, %.0f MiB of pool, %.0f MB/s",
                 logBytes >> 20, POOL_SHARE * (logBytes >> 20), megabytesPerSecond);
         List<Map<Phase, Sample>> results = new ArrayList<>();
-        try (ScriptedCluster cluster = new ScriptedCluster(work.resolve("primary"), basePort, replicas)) {
+        try (ScriptedCluster cluster = new ScriptedCluster(workDirectory.resolve("primary"), basePort, replicas)) {
             cluster.start(
                     Map.of("ARGOSY_RAFT_MAX_BYTES", (logBytes >> 20) + "MiB", "ARGOSY_RAFT_SEGMENT_SIZE", "16MiB"));
             try (ReserveBenchmarkLoad load = new ReserveBenchmarkLoad(cluster, megabytesPerSecond)) {
                 for (int round = firstRound; round <= rounds; round++) {
                     String topic = "quiet-" + round;
                     load.createTopic(topic);
-                    load.divert(topic, backlogBytes);
+                    load.divertToTopic(topic, backlogBytes);
                     Map<Phase, Sample> samples = new EnumMap<>(Phase.class);
                     for (Phase phase : Phase.values()) {
                         Sample sample = sample(cluster, load, phase, logBytes, backlogBytes);
@@ -109,12 +110,12 @@ record ReservePoolBenchmark(Path work, int basePort, double scale) {
                                 sample.p99Millis(),
                                 sample.savedMebibytes,
                                 sample.peakMebibytes,
-                                100 * sample.othersShare);
+                                100 * sample.externalCpuShare);
                     }
                     if (round > 0) {
                         results.add(samples);
                     }
-                    cluster.argosy("topic", "delete", topic, "--permanent", "--yes");
+                    cluster.runCli("topic", "delete", topic, "--permanent", "--yes");
                     ScriptedCluster.await("an empty pool", () -> savedBytes(cluster) == 0);
                 }
             }
@@ -131,7 +132,7 @@ record ReservePoolBenchmark(Path work, int basePort, double scale) {
         double savedBytes = 0;
         long startBytes = load.acknowledgedBytes();
         long pid = cluster.leaderPid();
-        ResourceUsageMeter.OpenInterval interval = cluster.meter().begin();
+        ResourceUsageMeter.OpenInterval interval = cluster.meter().startInterval();
         load.takeLatencies();
         for (boolean over = false; !over; ) {
             DeadlineSleeper.seconds(SAMPLE_SECONDS);
@@ -157,14 +158,14 @@ record ReservePoolBenchmark(Path work, int basePort, double scale) {
                 latencyNanos,
                 peakMebibytes,
                 savedBytes / (1 << 20),
-                interval.end(0, 0).othersShare());
+                interval.end(0, 0).externalCpuShare());
     }
 
     private static double savedBytes(ScriptedCluster cluster) throws IOException, InterruptedException {
         return cluster.leaderMetrics().getOrDefault("argosy_topic_saved_bytes", 0.0);
     }
 
-    private static Sample of(Map<Phase, Sample> round, Phase phase) {
+    private static Sample sampleOf(Map<Phase, Sample> round, Phase phase) {
         return Objects.requireNonNull(round.get(phase));
     }
 

@@ -22,12 +22,12 @@ final class ResourceUsageMeter {
         this.pidDirectory = pidDirectory;
     }
 
-    boolean knowsServers() {
+    boolean hasServerPids() {
         return pidDirectory.isPresent();
     }
 
     /** Returns the process ID of each server, by name. */
-    Map<String, Long> servers() {
+    Map<String, Long> serverPids() {
         Map<String, Long> servers = new TreeMap<>();
         if (pidDirectory.isEmpty()) {
             return servers;
@@ -49,30 +49,30 @@ final class ResourceUsageMeter {
     /** Returns the resident memory of each server in MiB. */
     Map<String, Double> residentMebibytes() {
         Map<String, Double> resident = new TreeMap<>();
-        servers()
+        serverPids()
                 .forEach((name, pid) ->
                         proc.residentMebibytes(pid).ifPresent(mebibytes -> resident.put(name, mebibytes)));
         return resident;
     }
 
     /** Starts a measurement interval. */
-    OpenInterval begin() {
+    OpenInterval startInterval() {
         return new OpenInterval();
     }
 
-    private double self() {
+    private double clientCpuSeconds() {
         return proc.process(ProcessHandle.current().pid()).orElse(0);
     }
 
     /** A measurement interval that has started, with the CPU counters at its start. */
     final class OpenInterval {
-        private final Map<String, Long> pids = ResourceUsageMeter.this.servers();
-        private final Map<String, Double> serversBefore = cpu(pids);
-        private final double clientBefore = self();
-        private final ProcStatReader.Machine machineBefore = proc.machine();
+        private final Map<String, Long> pids = ResourceUsageMeter.this.serverPids();
+        private final Map<String, Double> serverCpuAtStart = cpuByServer(pids);
+        private final double clientCpuAtStart = clientCpuSeconds();
+        private final ProcStatReader.Machine machineCpuAtStart = proc.machineCpu();
         private final long startNanos = System.nanoTime();
 
-        private Map<String, Double> cpu(Map<String, Long> pids) {
+        private Map<String, Double> cpuByServer(Map<String, Long> pids) {
             Map<String, Double> used = new TreeMap<>();
             pids.forEach((name, pid) -> {
                 OptionalDouble cpu = proc.process(pid);
@@ -85,10 +85,10 @@ final class ResourceUsageMeter {
 
         IntervalMeasurements end(long messages, long failures) {
             double seconds = (System.nanoTime() - startNanos) / 1e9;
-            ProcStatReader.Machine machine = proc.machine();
-            double client = self() - clientBefore;
-            Map<String, Double> servers = cpu(pids);
-            servers.replaceAll((name, used) -> used - serversBefore.getOrDefault(name, 0.0));
+            ProcStatReader.Machine machine = proc.machineCpu();
+            double client = clientCpuSeconds() - clientCpuAtStart;
+            Map<String, Double> servers = cpuByServer(pids);
+            servers.replaceAll((name, used) -> used - serverCpuAtStart.getOrDefault(name, 0.0));
             double own = client
                     + servers.values().stream().mapToDouble(Double::doubleValue).sum();
             return new IntervalMeasurements(
@@ -99,8 +99,8 @@ final class ResourceUsageMeter {
                     servers,
                     // The CPU time of unrelated processes. It is reported as 0 if the servers' process IDs are unknown,
                     // because it would then include the servers' CPU time.
-                    knowsServers() ? Math.max(0, machine.busy() - machineBefore.busy() - own) : 0,
-                    Math.max(0, machine.stolen() - machineBefore.stolen()),
+                    hasServerPids() ? Math.max(0, machine.busySeconds() - machineCpuAtStart.busySeconds() - own) : 0,
+                    Math.max(0, machine.stealSeconds() - machineCpuAtStart.stealSeconds()),
                     processors);
         }
     }

@@ -22,7 +22,7 @@ final class ScriptedCluster implements AutoCloseable {
     private static final Duration WAIT_MAX = Duration.ofMinutes(2);
     private static final double POLL_SECONDS = 0.2;
 
-    private final Path work;
+    private final Path workDirectory;
     private final Path directory;
     private final int basePort;
     private final int replicas;
@@ -35,7 +35,7 @@ final class ScriptedCluster implements AutoCloseable {
      * @param basePort the name server's port; each replica uses the next ten ports
      */
     ScriptedCluster(Path directory, int basePort, int replicas) {
-        this.work = directory.toAbsolutePath().resolve("..").normalize();
+        this.workDirectory = directory.toAbsolutePath().resolve("..").normalize();
         this.directory = directory;
         this.basePort = basePort;
         this.replicas = replicas;
@@ -81,14 +81,14 @@ final class ScriptedCluster implements AutoCloseable {
     }
 
     long leaderPid() {
-        return Optional.ofNullable(meter().servers().get(leaderName())).orElseThrow();
+        return Optional.ofNullable(meter().serverPids().get(leaderName())).orElseThrow();
     }
 
     /** Returns the leader's metrics. Fails if the leader has changed, which would distort the results. */
     Map<String, Double> leaderMetrics() throws IOException, InterruptedException {
         Map<String, Double> metrics = scrapeLeader();
         if (metrics.getOrDefault("argosy_raft_leader", 0.0) != 1) {
-            throw new IOException("replica " + leader + " has lost its leadership; see the logs in " + work);
+            throw new IOException("replica " + leader + " has lost its leadership; see the logs in " + workDirectory);
         }
         return metrics;
     }
@@ -110,7 +110,7 @@ final class ScriptedCluster implements AutoCloseable {
     }
 
     /** Runs {@code scripts/cluster.sh} on this cluster. */
-    void script(String... arguments) throws IOException, InterruptedException {
+    void runScript(String... arguments) throws IOException, InterruptedException {
         execute(scriptCommand(arguments));
     }
 
@@ -121,8 +121,8 @@ final class ScriptedCluster implements AutoCloseable {
         return command;
     }
 
-    /** Runs {@code argosy} on this cluster, and returns its standard output. */
-    String argosy(String... arguments) throws IOException, InterruptedException {
+    /** Runs {@code runCli} on this cluster, and returns its standard output. */
+    String runCli(String... arguments) throws IOException, InterruptedException {
         ProcessBuilder command = new ProcessBuilder("scripts/argosy");
         command.command().addAll(List.of(arguments));
         command.command()
@@ -136,8 +136,8 @@ final class ScriptedCluster implements AutoCloseable {
 
     /** Runs a command, and returns its standard output. */
     String execute(ProcessBuilder command) throws IOException, InterruptedException {
-        Path output = work.resolve("command.out");
-        Path log = work.resolve("commands.log");
+        Path output = workDirectory.resolve("command.out");
+        Path log = workDirectory.resolve("commands.log");
         Process process = command.redirectOutput(output.toFile())
                 .redirectError(Redirect.appendTo(log.toFile()))
                 .start();
@@ -163,14 +163,14 @@ final class ScriptedCluster implements AutoCloseable {
     public void close() throws IOException {
         if (Files.exists(directory.resolve("cluster.env"))) {
             try {
-                script("stop");
+                runScript("stop");
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IOException("interrupted while stopping the cluster in " + directory, e);
             }
         }
         if (Files.exists(directory.resolve("logs"))) {
-            Path kept = work.resolve(directory.getFileName() + "-logs");
+            Path kept = workDirectory.resolve(directory.getFileName() + "-logs");
             delete(kept);
             Files.move(directory.resolve("logs"), kept);
         }

@@ -60,7 +60,7 @@ public final class TlsOptions {
     }
 
     /** Returns whether connections to client ports use TLS. */
-    public boolean isOn() {
+    public boolean isEnabled() {
         return tls
                 || isSet("tls")
                 || isInsecure()

@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * @param warmUp the time before the measurement starts
  * @param measured how much time to measure, counting only intervals that other processes did not disturb; on a busy
- *     machine, the measurement takes up to {@link #longest()}
+ *     machine, the measurement takes up to {@link #durationMax()}
  * @param slice the length of one measurement interval, which is included in the result or excluded as a whole
  */
 record WarmUpAndMeasureTimes(Duration warmUp, Duration measured, Duration slice) {
@@ -20,7 +20,7 @@ record WarmUpAndMeasureTimes(Duration warmUp, Duration measured, Duration slice)
         }
     }
 
-    Duration longest() {
+    Duration durationMax() {
         return Duration.ofNanos((long) (measured.toNanos() * EXTENSION_FACTOR));
     }
 }

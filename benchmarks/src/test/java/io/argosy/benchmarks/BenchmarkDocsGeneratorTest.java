@@ -40,9 +40,9 @@ class BenchmarkDocsGeneratorTest {
             Files.createDirectories(copy.getParent());
             Files.copy(page, copy);
         }
-        rounds("a", "1", ComparisonResultLine.ARGOSY, 3000, 1000, 9000);
-        rounds("a", "1", ComparisonResultLine.KAFKA, 1500, 2500, 2000);
-        rounds("a", "1", ComparisonResultLine.BASELINE, 777);
+        addRounds("a", "1", ComparisonResultLine.ARGOSY, 3000, 1000, 9000);
+        addRounds("a", "1", ComparisonResultLine.KAFKA, 1500, 2500, 2000);
+        addRounds("a", "1", ComparisonResultLine.BASELINE, 777);
         lines.add(new ComparisonResultLine(
                 Kind.FAILURE, "a", "1", ROW, "kafka", 4, Map.of(), Map.of("reason", "/home/me")));
 
@@ -54,15 +54,15 @@ class BenchmarkDocsGeneratorTest {
         assertThat(Files.readString(root.resolve("docs/reference/benchmarks.md")))
                 .contains(summary, "| Argosy | 2 | 1,000 |", "Kafka: round 4 failed")
                 .doesNotContain("777");
-        assertThat(Files.readString(root.resolve(BenchmarkDocsGenerator.RESULTS)))
+        assertThat(Files.readString(root.resolve(BenchmarkDocsGenerator.RESULTS_FILE)))
                 .doesNotContain("777", "/home/me");
     }
 
     @Test
-    void repeatedRowReplacesEarlierResultsUnlessItCompletedFewerRounds() {
-        rounds("a", "1", ComparisonResultLine.ARGOSY, 90, 90);
-        rounds("a", "2", ComparisonResultLine.ARGOSY, 20, 40);
-        rounds("a", "3", ComparisonResultLine.ARGOSY, 70);
+    void rerunWorkloadReplacesEarlierResultsUnlessItCompletedFewerRounds() {
+        addRounds("a", "1", ComparisonResultLine.ARGOSY, 90, 90);
+        addRounds("a", "2", ComparisonResultLine.ARGOSY, 20, 40);
+        addRounds("a", "3", ComparisonResultLine.ARGOSY, 70);
 
         assertThat(new ComparisonResults(lines)
                         .latest()
@@ -72,15 +72,15 @@ class BenchmarkDocsGeneratorTest {
 
     @Test
     void resultsOfEarlierCommitsAreIgnored() {
-        rounds("a", "1", ComparisonResultLine.KAFKA, 90, 90);
-        rounds("b", "2", ComparisonResultLine.ARGOSY, 20);
+        addRounds("a", "1", ComparisonResultLine.KAFKA, 90, 90);
+        addRounds("b", "2", ComparisonResultLine.ARGOSY, 20);
 
         assertThat(new ComparisonResults(lines).latest().lines())
                 .extracting(ComparisonResultLine::commit)
                 .containsExactly("b");
     }
 
-    private void rounds(String commit, String started, String system, double... rates) {
+    private void addRounds(String commit, String started, String system, double... rates) {
         for (int i = 0; i < rates.length; i++) {
             lines.add(new ComparisonResultLine(
                     Kind.ROUND,

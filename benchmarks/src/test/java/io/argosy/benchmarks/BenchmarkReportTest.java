@@ -18,24 +18,24 @@ class BenchmarkReportTest {
 
     private final List<Entry> entries = new ArrayList<>();
 
-    private void measured(String contestant, int run, String at, Map<String, Double> figures) {
+    private void addResult(String contestant, int run, String at, Map<String, Double> figures) {
         entries.add(new Entry(ROW, contestant, run, at, "abc", 14, 15, figures));
     }
 
     private void rate(String contestant, double... rates) {
         for (int i = 0; i < rates.length; i++) {
-            measured(contestant, i + 1, "2026-01-01T00:00:0" + i + "Z", Map.of("messagesPerSecond", rates[i]));
+            addResult(contestant, i + 1, "2026-01-01T00:00:0" + i + "Z", Map.of("messagesPerSecond", rates[i]));
         }
     }
 
     @Test
-    void medianOfAnEvenNumberLiesBetweenTheTwoInTheMiddle() {
+    void medianOfAnEvenCountLiesBetweenTheMiddleValues() {
         assertThat(MedianAndRange.of(List.of(1.0, 2.0, 10.0)).median()).isEqualTo(2);
         assertThat(MedianAndRange.of(List.of(1.0, 2.0, 4.0, 10.0)).median()).isEqualTo(3);
     }
 
     @Test
-    void smallestMedianAndLargestStandInEachCellBesideTheDurability() throws IOException {
+    void tableShowsMinMedianMaxAndDurability() throws IOException {
         rate("kafka", 90_000, 110_000, 100_000);
 
         assertThat(BenchmarkReport.markdown(entries))
@@ -46,21 +46,21 @@ class BenchmarkReportTest {
 
     @Test
     void runThatWasMeasuredAgainCountsOnce() throws IOException {
-        measured("kafka", 1, "2026-01-01", Map.of("messagesPerSecond", 1000.0));
-        measured("kafka", 1, "2026-01-02", Map.of("messagesPerSecond", 3000.0));
+        addResult("kafka", 1, "2026-01-01", Map.of("messagesPerSecond", 1000.0));
+        addResult("kafka", 1, "2026-01-02", Map.of("messagesPerSecond", 3000.0));
 
         assertThat(BenchmarkReport.markdown(entries)).contains("| messagesPerSecond | **3,000** |");
     }
 
     @Test
-    void runWithoutAQuietSliceIsMarked() throws IOException {
+    void runWithOnlyNoisyIntervalsIsFlagged() throws IOException {
         entries.add(new Entry(ROW, "kafka", 1, "a", "abc", 0, 15, Map.of("messagesPerSecond", 500.0)));
 
         assertThat(BenchmarkReport.markdown(entries)).contains("0/15 ~ |");
     }
 
     @Test
-    void lineCutShortByACrashIsLeftOut(@TempDir Path directory) throws IOException {
+    void lineTruncatedByACrashIsSkipped(@TempDir Path directory) throws IOException {
         Files.writeString(directory.resolve("a.jsonl"), """
                 {"row":"idle","contestant":"kafka","run":2,"figures":{"residentMiB":7.5}}
                 {"row":"idle","contes

@@ -35,11 +35,11 @@ class BrokerComparisonRunnerTest {
     private final List<ComparisonResultLine> lines = new ArrayList<>();
 
     @Test
-    void everyRowHasFiveRoundsOfBothSystems() throws Exception {
+    void everyWorkloadRunsFiveRoundsOnBothSystems() throws Exception {
         ComparisonResults results = run(Part.values());
 
         for (ComparisonWorkload row : ComparisonWorkload.values()) {
-            assertThat(results.of(Kind.ROUND, row, row.reference()))
+            assertThat(results.of(Kind.ROUND, row, row.referenceSystem()))
                     .as("%s", row)
                     .hasSize(5);
             assertThat(results.of(Kind.ROUND, row, ARGOSY))
@@ -91,7 +91,7 @@ class BrokerComparisonRunnerTest {
     }
 
     @Test
-    void clustersOfUnpublishedPartsTakeTurnsAndAreWarmedUpOnce() throws Exception {
+    void unpublishedWorkloadsAlternateClustersAndWarmEachUpOnce() throws Exception {
         runUnpublished(2, "--workloads produce-1k-4,sync-1k --configurations argosy,kafka");
 
         assertThat(String.join(", ", steps))
@@ -175,7 +175,7 @@ class BrokerComparisonRunnerTest {
     }
 
     private final class FakeSystem implements ComparedSystem {
-        private final Set<Workload> warm = new HashSet<>();
+        private final Set<Workload> warmedWorkloads = new HashSet<>();
         private boolean failing;
         private int requests;
         private List<String> lastCommand = List.of();
@@ -205,23 +205,23 @@ class BrokerComparisonRunnerTest {
         }
 
         @Override
-        public double settle() {
+        public double awaitIdle() {
             return 0;
         }
 
         @Override
         public boolean isWarm(Workload workload) {
-            return warm.contains(workload);
+            return warmedWorkloads.contains(workload);
         }
 
         @Override
         public void markWarm(Workload workload) {
-            warm.add(workload);
+            warmedWorkloads.add(workload);
         }
 
         @Override
         public void stop() {
-            warm.clear();
+            warmedWorkloads.clear();
             steps.add("stop");
         }
     }

@@ -6,24 +6,24 @@ import org.junit.jupiter.api.Test;
 
 class LongestAckPauseTrackerTest {
 
-    private final LongestAckPauseTracker gaps = new LongestAckPauseTracker();
+    private final LongestAckPauseTracker tracker = new LongestAckPauseTracker();
 
     @Test
-    void longestSilenceIsBetweenTwoAcknowledgements() {
-        gaps.acknowledged(100);
-        gaps.acknowledged(700);
-        gaps.acknowledged(800);
+    void longestPauseIsMeasuredBetweenConsecutiveAcks() {
+        tracker.onAck(100);
+        tracker.onAck(700);
+        tracker.onAck(800);
 
-        assertThat(gaps.longestNanos()).isEqualTo(600);
+        assertThat(tracker.longestNanos()).isEqualTo(600);
     }
 
     @Test
     void gapThatSpansAResetCountsInFull() {
-        gaps.acknowledged(100);
-        gaps.acknowledged(900);
-        gaps.reset();
-        gaps.acknowledged(1000);
+        tracker.onAck(100);
+        tracker.onAck(900);
+        tracker.reset();
+        tracker.onAck(1000);
 
-        assertThat(gaps.longestNanos()).isEqualTo(100);
+        assertThat(tracker.longestNanos()).isEqualTo(100);
     }
 }

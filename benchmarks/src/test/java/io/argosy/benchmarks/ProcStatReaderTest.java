@@ -36,20 +36,20 @@ class ProcStatReaderTest {
     }
 
     @Test
-    void busyTimeIsThatOfAllProgramsAndTheirEndedChildren() {
-        ProcStatReader.Machine machine = new ProcStatReader(proc).machine();
+    void busyTimeSumsAllProcessesAndTheirExitedChildren() {
+        ProcStatReader.Machine machine = new ProcStatReader(proc).machineCpu();
 
-        assertThat(machine.busy()).isEqualTo(4.07);
-        assertThat(machine.stolen()).isEqualTo(0.8);
+        assertThat(machine.busySeconds()).isEqualTo(4.07);
+        assertThat(machine.stealSeconds()).isEqualTo(0.8);
     }
 
     @Test
-    void ioWaitIsThatOfAllProcessors() {
+    void ioWaitIsSummedOverAllProcessors() {
         assertThat(new ProcStatReader(proc).ioWait()).isEqualTo(5.0);
     }
 
     @Test
-    void userAndSystemTimeOfAProcessAreAddedWhateverItsName() {
+    void processCpuIsUserPlusSystemTimeForAnyProcessName() {
         assertThat(new ProcStatReader(proc).process(17)).hasValue(4.0);
     }
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class ReplicaMetricsScraperTest {
 
     @Test
-    void metricsOfOneNameAreAddedUp() {
+    void seriesOfTheSameMetricAreSummed() {
         var metrics = ReplicaMetricsScraper.parse("""
                 # HELP a_total something
                 a_total{x="1 2"} 3.0

@@ -24,7 +24,7 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
      */
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127\\.[\\d.]+|::1");
 
-    List<SystemCheckResult> all() {
+    List<SystemCheckResult> runAll() {
         BrokerConfig.Listen listen = config.listen();
         List<SystemCheckResult> all = new ArrayList<>(List.of(
                 checkOwnAddress("client", "clients", listen.client(), ReplicaAddresses::client),
@@ -43,8 +43,8 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
             String port, String who, HostPort listen, Function<ReplicaAddresses, HostPort> part) {
         HostPort advertised =
                 part.apply(Objects.requireNonNull(config.replicas().get(config.replica())));
-        Optional<InetAddress> bound = lookUp(listen);
-        Optional<InetAddress> sentTo = lookUp(advertised);
+        Optional<InetAddress> bound = resolve(listen);
+        Optional<InetAddress> sentTo = resolve(advertised);
         boolean bindsAll = bound.filter(InetAddress::isAnyLocalAddress).isPresent();
         boolean bindsLoopback = bound.filter(InetAddress::isLoopbackAddress).isPresent();
         boolean toldHere = sentTo.filter(AdvertisedListenerCheck::isLocal).isPresent();
@@ -53,7 +53,7 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
         boolean othersAreElsewhere = config.replicas().values().stream()
                 .map(ReplicaAddresses::peer)
                 .anyMatch(peer ->
-                        lookUp(peer).filter(AdvertisedListenerCheck::isLocal).isEmpty());
+                        resolve(peer).filter(AdvertisedListenerCheck::isLocal).isEmpty());
         String key = config.hosts().isPresent()
                 ? "this machine's entry in hosts"
                 : "replicas." + config.replica() + "." + port;
@@ -112,7 +112,7 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
     private SystemCheckResult other(String check, HostPort address) {
         return SystemCheckResult.ok(check, address.toString(), "a host name that can be resolved")
                 .problemIf(
-                        lookUp(address).isEmpty(),
+                        resolve(address).isEmpty(),
                         "the name " + address.host() + " cannot be resolved on this machine",
                         "correct the name, or add it to the DNS or to /etc/hosts");
     }
@@ -121,7 +121,7 @@ record AdvertisedListenerCheck(BrokerConfig config, Function<HostPort, InetSocke
         return LOOPBACK.matcher(address.host()).matches();
     }
 
-    private Optional<InetAddress> lookUp(HostPort address) {
+    private Optional<InetAddress> resolve(HostPort address) {
         return Optional.ofNullable(resolver.apply(address).getAddress());
     }
 

@@ -74,7 +74,7 @@ final class BackupWiring implements AutoCloseable {
                 () -> LockSupport.parkNanos(UPLOAD_PAUSE_NANOS),
                 recoveryEpoch,
                 UUID::randomUUID);
-        Archiver.deleteLeftovers(environment);
+        Archiver.deleteStaleSnapshots(environment);
     }
 
     /**
@@ -103,7 +103,7 @@ final class BackupWiring implements AutoCloseable {
             Thread.currentThread().interrupt();
             return;
         }
-        Archiver.deleteLeftovers(environment);
+        Archiver.deleteStaleSnapshots(environment);
         synchronized (this) {
             if (store.isPresent()) {
                 store.get().close();

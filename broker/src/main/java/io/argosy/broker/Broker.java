@@ -67,7 +67,7 @@ public final class Broker implements AutoCloseable {
     private final RaftServer raft;
     private final LeaderWiring leader;
     private final BrokerListenerWiring ports;
-    private final MaintenanceScheduler housekeeping;
+    private final MaintenanceScheduler maintenance;
     private final Optional<MembershipAgent> membership;
     private final HostPort clientAddress;
     private final HostPort opsAddress;
@@ -116,18 +116,18 @@ public final class Broker implements AutoCloseable {
         this.lifecycle = lifecycle;
         BrokerConfig config = context.config;
         replica = new ReplicaWiring(context, disk, lifecycle);
-        leader = replica.leading(lifecycle);
+        leader = replica.createLeaderWiring(lifecycle);
         ports = new BrokerListenerWiring(replica, leader, lifecycle);
         raft = replica.run(ports.clientServer.relayServices(), lifecycle);
         TransactionCheckProgress askedTransactions = leader.startSchedulers(
-                ports.clientServer.statusChecks()::setSource, ProducerRpcMethods::statusCheck, lifecycle);
+                ports.clientServer.statusChecks()::setSource, ProducerRpcMethods::encodeTransactionCheck, lifecycle);
         registerMetrics(replica, leader);
         RegistrationWiring registration = new RegistrationWiring(replica, leader, ports, lifecycle);
-        AdminListener admin = ports.openAdmin(
+        AdminListener admin = ports.openAdminPort(
                 askedTransactions, registration, raft, new ConfigReloader(source, replica, raft), lifecycle);
-        housekeeping = startHousekeeping(replica, leader, ports, admin, lifecycle);
+        maintenance = startMaintenance(replica, leader, ports, admin, lifecycle);
         registration.start();
-        ports.openForClients(lifecycle);
+        ports.openClientPort(lifecycle);
         membership = config.hosts()
                 .map(hosts -> lifecycle.add(
                         "membership agent",
@@ -138,11 +138,11 @@ public final class Broker implements AutoCloseable {
                                 context.prover,
                                 context.clock)));
         membership.ifPresent(MembershipAgent::start);
-        replica.readiness.check(FENCE_CHECK, leader.proposer().fence()::problem);
+        replica.readiness.addCheck(FENCE_CHECK, leader.proposer().fence()::problem);
         registerReadiness(replica, ports, registration.registrar, membership, lifecycle);
 
         clientAddress = config.listen().client().withPort(ports.clientServer.port());
-        opsAddress = config.listen().ops().withPort(replica.ops.port());
+        opsAddress = config.listen().ops().withPort(replica.opsServer.port());
         log.info(
                 "started group={} replica={} client={} peer={} admin={} ops={} data={}",
                 config.group(),
@@ -175,7 +175,7 @@ public final class Broker implements AutoCloseable {
                 state.progress(),
                 id -> topics.topic(id).map(TopicView::name).orElse("deleted"),
                 state.queues()::millisAt,
-                leader.deletedUnread()::losses,
+                leader.deletionMonitor()::losses,
                 group -> topics.topic(ResourceNames.DEAD_LETTER_PREFIX + group)
                         .map(deadLetters -> IntStream.range(0, deadLetters.queueCount())
                                 .mapToLong(queueId -> state.queues().maxOffset(deadLetters.topicId(), queueId))
@@ -186,19 +186,19 @@ public final class Broker implements AutoCloseable {
                 (group, topicId) ->
                         leader.consumeService().backoff(group, topicId).isPresent(),
                 replica.context.clock)));
-        replica.serverMetrics.beforeScrape(metrics.unreadMessages(
-                new UnreadMessageMetrics.Sources(topics, leader.deletedUnread(), leader::topicsAtRisk)));
-        replica.serverMetrics.beforeScrape(metrics.space(leader.space(), topics));
+        replica.serverMetrics.beforeScrape(metrics.registerUnread(
+                new UnreadMessageMetrics.Sources(topics, leader.deletionMonitor(), leader::topicsAtRisk)));
+        replica.serverMetrics.beforeScrape(metrics.registerLogSpace(leader.space(), topics));
         BackupMetrics.register(metrics, leader.archiver(), state.backup());
         metrics.registerPending(
-                state.pending(), () -> leader.leadership().view().self(), replica.context.clock);
+                state.pending(), () -> leader.leadership().view().isLeader(), replica.context.clock);
         metrics.gauge(
                 "argosy.topics.full",
                 "Topics that reject sends because they must keep their unread messages",
                 () -> leader.gate().fullTopics().size());
     }
 
-    private static MaintenanceScheduler startHousekeeping(
+    private static MaintenanceScheduler startMaintenance(
             ReplicaWiring replica,
             LeaderWiring leader,
             BrokerListenerWiring ports,
@@ -207,15 +207,15 @@ public final class Broker implements AutoCloseable {
         BrokerContext context = replica.context;
         Set<ReplicaId> others = new HashSet<>(context.raftConfig.peers().keySet());
         others.remove(context.self);
-        Runnable sampleLag = replica.metrics.raft(replica.node::status, others);
+        Runnable sampleLag = replica.metrics.registerRaft(replica.node::status, others);
         Runnable looks = () -> {
             sampleLag.run();
             replica.clientLimits.enforce();
             context.clientTls.reload();
             context.credentials.reload();
-            leader.runChecks(admin::featureLevel);
-            ports.settingsCopies.poll();
-            ports.newerSettings.poll();
+            leader.runChecks(admin::fetchFeatureLevel);
+            ports.clusterSettingsSync.poll();
+            ports.topicAndGroupSync.poll();
         };
         MaintenanceScheduler housekeeping = lifecycle.add(
                 "housekeeping",
@@ -236,18 +236,18 @@ public final class Broker implements AutoCloseable {
                 replica.node::status,
                 id -> isMember(replica.otherGroups, id),
                 replica.transport::peerRejection,
-                ports.catchingUp);
-        readiness.check("cluster", ports::removalNotice);
-        readiness.check(
+                ports.catchUpTracker);
+        readiness.addCheck("cluster", ports::removalNotice);
+        readiness.addCheck(
                 "replica",
                 () -> membership.map(agent -> agent.problem(ready::problem)).orElseGet(ready::problem));
-        readiness.check("peers", replica.transport::copyRejection);
-        readiness.check("name servers", registrar::rejectionAtStart);
-        readiness.addNote("name servers", registrar::rejection);
-        readiness.addNote("disk", ready::diskFullWarning);
-        readiness.addNote("other broker groups", ports.startupGate::problem);
+        readiness.addCheck("peers", replica.transport::duplicateRejection);
+        readiness.addCheck("name servers", registrar::rejectionAtStart);
+        readiness.addInfo("name servers", registrar::rejection);
+        readiness.addInfo("disk", ready::diskFullWarning);
+        readiness.addInfo("other broker groups", ports.startupGate::problem);
         lifecycle.onStop("readiness", () -> readiness.close("stopping"));
-        readiness.open();
+        readiness.markStarted();
     }
 
     private static boolean isMember(BrokerGroupRouteCache cluster, int id) {
@@ -326,7 +326,7 @@ public final class Broker implements AutoCloseable {
      * (docs/adr/0020). Call this method with the same duration on every replica of the broker group.
      */
     public void advanceTime(Duration time) {
-        await(leader.consumeService().skipTime(time, () -> replica.context.clock.advance(time)));
+        await(leader.consumeService().advanceTime(time, () -> replica.context.clock.advance(time)));
     }
 
     /**
@@ -336,7 +336,7 @@ public final class Broker implements AutoCloseable {
      * @return whether all work that is due at the given time is done; if not, call this method again
      */
     public boolean runDueTasks(Instant time) {
-        return leader.deliverDue(time) && await(housekeeping.deleteExpired(time));
+        return leader.deliverDue(time) && await(maintenance.deleteExpired(time));
     }
 
     private static <T> T await(CompletableFuture<T> done) {

@@ -202,7 +202,7 @@ public record BrokerConfig(
      * the addresses of the host that the ID belongs to.
      */
     public Optional<ReplicaAddresses> addressesOf(int replicaId) {
-        return hosts.flatMap(list -> list.atSlot(HostList.slotOf(replicaId)))
+        return hosts.flatMap(list -> list.addressesAt(HostList.slotOf(replicaId)))
                 .or(() -> Optional.ofNullable(replicas.get(replicaId)));
     }
 

@@ -81,7 +81,7 @@ final class BrokerConfigKeys {
                     ConfigValueType.path(),
                     Path.of("data/broker"),
                     "Data directory for the log and the state store. Only one process can use it")
-            .formerly("dataFolder");
+            .withFormerName("dataFolder");
     static final ConfigKey<List<HostPort>> NAMESRV = ConfigKey.of(
             "namesrv",
             ConfigValueType.listOf(ConfigValueType.hostPort()),
@@ -139,18 +139,18 @@ final class BrokerConfigKeys {
             ConfigValueType.duration(Duration.ofMillis(20), Duration.ofMinutes(2)),
             TIMING.electionMax(),
             "Maximum election timeout. A value close to raft.electionMin makes split votes more likely");
-    static final ConfigKey<Long> BATCH = ConfigKey.of(
+    static final ConfigKey<Long> BATCH_BYTES = ConfigKey.of(
             "raft.batchBytes",
             ConfigValueType.bytes(4 * KIB, 64 * MIB),
             (long) LIMITS.batchBytesMax(),
             "Maximum size of one write to the disk or to a follower");
-    static final ConfigKey<Long> WINDOW = ConfigKey.of(
+    static final ConfigKey<Long> WINDOW_BYTES = ConfigKey.of(
             "raft.windowBytes",
             ConfigValueType.bytes(64 * KIB, GIB),
             (long) LIMITS.windowBytes(),
             "Maximum unacknowledged bytes in flight to one follower. A small value limits throughput on a"
                     + " fast network");
-    static final ConfigKey<Long> UNCOMMITTED = ConfigKey.of(
+    static final ConfigKey<Long> UNCOMMITTED_BYTES = ConfigKey.of(
             "raft.uncommittedBytes",
             ConfigValueType.bytes(MIB, 8 * GIB),
             LIMITS.uncommittedBytesMax(),
@@ -160,12 +160,12 @@ final class BrokerConfigKeys {
             ConfigValueType.bytes(MIB, 64 * GIB),
             LIMITS.tailCacheBytes(),
             "Heap cache of the newest log entries for followers and consumers");
-    static final ConfigKey<Integer> READERS = ConfigKey.of(
+    static final ConfigKey<Integer> READER_THREADS = ConfigKey.of(
             "raft.readerThreads",
             ConfigValueType.integer(1, 64),
             LIMITS.readerThreads(),
             "Number of threads that read old log entries from disk");
-    static final ConfigKey<Long> CATCHUP = ConfigKey.of(
+    static final ConfigKey<Long> CATCHUP_RATE = ConfigKey.of(
             "raft.catchupBytesPerSecond",
             ConfigValueType.bytes(64 * KIB, 64 * GIB),
             LIMITS.catchupBytesPerSecond(),
@@ -241,7 +241,7 @@ final class BrokerConfigKeys {
                     BrokerConfig.Memory.DEFAULT.heldCallsBytes(),
                     "Memory for requests that wait while there is no leader. Above it, requests are rejected with"
                             + " a retryable error")
-            .formerly("memory.heldCallsBytes");
+            .withFormerName("memory.heldCallsBytes");
 
     static final ConfigKey<Duration> REGISTRATION_HEARTBEAT = ConfigKey.of(
             "registration.heartbeat",
@@ -285,12 +285,12 @@ final class BrokerConfigKeys {
             HEARTBEAT,
             ELECTION_MIN,
             ELECTION_MAX,
-            BATCH,
-            WINDOW,
-            UNCOMMITTED,
+            BATCH_BYTES,
+            WINDOW_BYTES,
+            UNCOMMITTED_BYTES,
             TAIL_CACHE,
-            READERS,
-            CATCHUP,
+            READER_THREADS,
+            CATCHUP_RATE,
             SCRUB_INTERVAL,
             SCRUB_RATE,
             SEGMENT_SIZE,
@@ -332,7 +332,7 @@ final class BrokerConfigKeys {
         ElectionTiming timing = config.build(
                 ELECTION_MIN,
                 c -> new ElectionTiming(c.get(TICK), c.get(HEARTBEAT), c.get(ELECTION_MIN), c.get(ELECTION_MAX)));
-        ServerTlsConfig tls = ServerConfigKeys.encryption(config);
+        ServerTlsConfig tls = ServerConfigKeys.tlsConfig(config);
         Optional<HostList> hosts = HostKeys.hostList(config, OwnSlotFinder.SYSTEM);
         return config.build(
                 REPLICAS,
@@ -368,22 +368,22 @@ final class BrokerConfigKeys {
         Duration heartbeat = config.get(HEARTBEAT);
         Duration electionMin = config.get(ELECTION_MIN);
         if (heartbeat.compareTo(config.get(TICK)) < 0) {
-            conflicts.add(config.conflict("raft.heartbeat must be at least raft.tick", HEARTBEAT, TICK));
+            conflicts.add(config.conflictMessage("raft.heartbeat must be at least raft.tick", HEARTBEAT, TICK));
         }
         if (electionMin.compareTo(heartbeat.multipliedBy(3)) < 0) {
-            conflicts.add(config.conflict(
+            conflicts.add(config.conflictMessage(
                     "raft.electionMin must be at least 3 times raft.heartbeat", ELECTION_MIN, HEARTBEAT));
         }
         if (config.get(ELECTION_MAX).compareTo(electionMin) <= 0) {
-            conflicts.add(
-                    config.conflict("raft.electionMax must be above raft.electionMin", ELECTION_MAX, ELECTION_MIN));
+            conflicts.add(config.conflictMessage(
+                    "raft.electionMax must be above raft.electionMin", ELECTION_MAX, ELECTION_MIN));
         }
         List<ListenAddressKeys> listeners = List.of(
                 new ListenAddressKeys(ServerConfigKeys.CLIENT_HOST, CLIENT_PORT),
                 new ListenAddressKeys(PEER_HOST, PEER_PORT),
                 new ListenAddressKeys(ADMIN_HOST, ADMIN_PORT),
                 new ListenAddressKeys(ServerConfigKeys.OPS_HOST, OPS_PORT));
-        conflicts.addAll(ServerConfigKeys.conflicts(config, listeners));
+        conflicts.addAll(ServerConfigKeys.tlsErrors(config, listeners));
         return conflicts;
     }
 
@@ -398,14 +398,14 @@ final class BrokerConfigKeys {
             return HostKeys.warnings(config);
         }
         List<String> warnings = new ArrayList<>();
-        warnOfPort(config, CLIENT_PORT, "client", told.client(), "clients are", warnings);
-        warnOfPort(config, PEER_PORT, "peer", told.peer(), "the other replicas are", warnings);
-        warnOfPort(config, ADMIN_PORT, "admin", told.admin(), "tools are", warnings);
+        warnOfPortMismatch(config, CLIENT_PORT, "client", told.client(), "clients are", warnings);
+        warnOfPortMismatch(config, PEER_PORT, "peer", told.peer(), "the other replicas are", warnings);
+        warnOfPortMismatch(config, ADMIN_PORT, "admin", told.admin(), "tools are", warnings);
         return warnings;
     }
 
     /** Returns a warning if the client port is open to the network and {@code client.openTo} is not set explicitly. */
-    static Optional<String> openByDefault(ResolvedConfig config) {
+    static Optional<String> openPortWarning(ResolvedConfig config) {
         String host = config.get(ServerConfigKeys.CLIENT_HOST);
         return config.isDefault(CLIENT_OPEN_TO) && !AdvertisedListenerCheck.isLoopback(new HostPort(host, 0))
                 ? Optional.of(config.origin(ServerConfigKeys.CLIENT_HOST) + ": client.host is " + host
@@ -415,7 +415,7 @@ final class BrokerConfigKeys {
                 : Optional.empty();
     }
 
-    private static void warnOfPort(
+    private static void warnOfPortMismatch(
             ResolvedConfig config,
             ConfigKey<Integer> own,
             String part,
@@ -441,12 +441,12 @@ final class BrokerConfigKeys {
 
     private static RaftConfig.ReplicationLimits limits(ResolvedConfig config) {
         return new RaftConfig.ReplicationLimits(
-                Math.toIntExact(config.get(BATCH)),
-                Math.toIntExact(config.get(WINDOW)),
-                config.get(UNCOMMITTED),
+                Math.toIntExact(config.get(BATCH_BYTES)),
+                Math.toIntExact(config.get(WINDOW_BYTES)),
+                config.get(UNCOMMITTED_BYTES),
                 config.get(TAIL_CACHE),
-                config.get(READERS),
-                config.get(CATCHUP));
+                config.get(READER_THREADS),
+                config.get(CATCHUP_RATE));
     }
 
     private static RaftConfig.StorageConfig storage(ResolvedConfig config) {

@@ -26,7 +26,7 @@ final class BrokerContext {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerContext.class);
 
-    private static final Duration PROOF_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration AUTH_TIMEOUT = Duration.ofSeconds(5);
 
     final BrokerConfig config;
     final ReplicaId self;
@@ -65,7 +65,7 @@ final class BrokerContext {
         this.clock = new MajorityWallClock(wallClock, nanoClock);
         this.secret = secret(config);
         this.credentials = credentials(config, secret, random);
-        this.prover = new PeerProver(credentials, config.group() + "/" + self, random, PROOF_TIMEOUT);
+        this.prover = new PeerProver(credentials, config.group() + "/" + self, random, AUTH_TIMEOUT);
         this.clientTls = clientTls(config, credentials, clock, random);
         this.fatalErrors = fatalErrors;
     }

@@ -40,7 +40,7 @@ final class BrokerDataDirectory {
     /**
      * Describes the restore that created this data directory from a backup; empty if the directory was not restored.
      */
-    final Optional<RestoreInfo> restored;
+    final Optional<RestoreInfo> restoreInfo;
 
     /**
      * Opens the log and the state store.
@@ -51,7 +51,7 @@ final class BrokerDataDirectory {
             BrokerContext context, Disk disk, ReplicaStopReasonExchange stops, ComponentLifecycle lifecycle) {
         BrokerConfig config = context.config;
         this.disk = disk;
-        restored = finishedRestore(config, disk);
+        restoreInfo = finishedRestore(config, disk);
         logLimit = new LogSizeLimit(config.raft().storage().maxBytes(), freeSpace(disk, config.dataDir()));
         store = openStore(config, context.raftConfig, disk);
         storeHolder = new StoreHolder(store);
@@ -61,9 +61,9 @@ final class BrokerDataDirectory {
                 config, new StateCorruptionPolicy(() -> canRebuildState(store, context.self), context.clock, e -> {
                     stops.announce(
                             context.self.value(),
-                            FatalErrorHandler.STATE_DAMAGED,
+                            FatalErrorHandler.EXIT_STATE_CORRUPT,
                             "its state store files are corrupt; the next start moves them aside and rebuilds the state");
-                    context.fatalErrors.failed(FatalErrorHandler.STATE_DAMAGED, e);
+                    context.fatalErrors.failed(FatalErrorHandler.EXIT_STATE_CORRUPT, e);
                 }));
         lifecycle.onStop("state", state);
     }
@@ -103,9 +103,9 @@ final class BrokerDataDirectory {
                     "data directory " + config.dataDir() + " is in use by another process; each replica needs its own",
                     e);
         } catch (CorruptStoreException e) {
-            throw rejected(config, e);
+            throw rejectionError(config, e);
         } catch (DiskFullException e) {
-            throw diskFull(config, e);
+            throw diskFullError(config, e);
         } catch (IOException e) {
             throw new ServerStartException(
                     ExitCode.START_FAILED, "cannot open data directory " + config.dataDir() + ": " + e, e);
@@ -120,15 +120,15 @@ final class BrokerDataDirectory {
         Optional<RaftMember> other = store.membership().stream()
                 .flatMap(group -> group.members().stream())
                 .filter(member ->
-                        member.isStore(store.storeUuid()) && member.id().value() != config.replica())
+                        member.hasStoreUuid(store.storeUuid()) && member.id().value() != config.replica())
                 .findFirst();
         if (other.isPresent()) {
             throw new ReplicaIdFile(disk, config.dataDir())
-                    .belongsTo(other.get().id().value(), hosts.ownSlot());
+                    .wrongHostError(other.get().id().value(), hosts.ownSlot());
         }
     }
 
-    static ServerStartException rejected(BrokerConfig config, CorruptStoreException e) {
+    static ServerStartException rejectionError(BrokerConfig config, CorruptStoreException e) {
         String replacement = config.hosts().isPresent()
                 ? "move the directory's contents elsewhere and start the broker again"
                 : "start a new one with an unused id and an empty data directory, then run: argosy raft replace"
@@ -140,7 +140,7 @@ final class BrokerDataDirectory {
                 e);
     }
 
-    static ServerStartException diskFull(BrokerConfig config, Exception e) {
+    static ServerStartException diskFullError(BrokerConfig config, Exception e) {
         return new ServerStartException(
                 ExitCode.DISK_FULL,
                 "the disk of data directory " + config.dataDir()
@@ -153,7 +153,7 @@ final class BrokerDataDirectory {
             return RocksStateStore.open(
                     config.dataDir().resolve("state"), config.memory().stateBytes(), corruptionPolicy);
         } catch (StateMachine.NoSpaceException e) {
-            throw diskFull(config, e);
+            throw diskFullError(config, e);
         } catch (StateStoreException e) {
             throw new ServerStartException(ExitCode.DATA_FOLDER_REFUSED, String.valueOf(e.getMessage()), e);
         }

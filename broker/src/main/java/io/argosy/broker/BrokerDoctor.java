@@ -29,46 +29,48 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
      * The parts of a command line that identify a running broker process, whether {@code argosy broker} or
      * {@code cluster.sh} started it.
      */
-    private static final List<String> COMMANDS = List.of("io.argosy.cli.ArgosyMain broker", BrokerMain.class.getName());
+    private static final List<String> BROKER_COMMANDS =
+            List.of("io.argosy.cli.ArgosyMain broker", BrokerMain.class.getName());
 
     private static final String CONFIGURATION = "configuration";
-    private static final String STARTS = "a valid broker configuration";
+    private static final String VALID_CONFIG_TEXT = "a valid broker configuration";
 
     /**
      * Runs all checks of the machine and the broker configuration, which may take several seconds. If no configuration
      * file is given, the configuration is read from environment variables.
      */
-    public List<SystemCheckResult> examine(Optional<Path> configFile) {
+    public List<SystemCheckResult> runAllChecks(Optional<Path> configFile) {
         LinuxSystemInfo machine = configFile
-                .map(file -> LinuxSystemInfo.at(root).ofServer(COMMANDS, file))
+                .map(file -> LinuxSystemInfo.at(root).ofServer(BROKER_COMMANDS, file))
                 .orElse(LinuxSystemInfo.at(root));
-        List<SystemCheckResult> findings = new ArrayList<>(system(machine));
+        List<SystemCheckResult> findings = new ArrayList<>(runSystemChecks(machine));
         BrokerConfig config;
         try {
             config = BrokerConfigFile.read(configFile, environment);
         } catch (ConfigException e) {
             findings.add(configFile
                     .map(
-                            file -> SystemCheckResult.ok(CONFIGURATION, file.toString(), STARTS)
+                            file -> SystemCheckResult.ok(CONFIGURATION, file.toString(), VALID_CONFIG_TEXT)
                                     .problemIf(
                                             true,
                                             String.join("; ", e.problems()),
                                             "correct the configuration; the disk, addresses and certificates are then checked too"))
                     .orElse(SystemCheckResult.unknown(
-                            CONFIGURATION, "none: --config adds disk, addresses and keys", STARTS)));
+                            CONFIGURATION, "none: --config adds disk, addresses and keys", VALID_CONFIG_TEXT)));
             return findings;
         }
         DiskChecks disk = new DiskChecks(machine, config.dataDir());
         StorageConfig storage = config.raft().storage();
         findings.addAll(List.of(
-                disk.fileSystem(),
-                disk.scheduler(),
-                disk.freeSpace(storage.maxBytes(), storage.segmentBytes()),
+                disk.checkFileSystem(),
+                disk.checkScheduler(),
+                disk.checkFreeSpace(storage.maxBytes(), storage.segmentBytes()),
                 root.equals(ROOT)
-                        ? disk.fsync(config.raft().timing().electionMin().dividedBy(2), System::nanoTime)
+                        ? disk.checkFsyncLatency(
+                                config.raft().timing().electionMin().dividedBy(2), System::nanoTime)
                         : SystemCheckResult.unknown(DiskChecks.FSYNC, "not measured with --root", "")));
-        findings.addAll(new AdvertisedListenerCheck(config, HostPort::resolve).all());
-        findings.addAll(new CredentialFileChecks(config, environment, InstantSource.system()).all());
+        findings.addAll(new AdvertisedListenerCheck(config, HostPort::resolve).runAll());
+        findings.addAll(new CredentialFileChecks(config, environment, InstantSource.system()).runAll());
         return findings;
     }
 
@@ -80,15 +82,16 @@ public record BrokerDoctor(Path root, Map<String, String> environment) {
         LinuxSystemInfo machine = LinuxSystemInfo.at(root);
         DiskChecks disk = new DiskChecks(machine, config.dataDir());
         StorageConfig storage = config.raft().storage();
-        List<SystemCheckResult> findings = new ArrayList<>(system(machine));
-        findings.addAll(List.of(disk.fileSystem(), disk.freeSpace(storage.maxBytes(), storage.segmentBytes())));
+        List<SystemCheckResult> findings = new ArrayList<>(runSystemChecks(machine));
+        findings.addAll(
+                List.of(disk.checkFileSystem(), disk.checkFreeSpace(storage.maxBytes(), storage.segmentBytes())));
         return findings.stream()
                 .filter(SystemCheckResult::isProblem)
                 .map(SystemCheckResult::line)
                 .toList();
     }
 
-    private List<SystemCheckResult> system(LinuxSystemInfo machine) {
-        return new SystemChecks(machine, environment.getOrDefault("ARGOSY_JAVA_OPTS", "")).all();
+    private List<SystemCheckResult> runSystemChecks(LinuxSystemInfo machine) {
+        return new SystemChecks(machine, environment.getOrDefault("ARGOSY_JAVA_OPTS", "")).runAll();
     }
 }

@@ -69,11 +69,11 @@ final class BrokerListenerWiring {
     private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(500);
 
     final BrokerClientServer clientServer;
-    final StartupCatchUpTracker catchingUp;
+    final StartupCatchUpTracker catchUpTracker;
     final SettingsSyncStartupGate startupGate;
     final BrokerGroupConnections otherGroups;
-    final ClusterSettingsSync settingsCopies;
-    final TopicAndGroupSettingsSync newerSettings;
+    final ClusterSettingsSync clusterSettingsSync;
+    final TopicAndGroupSettingsSync topicAndGroupSync;
     final ReplicaAddressBook directory;
 
     private final ReplicaWiring replica;
@@ -105,46 +105,48 @@ final class BrokerListenerWiring {
             // so that it does not miss the messages that arrive until then. This is unnecessary if the cluster has only
             // one broker group.
             if (!replica.otherGroups.groups().isEmpty()) {
-                leading.consumeService().fixStartOffsets(group, read);
+                leading.consumeService().storeStartOffsets(group, read);
             }
         });
         otherGroups = lifecycle.add(
                 "connections to other broker groups",
                 new BrokerGroupConnections(replica.otherGroups::groups, context.prover));
-        newerSettings = new TopicAndGroupSettingsSync(
+        topicAndGroupSync = new TopicAndGroupSettingsSync(
                 new SettingsSynchronizer(topics, state.progress()),
-                () -> leadership.view().self() && state.features().isOn(Feature.SETTINGS_SYNC),
+                () -> leadership.view().isLeader() && state.features().isOn(Feature.SETTINGS_SYNC),
                 () -> state.features().isOn(Feature.RESERVES),
                 leading.proposer(),
                 otherGroups,
                 context.clock);
         startupGate = new SettingsSyncStartupGate(
-                state.settings(), topics, replica.otherGroups::maybeWithSettings, newerSettings::isSynced);
+                state.settings(), topics, replica.otherGroups::possibleSettingsSources, topicAndGroupSync::isSynced);
         replica.authorizer.denyUntil(startupGate::isOpen);
-        settingsCopies = new ClusterSettingsSync(leading, otherGroups, startupGate, context.clock);
+        clusterSettingsSync = new ClusterSettingsSync(leading, otherGroups, startupGate, context.clock);
         state.machine().onRoleChange(change -> metrics.countLeaderChanges(change, context.self));
         leaderChanges = new LeaderChangeCounter(context.nanoClock);
-        state.machine().onRoleChange(leaderChanges::roleChanged);
+        state.machine().onRoleChange(leaderChanges::onRoleChange);
         directory = new ReplicaAddressBook(
                 config, context.raftConfig.peers(), replica.node::status, this::isInRemotingRoutes);
         BrokerServices services = services(lifecycle);
         List<ClientProtocol> protocols = new ArrayList<>();
         context.protocols.forEach(protocol -> protocols.add(protocol.start(services, lifecycle)));
         protocols.add(this::adminService);
-        catchingUp = new StartupCatchUpTracker(
-                replica.node::status, leader -> admin.thenCompose(open -> open.committedAt(leader)), context.nanoClock);
+        catchUpTracker = new StartupCatchUpTracker(
+                replica.node::status,
+                leader -> admin.thenCompose(open -> open.fetchCommitIndex(leader)),
+                context.nanoClock);
         var clientPort = new BrokerClientServer.Dependencies(
                 config.listen().client().resolve(),
                 context.clientTls,
                 metrics.metered(LeaderMethodTable.withQuotas(services)),
                 RelayLimits.DEFAULT.withHeldBytesMax(config.memory().heldCallsBytes()),
-                catchingUp,
+                catchUpTracker,
                 () -> othersMayLead(replica.node.status()),
-                config.remotingClients() ? Optional.of(remoting(services, lifecycle)) : Optional.empty(),
+                config.remotingClients() ? Optional.of(remotingDependencies(services, lifecycle)) : Optional.empty(),
                 protocols);
         clientServer = lifecycle.add("client server", new BrokerClientServer(services, clientPort));
         replica.namespaces.onChange(
-                () -> replica.timers.schedule(0, () -> clientServer.telemetry().endRenamed()));
+                () -> replica.timers.schedule(0, () -> clientServer.telemetry().closeOnNamespaceChange()));
     }
 
     private BrokerServices services(ComponentLifecycle lifecycle) {
@@ -188,7 +190,8 @@ final class BrokerListenerWiring {
     }
 
     /** Creates the lookups in the log and the state that only the remoting protocol needs. */
-    private RemotingHandlerWiring.Dependencies remoting(BrokerServices services, ComponentLifecycle lifecycle) {
+    private RemotingHandlerWiring.Dependencies remotingDependencies(
+            BrokerServices services, ComponentLifecycle lifecycle) {
         ReplicatedState state = replica.state;
         RemotingMessageFinder finder = lifecycle.add(
                 "remoting message search",
@@ -219,7 +222,7 @@ final class BrokerListenerWiring {
                         finder.thread(),
                         replica.context.clock,
                         replica.context.nanoClock,
-                        TransactionCheckScheduler.FIRST_MILLIS,
+                        TransactionCheckScheduler.FIRST_CHECK_MILLIS,
                         OpenTransactionScanner.ROWS_MAX),
                 replica.context.secret,
                 this::adminService,
@@ -228,7 +231,7 @@ final class BrokerListenerWiring {
 
     /** Returns the admin service for the client port, which checks the permissions of its callers. */
     private ServerServiceDefinition adminService() {
-        return admin.join().forUsers();
+        return admin.join().userService();
     }
 
     /**
@@ -237,7 +240,7 @@ final class BrokerListenerWiring {
      * @param askedTransactions reports how often the broker has asked a producer for the outcome of each open
      *     transaction
      */
-    AdminListener openAdmin(
+    AdminListener openAdminPort(
             TransactionCheckProgress askedTransactions,
             RegistrationWiring registration,
             RaftServer raft,
@@ -255,7 +258,7 @@ final class BrokerListenerWiring {
                 leader,
                 response -> describe(
                         registration.registrar,
-                        response.setDrainedMillis(raft.remainingDrain().toMillis())),
+                        response.setDrainedMillis(raft.remainingDrainTime().toMillis())),
                 replica.stops,
                 askedTransactions,
                 stored,
@@ -299,23 +302,23 @@ final class BrokerListenerWiring {
                         .setState(server.status().name())
                         .setDetail(server.detail())
                         .setEncryption(server.encryption())));
-        replica.transport.copyRejection().ifPresent(response::setKeptOut);
-        replica.directory.restored.ifPresent(response::setRestore);
-        boolean openToAll = replica.authorizer.ignoresKeys()
+        replica.transport.duplicateRejection().ifPresent(response::setKeptOut);
+        replica.directory.restoreInfo.ifPresent(response::setRestore);
+        boolean openToAll = replica.authorizer.ignoresAccessKeys()
                 && !config.listen().client().resolve().getAddress().isLoopbackAddress();
         response.setRecentLeaderChanges(leaderChanges.recentCount())
-                .addAllCopies(replica.transport.recentCopies())
+                .addAllCopies(replica.transport.recentDuplicates())
                 .setClockAheadMillis(context.clock.skew().aheadMillis())
                 .setClocksCompared(context.clock.skew().replicas())
                 .setOpenToAll(openToAll)
                 .setEncryption(context.clientTls.describe(context.clock.instant()).toBuilder()
-                        .setUsersLocked(!replica.authorizer.table().canVerify()))
+                        .setUsersLocked(!replica.authorizer.table().canVerifySignatures()))
                 .setChecksUsers(!replica.authorizer.table().isOff())
                 .addAllManagedByAll(replica.authorizer.managedByAll())
-                .addAllOlderSecrets(replica.authorizer.olderSecrets())
+                .addAllOlderSecrets(replica.authorizer.oldSecretsInUse())
                 .addAllPassedProducers(clientServer
                         .drainedProducers()
-                        .since(replica.state.topics().lifecycle().propagatedMillis()))
+                        .producersSince(replica.state.topics().lifecycle().propagatedMillis()))
                 .setRemotingProducers(clientServer.remotingProducers())
                 .addAllGauges(replica.metrics.alertGauges())
                 .setBackup(leader.archiver().status())
@@ -324,7 +327,7 @@ final class BrokerListenerWiring {
                 .setDiskBytes(config.dataDir().toFile().getTotalSpace());
     }
 
-    void openForClients(ComponentLifecycle lifecycle) {
+    void openClientPort(ComponentLifecycle lifecycle) {
         try {
             clientServer.start();
         } catch (IOException e) {
@@ -362,7 +365,7 @@ final class BrokerListenerWiring {
     private List<RouteSource.Replica> replicas() {
         RaftStatus status = replica.node.status();
         Optional<Set<Integer>> remoting = replica.otherGroups.remotingReplicas();
-        return directory.advertised(status).stream()
+        return directory.advertisedAddresses(status).stream()
                 .map(address -> {
                     ReplicaId id = new ReplicaId(address.getReplicaId());
                     boolean connected = id.equals(status.self())
@@ -381,7 +384,7 @@ final class BrokerListenerWiring {
                             replica.otherGroups.process(id.value()),
                             remoting.map(known -> known.contains(id.value()))
                                     .orElseGet(() -> isInRemotingRoutes(id, status)),
-                            replica.otherGroups.createsByName(id.value()));
+                            replica.otherGroups.usesLegacyAutoCreate(id.value()));
                 })
                 .toList();
     }
@@ -392,7 +395,7 @@ final class BrokerListenerWiring {
      */
     private boolean isInRemotingRoutes() {
         boolean drained =
-                raftServer.isDone() && !raftServer.join().remainingDrain().isZero();
+                raftServer.isDone() && !raftServer.join().remainingDrainTime().isZero();
         return config.remotingClients() && (!drained || replica.node.status().isLeader());
     }
 

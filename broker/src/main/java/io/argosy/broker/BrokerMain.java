@@ -68,8 +68,8 @@ public final class BrokerMain {
                         @Override
                         public List<String> warnings() {
                             List<String> warnings = new ArrayList<>(BrokerConfigKeys.warnings(config));
-                            BrokerConfigKeys.openByDefault(config).ifPresent(warnings::add);
-                            secret.warning().ifPresent(warnings::add);
+                            BrokerConfigKeys.openPortWarning(config).ifPresent(warnings::add);
+                            secret.weakSecretWarning().ifPresent(warnings::add);
                             warnings.addAll(certificates);
                             return warnings;
                         }
@@ -85,7 +85,7 @@ public final class BrokerMain {
                         }
 
                         @Override
-                        public boolean mayHaveRun() {
+                        public boolean mayHaveRunBefore() {
                             return Files.exists(bound.dataDir());
                         }
                     };

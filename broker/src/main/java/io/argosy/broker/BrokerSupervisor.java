@@ -15,17 +15,17 @@ final class BrokerSupervisor implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerSupervisor.class);
 
-    private final Supplier<Broker> starter;
+    private final Supplier<Broker> brokerFactory;
     private final FatalErrorHandler fatalErrors;
 
     // Guarded by this object's monitor, so that a shutdown waits for a restart in progress.
     private Broker broker;
     private boolean closed;
 
-    private BrokerSupervisor(Supplier<Broker> starter, FatalErrorHandler fatalErrors) {
-        this.starter = starter;
+    private BrokerSupervisor(Supplier<Broker> brokerFactory, FatalErrorHandler fatalErrors) {
+        this.brokerFactory = brokerFactory;
         this.fatalErrors = fatalErrors;
-        this.broker = starter.get();
+        this.broker = brokerFactory.get();
     }
 
     /**
@@ -36,7 +36,7 @@ final class BrokerSupervisor implements AutoCloseable {
      */
     static BrokerSupervisor start(Supplier<Broker> starter, FatalErrorHandler fatalErrors) {
         BrokerSupervisor supervisor = new BrokerSupervisor(starter, fatalErrors);
-        supervisor.watch();
+        supervisor.restartOnIdChange();
         return supervisor;
     }
 
@@ -45,7 +45,7 @@ final class BrokerSupervisor implements AutoCloseable {
         return broker;
     }
 
-    private void watch() {
+    private void restartOnIdChange() {
         var unused = broker().replicaIdChanged().thenRun(() -> {
             Thread thread = new Thread(this::restart, "broker-restart");
             // Between stopping the old broker and starting the new one, only this thread keeps the JVM alive.
@@ -60,8 +60,8 @@ final class BrokerSupervisor implements AutoCloseable {
         }
         try {
             broker.close();
-            broker = starter.get();
-            watch();
+            broker = brokerFactory.get();
+            restartOnIdChange();
         } catch (RuntimeException | Error e) {
             log.error("the broker cannot restart with its new replica ID", e);
             ExitCode code = e instanceof ServerStartException start ? start.exitCode() : ExitCode.START_FAILED;

@@ -31,7 +31,7 @@ public final class ClusterReadiness {
      *
      * @param ready the result of {@code /readyz} apart from a fence: the replica knows a leader and has applied its log
      */
-    public record ReplicaState(String group, int id, boolean ready, boolean leading, int featureLevel) {}
+    public record ReplicaState(String group, int id, boolean ready, boolean isLeader, int featureLevel) {}
 
     private ClusterReadiness() {}
 
@@ -48,7 +48,7 @@ public final class ClusterReadiness {
             return Optional.of("no replica is running");
         }
         List<ReplicaState> leaders =
-                replicas.stream().filter(ReplicaState::leading).toList();
+                replicas.stream().filter(ReplicaState::isLeader).toList();
         for (ReplicaState replica : replicas) {
             long leaderCount = leaders.stream()
                     .filter(leader -> leader.group.equals(replica.group))

@@ -29,7 +29,7 @@ final class ConfigReloader {
      *
      * @param loader reads the configuration again, and throws {@link ConfigException} if it is invalid
      */
-    record ConfigSource(ResolvedConfig atStart, Supplier<ResolvedConfig> loader) {}
+    record ConfigSource(ResolvedConfig startupConfig, Supplier<ResolvedConfig> loader) {}
 
     private final Optional<ConfigSource> source;
     private final LogSizeLimit limit;
@@ -50,7 +50,7 @@ final class ConfigReloader {
 
     /** Returns the configuration with which the process started; empty for an embedded broker. */
     Optional<ResolvedConfig> atStart() {
-        return source.map(ConfigSource::atStart);
+        return source.map(ConfigSource::startupConfig);
     }
 
     /**
@@ -73,7 +73,7 @@ final class ConfigReloader {
         ReloadResponse.Builder response = ReloadResponse.newBuilder().setStatus(AdminStatus.getDefaultInstance());
         long maxBytes = now.get(BrokerConfigKeys.MAX_BYTES);
         if (maxBytes != limit.maxBytes()) {
-            boolean atOnce = suitsSegments(maxBytes);
+            boolean atOnce = fitsSegmentSize(maxBytes);
             Optional<String> loss = atOnce && !mayDelete ? dataLossWarning(maxBytes) : Optional.empty();
             if (loss.isPresent()) {
                 return response.setWouldDelete(loss.get()).build();
@@ -82,13 +82,13 @@ final class ConfigReloader {
                     key(BrokerConfigKeys.MAX_BYTES, limit.maxBytes(), maxBytes).setNeedsRestart(!atOnce));
             if (atOnce) {
                 log.info("configuration reloaded raft.maxBytes={} before={}", maxBytes, limit.maxBytes());
-                raft.limitLog(maxBytes);
+                raft.setLogSizeLimit(maxBytes);
                 limit.set(maxBytes);
             }
         }
         BrokerConfigKeys.ALL.stream()
                 .filter(key -> !key.equals(BrokerConfigKeys.MAX_BYTES))
-                .forEach(key -> changed(key, source.get().atStart, now).ifPresent(response::addKeys));
+                .forEach(key -> changeOf(key, source.get().startupConfig, now).ifPresent(response::addKeys));
         return response.build();
     }
 
@@ -96,7 +96,7 @@ final class ConfigReloader {
      * Returns whether a new maximum log size can be applied without a restart. It cannot if it requires smaller log
      * segments, because the segment size is fixed at startup.
      */
-    private boolean suitsSegments(long maxBytes) {
+    private boolean fitsSegmentSize(long maxBytes) {
         return BrokerConfigKeys.segmentBytes(segmentBytes, maxBytes) == segmentBytes;
     }
 
@@ -107,7 +107,7 @@ final class ConfigReloader {
     private Optional<String> dataLossWarning(long maxBytes) {
         RaftStatus status = raft.status();
         long room = limit.capacityWith(maxBytes).logBytesMax(status.logBytes(), status.spareBytes());
-        long kept = (long) (RetentionConfig.TRIM_SHARE * room);
+        long kept = (long) (RetentionConfig.TRIM_RATIO * room);
         return status.logBytes() >= kept && room < limit.logBytesMax(status.logBytes(), status.spareBytes())
                 ? Optional.of("the log has " + status.logBytes() + " bytes and would keep less than " + kept
                         + " with raft.maxBytes "
@@ -116,7 +116,7 @@ final class ConfigReloader {
                 : Optional.empty();
     }
 
-    private static <T> Optional<ReloadedKey.Builder> changed(
+    private static <T> Optional<ReloadedKey.Builder> changeOf(
             ConfigKey<T> key, ResolvedConfig before, ResolvedConfig now) {
         return before.get(key).equals(now.get(key))
                 ? Optional.empty()

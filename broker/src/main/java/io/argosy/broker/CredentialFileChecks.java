@@ -21,20 +21,20 @@ import java.util.Optional;
 /** Checks the cluster secret file, and that the certificates match their keys and the replica's addresses. */
 record CredentialFileChecks(BrokerConfig config, Map<String, String> environment, InstantSource clock) {
 
-    private static final Duration ENDS_SOON = Duration.ofDays(30);
+    private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(30);
 
-    List<SystemCheckResult> all() {
+    List<SystemCheckResult> runAll() {
         ServerTlsConfig tls = config.tls();
         List<SystemCheckResult> all = new ArrayList<>(List.of(
                 secret(),
-                certificate("client", tls.files(), new ServerTlsConfig(tls.files(), tls.peers())),
-                certificate(
+                checkCertificate("client", tls.files(), new ServerTlsConfig(tls.files(), tls.peers())),
+                checkCertificate(
                         "peer",
                         tls.peerFiles().map(PeerFiles::certificate),
                         new ServerTlsConfig(
                                 Optional.empty(), Optional.empty(), tls.clients(), tls.peers(), tls.peerFiles()))));
         if (all.stream().noneMatch(SystemCheckResult::isProblem)) {
-            rejectedAtStart().ifPresent(all::add);
+            startupLoadFailure().ifPresent(all::add);
         }
         return all;
     }
@@ -52,7 +52,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
                             + config.secretFile());
         }
         SecretFileChecker file = new SecretFileChecker(config.secretFile(), environment);
-        Optional<String> weak = file.warning();
+        Optional<String> weak = file.weakSecretWarning();
         return fine.problemIf(
                         file.permissionError().isPresent(),
                         "all users of this machine can read the secret, which grants full access to the cluster",
@@ -69,7 +69,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
      *
      * @param alone TLS settings that contain only this certificate, so that all warnings refer to it
      */
-    private SystemCheckResult certificate(String port, Optional<PemFiles> files, ServerTlsConfig alone) {
+    private SystemCheckResult checkCertificate(String port, Optional<PemFiles> files, ServerTlsConfig alone) {
         String check = port + " certificate";
         String wanted = "valid, and matching its key and address";
         if (files.isEmpty()) {
@@ -84,8 +84,8 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
                     .problemIf(end.isBefore(clock.instant()), "the certificate has expired", fix)
                     .problemIf(!rejections.isEmpty(), String.join("; ", rejections), fix)
                     .adviceIf(
-                            end.isBefore(clock.instant().plus(ENDS_SOON)),
-                            "the certificate expires within " + ENDS_SOON.toDays() + " days",
+                            end.isBefore(clock.instant().plus(EXPIRY_WARNING_PERIOD)),
+                            "the certificate expires within " + EXPIRY_WARNING_PERIOD.toDays() + " days",
                             fix);
         } catch (IOException | GeneralSecurityException e) {
             return SystemCheckResult.ok(check, name, wanted)
@@ -102,7 +102,7 @@ record CredentialFileChecks(BrokerConfig config, Map<String, String> environment
      * Loads all credential files as the broker does at startup, and returns a problem if that fails. This covers the
      * files that have no check of their own, such as the CA for user certificates.
      */
-    private Optional<SystemCheckResult> rejectedAtStart() {
+    private Optional<SystemCheckResult> startupLoadFailure() {
         try {
             var unused = new BrokerContext(config, clock, FatalErrorHandler.HALT);
             return Optional.empty();

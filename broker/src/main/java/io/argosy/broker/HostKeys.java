@@ -41,7 +41,7 @@ final class HostKeys {
      * A placeholder in the setting {@code advertisedClientAddress}. Each host replaces it with its own position in the
      * configured host list.
      */
-    private static final String SLOT = "{slot}";
+    private static final String SLOT_PLACEHOLDER = "{slot}";
 
     /**
      * The type of an address setting whose host or port may contain {@code {slot}}, the placeholder for a host's
@@ -51,7 +51,7 @@ final class HostKeys {
             "address",
             "host:port",
             text -> {
-                var unused = forSlot(text, HostList.SLOTS_MAX);
+                var unused = addressForSlot(text, HostList.SLOTS_MAX);
                 return text;
             },
             text -> text);
@@ -96,22 +96,23 @@ final class HostKeys {
         if (!config.get(HOSTS).isEmpty()) {
             Stream.of(REPLICA, REPLICAS, PEER_ADDRESS_OVERRIDES)
                     .filter(key -> isSet(config, key))
-                    .forEach(key ->
-                            conflicts.add(config.conflict(key.name() + " cannot be used with hosts", key, HOSTS)));
+                    .forEach(key -> conflicts.add(
+                            config.conflictMessage(key.name() + " cannot be used with hosts", key, HOSTS)));
             return conflicts;
         }
         Stream.of(REPLICA, REPLICAS)
                 .filter(key -> !isSet(config, key))
-                .forEach(key -> conflicts.add("key '" + key.name() + "' must be set, in the file, as " + key.variable()
-                        + " or with --" + key.name() + "=... (allowed: "
-                        + key.type().allowed() + "), unless 'hosts' is set"));
+                .forEach(key ->
+                        conflicts.add("key '" + key.name() + "' must be set, in the file, as " + key.envVariable()
+                                + " or with --" + key.name() + "=... (allowed: "
+                                + key.type().allowedValues() + "), unless 'hosts' is set"));
         Stream.of(SELF, BOOTSTRAP_AT)
                 .filter(key -> isSet(config, key))
-                .forEach(key -> conflicts.add(config.conflict(key.name() + " requires hosts", key)));
+                .forEach(key -> conflicts.add(config.conflictMessage(key.name() + " requires hosts", key)));
         if (config.get(ADVERTISED_CLIENT_ADDRESS)
-                .filter(text -> text.contains(SLOT))
+                .filter(text -> text.contains(SLOT_PLACEHOLDER))
                 .isPresent()) {
-            conflicts.add(config.conflict(SLOT + " requires hosts", ADVERTISED_CLIENT_ADDRESS));
+            conflicts.add(config.conflictMessage(SLOT_PLACEHOLDER + " requires hosts", ADVERTISED_CLIENT_ADDRESS));
         }
         return conflicts;
     }
@@ -132,8 +133,8 @@ final class HostKeys {
         }
         List<ReplicaAddresses> addresses = config.build(HOSTS, HostKeys::addresses);
         int ownSlot = config.get(SELF)
-                .map(self -> config.build(SELF, c -> OwnSlotFinder.named(hosts, self)))
-                .orElseGet(() -> config.build(HOSTS, c -> machine.ofThisMachine(hosts)));
+                .map(self -> config.build(SELF, c -> OwnSlotFinder.configuredSlot(hosts, self)))
+                .orElseGet(() -> config.build(HOSTS, c -> machine.detectLocalSlot(hosts)));
         return Optional.of(new HostList(addresses, ownSlot, config.get(BOOTSTRAP_AT)));
     }
 
@@ -142,8 +143,8 @@ final class HostKeys {
         Set<HostPort> used = new HashSet<>();
         for (HostEntry entry : config.get(HOSTS)) {
             HostPort client = entry.address(0, config.get(CLIENT_PORT));
-            HostPort peer = entry.address(HostEntry.PEER_OFFSET, config.get(PEER_PORT));
-            HostPort admin = entry.address(HostEntry.ADMIN_OFFSET, config.get(ADMIN_PORT));
+            HostPort peer = entry.address(HostEntry.PEER_PORT_OFFSET, config.get(PEER_PORT));
+            HostPort admin = entry.address(HostEntry.ADMIN_PORT_OFFSET, config.get(ADMIN_PORT));
             for (HostPort address : List.of(client, peer, admin)) {
                 if (address.port() == 0) {
                     throw new IllegalArgumentException("the client, peer and admin ports must not be 0");
@@ -156,7 +157,7 @@ final class HostKeys {
             int slot = all.size() + 1;
             all.add(new ReplicaAddresses(
                     config.get(ADVERTISED_CLIENT_ADDRESS)
-                            .map(pattern -> forSlot(pattern, slot))
+                            .map(pattern -> addressForSlot(pattern, slot))
                             .orElse(client),
                     peer,
                     admin));
@@ -164,8 +165,8 @@ final class HostKeys {
         return all;
     }
 
-    private static HostPort forSlot(String pattern, int slot) {
-        return HostPort.parse(pattern.replace(SLOT, Integer.toString(slot)));
+    private static HostPort addressForSlot(String pattern, int slot) {
+        return HostPort.parse(pattern.replace(SLOT_PLACEHOLDER, Integer.toString(slot)));
     }
 
     /**
@@ -178,9 +179,10 @@ final class HostKeys {
                 .orElse(OptionalInt.empty());
         return new BrokerConfig.Listen(
                 new HostPort(config.get(ServerConfigKeys.CLIENT_HOST), port(config, CLIENT_PORT, own, 0)),
-                new HostPort(config.get(PEER_HOST), port(config, PEER_PORT, own, HostEntry.PEER_OFFSET)),
-                new HostPort(config.get(ADMIN_HOST), port(config, ADMIN_PORT, own, HostEntry.ADMIN_OFFSET)),
-                new HostPort(config.get(ServerConfigKeys.OPS_HOST), port(config, OPS_PORT, own, HostEntry.OPS_OFFSET)));
+                new HostPort(config.get(PEER_HOST), port(config, PEER_PORT, own, HostEntry.PEER_PORT_OFFSET)),
+                new HostPort(config.get(ADMIN_HOST), port(config, ADMIN_PORT, own, HostEntry.ADMIN_PORT_OFFSET)),
+                new HostPort(
+                        config.get(ServerConfigKeys.OPS_HOST), port(config, OPS_PORT, own, HostEntry.OPS_PORT_OFFSET)));
     }
 
     private static int port(ResolvedConfig config, ConfigKey<Integer> key, OptionalInt ownClientPort, int offset) {

@@ -15,7 +15,7 @@ final class LeaderChangeCounter {
     private static final int COUNT_MAX = 10_000;
 
     private final LongSupplier nanoClock;
-    private final ArrayDeque<Long> atNanos = new ArrayDeque<>();
+    private final ArrayDeque<Long> changeTimesNanos = new ArrayDeque<>();
     private Optional<ReplicaId> leader = Optional.empty();
     private long leaderTerm;
 
@@ -27,14 +27,14 @@ final class LeaderChangeCounter {
      * Records a role change. The first leader that this process sees does not count, but a re-election of the same
      * leader does.
      */
-    synchronized void roleChanged(RoleChange change) {
+    synchronized void onRoleChange(RoleChange change) {
         if (change.leader().isEmpty() || (change.leader().equals(leader) && change.term() == leaderTerm)) {
             return;
         }
         if (leader.isPresent()) {
-            atNanos.add(nanoClock.getAsLong());
-            if (atNanos.size() > COUNT_MAX) {
-                atNanos.remove();
+            changeTimesNanos.add(nanoClock.getAsLong());
+            if (changeTimesNanos.size() > COUNT_MAX) {
+                changeTimesNanos.remove();
             }
         }
         leader = change.leader();
@@ -43,9 +43,9 @@ final class LeaderChangeCounter {
 
     synchronized int recentCount() {
         long sinceNanos = nanoClock.getAsLong() - WINDOW.toNanos();
-        while (!atNanos.isEmpty() && atNanos.peek() - sinceNanos < 0) {
-            atNanos.remove();
+        while (!changeTimesNanos.isEmpty() && changeTimesNanos.peek() - sinceNanos < 0) {
+            changeTimesNanos.remove();
         }
-        return atNanos.size();
+        return changeTimesNanos.size();
     }
 }

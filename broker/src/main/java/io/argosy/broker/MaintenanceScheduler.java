@@ -34,40 +34,40 @@ final class MaintenanceScheduler implements AutoCloseable {
     private static final long CHECK_MILLIS = 500;
     private static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(5);
     /** The delay before log retention is checked again while the Raft log is still deleting old segments. */
-    private static final long DROP_MILLIS = 20;
+    private static final long RETENTION_RECHECK_MILLIS = 20;
 
     private final BrokerStateMachine machine;
     private final LogRetention retention;
-    private final Runnable sample;
+    private final Runnable sampleTask;
     private final LongSupplier nanoClock;
     private final Consumer<Throwable> onFatal;
     private final ScheduledThreadPoolExecutor thread;
     private final ScheduledThreadPoolExecutor sampleThread =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("housekeeping"));
     private final AtomicBoolean retentionRequested = new AtomicBoolean();
-    private long flushedNanos;
-    private long retentionNanos;
+    private long lastFlushNanos;
+    private long lastRetentionNanos;
 
     /**
      * Creates the scheduler.
      *
-     * @param sample additional periodic work, such as sampling metrics, which runs twice a second
+     * @param sampleTask additional periodic work, such as sampling metrics, which runs twice a second
      * @param onFatal stops the replica when a task fails, because a state store that cannot be flushed cannot be
      *     trusted
      */
     MaintenanceScheduler(
             BrokerStateMachine machine,
             LogRetention retention,
-            Runnable sample,
+            Runnable sampleTask,
             LongSupplier nanoClock,
             Consumer<Throwable> onFatal) {
         this.machine = machine;
         this.retention = retention;
-        this.sample = sample;
+        this.sampleTask = sampleTask;
         this.nanoClock = nanoClock;
         this.onFatal = onFatal;
-        this.flushedNanos = nanoClock.getAsLong();
-        this.retentionNanos = flushedNanos;
+        this.lastFlushNanos = nanoClock.getAsLong();
+        this.lastRetentionNanos = lastFlushNanos;
         this.thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("log-retention"));
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
@@ -76,7 +76,7 @@ final class MaintenanceScheduler implements AutoCloseable {
         var unused = thread.scheduleWithFixedDelay(
                 () -> runOrStop(() -> check(nanoClock.getAsLong())), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
         unused = sampleThread.scheduleWithFixedDelay(
-                () -> runOrStop(sample), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+                () -> runOrStop(sampleTask), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
         machine.onApplied(entries -> {
             if (retention.isCheckDueAfter(entries) && retentionRequested.compareAndSet(false, true)) {
                 schedule(0, () -> {
@@ -105,21 +105,21 @@ final class MaintenanceScheduler implements AutoCloseable {
     }
 
     private void checkRetention() {
-        retentionNanos = nanoClock.getAsLong();
+        lastRetentionNanos = nanoClock.getAsLong();
         retention.check();
         if (retention.isDeletingSegments()) {
-            schedule(DROP_MILLIS, this::checkRetention);
+            schedule(RETENTION_RECHECK_MILLIS, this::checkRetention);
         }
     }
 
     private void check(long nowNanos) {
-        if (flushIsDue(nowNanos - flushedNanos)) {
+        if (flushIsDue(nowNanos - lastFlushNanos)) {
             machine.flush();
-            flushedNanos = nowNanos;
+            lastFlushNanos = nowNanos;
         }
         // Check retention on every tick while log space is short, because a full log rejects sends until a retention
         // check frees space.
-        if (retention.isShortOfSpace() || nowNanos - retentionNanos >= RETENTION_NANOS) {
+        if (retention.isShortOfSpace() || nowNanos - lastRetentionNanos >= RETENTION_NANOS) {
             checkRetention();
         }
     }

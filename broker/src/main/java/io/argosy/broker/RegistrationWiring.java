@@ -43,14 +43,14 @@ final class RegistrationWiring {
                                 config.topics().autoCreate(),
                                 config.nameServers(),
                                 config.registrationHeartbeat()),
-                        () -> ports.directory.advertised(replica.node.status()),
+                        () -> ports.directory.advertisedAddresses(replica.node.status()),
                         replica.state.topics(),
                         replica.namespaces::toProto,
                         () -> retries(replica.state),
                         this::raftState,
                         new GroupNameTenureTracker(config.dataDir(), context.nanoClock, context.clock),
                         context.prover));
-        replica.metrics.registration(
+        replica.metrics.registerNameServers(
                 config.nameServers().stream().map(HostPort::toString).toList(),
                 registrar::isAcceptedBy,
                 registrar::isSecretRejectedBy);
@@ -62,7 +62,7 @@ final class RegistrationWiring {
             ConsumerGroupSettings settings = state.progress().settings(name);
             ClientSettingsPolicy own = BrokerListenerWiring.settingsOf(settings);
             List<String> begun = settings.startsAtTheEnd()
-                    ? state.progress().receivedTopics(name).stream()
+                    ? state.progress().ackModeTopicIds(name).stream()
                             .flatMap(topicId -> state.topics().topic(topicId).stream())
                             .map(TopicView::name)
                             .toList()
@@ -85,7 +85,7 @@ final class RegistrationWiring {
      */
     void start() {
         leader.leadership().onChange(registrar::onRaftStateChanged);
-        ports.catchingUp.whenOver(registrar::onRaftStateChanged);
+        ports.catchUpTracker.whenCaughtUp(registrar::onRaftStateChanged);
         replica.namespaces.onChange(registrar::sendFullState);
         replica.state.topics().lifecycle().onChange(registrar::sendFullState);
         registrar.start();
@@ -100,8 +100,8 @@ final class RegistrationWiring {
     private Optional<ReportedRaftState> raftState() {
         View view = leader.leadership().view();
         if (!ports.startupGate.isOpen()
-                || replica.transport.copyRejection().isPresent()
-                || !(view.self() || ports.catchingUp.shouldRegister())) {
+                || replica.transport.duplicateRejection().isPresent()
+                || !(view.isLeader() || ports.catchUpTracker.shouldRegister())) {
             return Optional.empty();
         }
         RaftStatus status = replica.node.status();
@@ -114,9 +114,9 @@ final class RegistrationWiring {
                         uuid,
                         replica.directory.store.recoveryEpoch(),
                         status.term(),
-                        view.self() && view.term() == status.term(),
+                        view.isLeader() && view.term() == status.term(),
                         replica.directory
-                                .restored
+                                .restoreInfo
                                 .map(restore -> restore.getPromotion().getReplacedGroupUuid())
                                 .orElse(ByteString.EMPTY)));
     }

@@ -44,12 +44,12 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
      * The pseudo-caller for message searches that the broker makes on its own behalf. Searches are queued by caller
      * name, so this name is chosen not to match any real user or host.
      */
-    private static final Searcher BROKER = new Searcher("", "this broker");
+    private static final Searcher INTERNAL_SEARCHER = new Searcher("", "this broker");
 
     /** The maximum number of queued searches per caller. */
-    private static final int WAITING_MAX = 64;
+    private static final int QUEUED_SEARCHES_MAX = 64;
 
-    private final CompletableFuture<MessageSearchWiring> searching;
+    private final CompletableFuture<MessageSearchWiring> searchWiring;
     private final TopicCatalog topics;
     private final QueueIndex queues;
     private final QueueReader reader;
@@ -57,7 +57,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
     private final ByteBudget responses;
     private final UserQuotaRegistry quotas;
     private final LongSupplier nanoClock;
-    private final BlockingRpcExecutor threads = new BlockingRpcExecutor("classic-search", THREADS, WAITING_MAX);
+    private final BlockingRpcExecutor threads = new BlockingRpcExecutor("classic-search", THREADS, QUEUED_SEARCHES_MAX);
 
     /**
      * The caller of a search.
@@ -69,12 +69,12 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
     /**
      * Creates the finder.
      *
-     * @param searching the message search service; this future completes before the first request arrives
+     * @param searchWiring the message search service; this future completes before the first request arrives
      * @param responses the limit on memory held by responses to clients; a search is rejected while that memory is
      *     exhausted
      */
     RemotingMessageFinder(
-            CompletableFuture<MessageSearchWiring> searching,
+            CompletableFuture<MessageSearchWiring> searchWiring,
             TopicCatalog topics,
             QueueIndex queues,
             QueueReader reader,
@@ -82,7 +82,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
             ByteBudget responses,
             UserQuotaRegistry quotas,
             LongSupplier nanoClock) {
-        this.searching = searching;
+        this.searchWiring = searchWiring;
         this.topics = topics;
         this.queues = queues;
         this.reader = reader;
@@ -95,7 +95,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
     /** A lookup of messages in one topic. */
     @FunctionalInterface
     private interface TopicLookup {
-        List<Message> in(TopicView topic) throws InvalidProtocolBufferException;
+        List<Message> findIn(TopicView topic) throws InvalidProtocolBufferException;
     }
 
     @Override
@@ -104,35 +104,36 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
         return new MessageLookupSource() {
             @Override
             public void find(Query query, Consumer<List<Message>> callback, Consumer<String> failed) {
-                findFor(searcher, query, callback, failed);
+                findMessages(searcher, query, callback, failed);
             }
 
             @Override
             public void findAt(
                     String topic, int queueId, long offset, Consumer<List<Message>> callback, Consumer<String> failed) {
-                readFor(searcher, topic, queueId, offset, callback, failed);
+                readMessages(searcher, topic, queueId, offset, callback, failed);
             }
         };
     }
 
     @Override
     public void find(Query query, Consumer<List<Message>> callback, Consumer<String> failed) {
-        findFor(BROKER, query, callback, failed);
+        findMessages(INTERNAL_SEARCHER, query, callback, failed);
     }
 
     @Override
     public void findAt(
             String topic, int queueId, long offset, Consumer<List<Message>> callback, Consumer<String> failed) {
-        readFor(BROKER, topic, queueId, offset, callback, failed);
+        readMessages(INTERNAL_SEARCHER, topic, queueId, offset, callback, failed);
     }
 
-    private void findFor(Searcher searcher, Query query, Consumer<List<Message>> callback, Consumer<String> failed) {
+    private void findMessages(
+            Searcher searcher, Query query, Consumer<List<Message>> callback, Consumer<String> failed) {
         runSearch(
                 searcher,
                 query.topic(),
                 topic -> {
                     List<Message> messages = new ArrayList<>();
-                    for (MessageSearchHit hit : searching
+                    for (MessageSearchHit hit : searchWiring
                             .join()
                             .find(new io.argosy.broker.log.search.MessageSearchQuery(
                                     query.id(),
@@ -157,7 +158,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                 failed);
     }
 
-    private void readFor(
+    private void readMessages(
             Searcher searcher,
             String topic,
             int queueId,
@@ -190,7 +191,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
 
     private Message message(ByteBuffer bytes, int queueId, long offset, long storedMillis)
             throws InvalidProtocolBufferException {
-        return Message.parseFrom(encoder.message(bytes, DeliveryMetadata.pulled("", queueId, offset, storedMillis)));
+        return Message.parseFrom(encoder.message(bytes, DeliveryMetadata.forPull("", queueId, offset, storedMillis)));
     }
 
     private void runSearch(
@@ -205,13 +206,13 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                 // caller's earlier searches have been charged to the quota.
                 Optional<UserQuota> quota = quotas.of(() -> new AuthenticationResult(searcher.user, ""));
                 Optional<BrokerError> overQuota =
-                        quota.flatMap(own -> own.exhausted(TrafficDirection.OUT, nanoClock.getAsLong())
+                        quota.flatMap(own -> own.exhaustedQuota(TrafficDirection.OUT, nanoClock.getAsLong())
                                 .map(usedUp -> own.reject(usedUp.quota())));
                 if (overQuota.isPresent()) {
                     failed.accept(overQuota.get().text());
                     return;
                 }
-                if (responses.of(searcher.user).isFull()) {
+                if (responses.forUser(searcher.user).isFull()) {
                     failed.accept("the memory for responses to clients is exhausted; try again");
                     return;
                 }
@@ -219,7 +220,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
                 try {
                     Optional<TopicView> found = topics.topic(topic);
                     if (found.isPresent()) {
-                        messages = look.in(found.get());
+                        messages = look.findIn(found.get());
                     }
                 } catch (InvalidProtocolBufferException | RuntimeException e) {
                     failed.accept("messages cannot be looked up now: " + e.getMessage());
@@ -243,7 +244,7 @@ final class RemotingMessageFinder implements MessageLookupSource, AutoCloseable 
      * It rejects tasks while its queue is full.
      */
     Executor thread() {
-        return task -> threads.executeFor(BROKER.queue, task);
+        return task -> threads.executeFor(INTERNAL_SEARCHER.queue, task);
     }
 
     @Override

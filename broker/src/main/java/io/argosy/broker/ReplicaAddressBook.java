@@ -20,8 +20,8 @@ import java.util.function.Supplier;
  */
 final class ReplicaAddressBook {
 
-    private static final String CLIENT = AdminDependencies.SERVICE_CLIENT;
-    private static final String ADMIN = AdminDependencies.SERVICE_ADMIN;
+    private static final String CLIENT_SERVICE = AdminDependencies.SERVICE_CLIENT;
+    private static final String ADMIN_SERVICE = AdminDependencies.SERVICE_ADMIN;
 
     private final BrokerConfig config;
     private final Map<ReplicaId, InetSocketAddress> peers;
@@ -56,17 +56,17 @@ final class ReplicaAddressBook {
 
     Optional<HostPort> admin(ReplicaId id) {
         Optional<RaftMember> member = member(id);
-        return member.map(this::configured)
+        return member.map(this::configuredAddresses)
                 .orElseGet(() -> config.addressesOf(id.value()))
                 .map(ReplicaAddresses::admin)
-                .or(() -> member.flatMap(m -> service(m, ADMIN)));
+                .or(() -> member.flatMap(m -> service(m, ADMIN_SERVICE)));
     }
 
     /**
      * Returns the configured addresses of a Raft member. Returns empty if the configuration is outdated, because the
      * member has replaced an earlier replica and runs on a different machine.
      */
-    private Optional<ReplicaAddresses> configured(RaftMember member) {
+    private Optional<ReplicaAddresses> configuredAddresses(RaftMember member) {
         int id = member.id().value();
         return config.addressesOf(id)
                 .filter(found -> config.replicas().containsKey(id)
@@ -77,10 +77,10 @@ final class ReplicaAddressBook {
      * Returns the replica addresses to advertise to clients, tools and name servers. Lists the members of the Raft
      * group, or, before the group is bootstrapped, the configured replicas by ascending ID.
      */
-    List<ReplicaAddress> advertised(RaftStatus now) {
+    List<ReplicaAddress> advertisedAddresses(RaftStatus now) {
         return now.membership()
                 .map(membership -> membership.members().stream()
-                        .flatMap(member -> advertised(member).stream())
+                        .flatMap(member -> advertisedAddress(member).stream())
                         .toList())
                 .orElseGet(() -> config.replicas().entrySet().stream()
                         .map(entry -> address(
@@ -90,10 +90,10 @@ final class ReplicaAddressBook {
                         .toList());
     }
 
-    private Optional<ReplicaAddress> advertised(RaftMember member) {
-        Optional<ReplicaAddresses> configured = configured(member);
-        Optional<HostPort> client = configured.map(ReplicaAddresses::client).or(() -> service(member, CLIENT));
-        Optional<HostPort> admin = configured.map(ReplicaAddresses::admin).or(() -> service(member, ADMIN));
+    private Optional<ReplicaAddress> advertisedAddress(RaftMember member) {
+        Optional<ReplicaAddresses> configured = configuredAddresses(member);
+        Optional<HostPort> client = configured.map(ReplicaAddresses::client).or(() -> service(member, CLIENT_SERVICE));
+        Optional<HostPort> admin = configured.map(ReplicaAddresses::admin).or(() -> service(member, ADMIN_SERVICE));
         return client.flatMap(
                 forClients -> admin.map(forTools -> address(member.id().value(), forClients, forTools)));
     }

@@ -28,12 +28,12 @@ public record ReplicaAddresses(HostPort client, HostPort peer, HostPort admin) {
     static final ConfigValueType<SortedMap<Integer, ReplicaAddresses>> MAP = new ConfigValueType<>(
             "map",
             "for each replica id (1 to 1023): client, peer and admin = host:port",
-            ReplicaAddresses::readAll,
-            ReplicaAddresses::writeAll);
+            ReplicaAddresses::parseAll,
+            ReplicaAddresses::formatAll);
 
-    private static SortedMap<Integer, ReplicaAddresses> readAll(String text) {
+    private static SortedMap<Integer, ReplicaAddresses> parseAll(String text) {
         SortedMap<Integer, Map<String, HostPort>> partsById = new TreeMap<>();
-        for (String part : ConfigValueType.parts(text)) {
+        for (String part : ConfigValueType.splitOnCommas(text)) {
             int dot = part.indexOf('.');
             int equals = part.indexOf('=');
             if (dot < 0 || equals < dot) {
@@ -52,16 +52,19 @@ public record ReplicaAddresses(HostPort client, HostPort peer, HostPort admin) {
         SortedMap<Integer, ReplicaAddresses> addresses = new TreeMap<>();
         partsById.forEach((id, parts) -> addresses.put(
                 id,
-                new ReplicaAddresses(part(id, parts, "client"), part(id, parts, "peer"), part(id, parts, "admin"))));
+                new ReplicaAddresses(
+                        requireAddress(id, parts, "client"),
+                        requireAddress(id, parts, "peer"),
+                        requireAddress(id, parts, "admin"))));
         return Collections.unmodifiableSortedMap(addresses);
     }
 
-    private static HostPort part(Integer id, Map<String, HostPort> parts, String plane) {
+    private static HostPort requireAddress(Integer id, Map<String, HostPort> parts, String plane) {
         return Optional.ofNullable(parts.get(plane))
                 .orElseThrow(() -> new IllegalArgumentException("replica " + id + " lacks its " + plane + " address"));
     }
 
-    private static String writeAll(SortedMap<Integer, ReplicaAddresses> addresses) {
+    private static String formatAll(SortedMap<Integer, ReplicaAddresses> addresses) {
         return addresses.entrySet().stream()
                 .map(e -> e.getKey() + ".client=" + e.getValue().client() + "," + e.getKey() + ".peer="
                         + e.getValue().peer() + "," + e.getKey() + ".admin="

@@ -53,7 +53,7 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
     static final int TOTAL_CHARS_MAX = 4 << 20;
 
     private static final int AUDIT_EVENTS_MAX = 1000;
-    private static final int EVIDENCE_BYTES_MAX = 256 << 10;
+    private static final int CRASH_DUMP_BYTES_MAX = 256 << 10;
     private static final int EVIDENCE_DIRECTORIES_MAX = 16;
     private static final int KEY_FILE_BYTES_MAX = 64 << 10;
 
@@ -61,9 +61,9 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
      * After a fatal error, a replica dumps its state into a directory whose name matches this pattern. Only the files
      * listed below are collected from that directory, and not heap dumps, for example.
      */
-    private static final Pattern EVIDENCE_DIRECTORY = Pattern.compile("\\d{8}-\\d{6}-\\d{3}");
+    private static final Pattern CRASH_DUMP_DIRECTORY = Pattern.compile("\\d{8}-\\d{6}-\\d{3}");
 
-    private static final List<String> EVIDENCE_FILES = List.of("what.txt", "state.txt", "config.txt", "inputs.txt");
+    private static final List<String> CRASH_DUMP_FILES = List.of("what.txt", "state.txt", "config.txt", "inputs.txt");
 
     /** The names of the environment variables that hold a credential. */
     private static final Pattern SECRET_VARIABLE = Pattern.compile("(?i).*(SECRET|PASSWORD|TOKEN|_KEY)");
@@ -97,16 +97,16 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
 
     private Map<String, String> sources() throws IOException {
         Map<String, String> sources = new LinkedHashMap<>();
-        settings.ifPresent(config -> sources.put("settings.txt", String.join("\n", config.all()) + "\n"));
+        settings.ifPresent(config -> sources.put("settings.txt", String.join("\n", config.allSettings()) + "\n"));
         // An application that embeds a broker may not have Logback, so load its classes only if it is in use.
         if (LoggerFactory.getILoggerFactory().getClass().getName().contains(".logback.")) {
-            RecentLogAppender.ofProcess().ifPresent(events -> sources.put("log.txt", events));
+            RecentLogAppender.recentLogText().ifPresent(events -> sources.put("log.txt", events));
         }
         sources.put("threads.txt", threads());
         sources.put("metrics.txt", replica.serverMetrics.scrape());
-        sources.put("audit.txt", audit());
-        for (Path directory : evidenceDirectories()) {
-            for (String name : EVIDENCE_FILES) {
+        sources.put("audit.txt", recentAuditEvents());
+        for (Path directory : crashDumpDirectories()) {
+            for (String name : CRASH_DUMP_FILES) {
                 Path file = directory.resolve(name);
                 if (Files.isRegularFile(file, NOFOLLOW_LINKS)) {
                     sources.put("evidence/" + directory.getFileName() + "/" + name, firstLines(file));
@@ -133,9 +133,9 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
      * Returns the latest audit events, newest first. Failed logins are left out, because someone may have typed a
      * secret as the user name.
      */
-    private String audit() throws InvalidProtocolBufferException {
+    private String recentAuditEvents() throws InvalidProtocolBufferException {
         StringBuilder text = new StringBuilder();
-        for (AuditEvent event : replica.state.changes().newest(0, 0, AUDIT_EVENTS_MAX)) {
+        for (AuditEvent event : replica.state.changes().newestEvents(0, 0, AUDIT_EVENTS_MAX)) {
             ChangeNote note = ChangeNote.parseFrom(event.details());
             if (note.getKind() == NoteKind.NOTE_KIND_CHANGE || note.getKind() == NoteKind.NOTE_KIND_RIGHTS) {
                 String outcome = event.outcome().isEmpty()
@@ -153,14 +153,14 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
     }
 
     /** Returns the directories into which this replica dumped its state after fatal errors, newest first. */
-    private List<Path> evidenceDirectories() throws IOException {
+    private List<Path> crashDumpDirectories() throws IOException {
         Path all = replica.context.config.dataDir().resolve("evidence");
         if (!Files.isDirectory(all)) {
             return List.of();
         }
         try (Stream<Path> entries = Files.list(all)) {
             return entries.filter(entry -> Files.isDirectory(entry, NOFOLLOW_LINKS)
-                            && EVIDENCE_DIRECTORY
+                            && CRASH_DUMP_DIRECTORY
                                     .matcher(entry.getFileName().toString())
                                     .matches())
                     .sorted(Comparator.reverseOrder())
@@ -170,9 +170,9 @@ record ReplicaDiagnostics(ReplicaWiring replica, Optional<ResolvedConfig> settin
     }
 
     private static String firstLines(Path file) throws IOException {
-        byte[] bytes = read(file, EVIDENCE_BYTES_MAX);
+        byte[] bytes = read(file, CRASH_DUMP_BYTES_MAX);
         String text = new String(bytes, UTF_8);
-        return bytes.length < EVIDENCE_BYTES_MAX
+        return bytes.length < CRASH_DUMP_BYTES_MAX
                 ? text
                 : text.substring(0, text.lastIndexOf('\n') + 1) + "[truncated]\n";
     }

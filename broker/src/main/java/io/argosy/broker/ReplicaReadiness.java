@@ -11,13 +11,13 @@ import java.util.function.Supplier;
  * Later lag does not matter, because every replica can forward any request to the leader.
  *
  * @param isMember tests whether name servers list the replica ID as a member of the group
- * @param turnedAway the reason why a peer rejects this replica's connections, if any
+ * @param rejectionReason the reason why a peer rejects this replica's connections, if any
  */
 record ReplicaReadiness(
         Supplier<RaftStatus> status,
         IntPredicate isMember,
-        Supplier<Optional<String>> turnedAway,
-        StartupCatchUpTracker catchingUp) {
+        Supplier<Optional<String>> rejectionReason,
+        StartupCatchUpTracker catchUpTracker) {
 
     /**
      * Returns a warning if this replica's disk is full. A full disk does not fail the readiness check, because the
@@ -38,19 +38,19 @@ record ReplicaReadiness(
             return Optional.of("the replica has failed: " + now.failure().get());
         }
         if (now.groupUuid().isEmpty()) {
-            return Optional.of("the store is empty and belongs to no group: " + nextStep(now.self()));
+            return Optional.of("the store is empty and belongs to no group: " + operatorAdvice(now.self()));
         }
         if (now.nonMember()) {
             return Optional.of("this replica is not a voter of its group: it is waiting to be added");
         }
         if (now.leader().isEmpty()) {
             return Optional.of("no leader is known, term " + now.term()
-                    + turnedAway.get().map(reason -> "; " + reason).orElse(""));
+                    + rejectionReason.get().map(reason -> "; " + reason).orElse(""));
         }
-        return catchingUp.remainingWork();
+        return catchUpTracker.remainingWork();
     }
 
-    private String nextStep(ReplicaId self) {
+    private String operatorAdvice(ReplicaId self) {
         return isMember.test(self.value())
                 ? "replica " + self
                         + " has lost its data, and its id cannot be reused. Replace it with a replica that has a new"

@@ -102,7 +102,7 @@ public final class ReplicaRestore implements AutoCloseable {
         } catch (IOException e) {
             throw ServerStartException.badFile("the state of the restore", e);
         }
-        openOps(config, lifecycle);
+        openMetricsServer(config, lifecycle);
         try {
             var authenticator = new PeerAuthenticator(context.credentials, context.random, context.nanoClock);
             lifecycle.add("admin", new RestoreListener(config.listen().admin().resolve(), replica, authenticator));
@@ -132,12 +132,12 @@ public final class ReplicaRestore implements AutoCloseable {
         }
     }
 
-    private void openOps(BrokerConfig config, ComponentLifecycle lifecycle) {
+    private void openMetricsServer(BrokerConfig config, ComponentLifecycle lifecycle) {
         ServerMetrics metrics = lifecycle.add("metrics", new ServerMetrics("broker", ServerVersion.current()));
-        registerLag(metrics, () -> replica.info().getLagMillis() / 1000.0);
+        registerLagMetric(metrics, () -> replica.info().getLagMillis() / 1000.0);
         ReadinessChecks readiness = new ReadinessChecks();
-        readiness.check("restore", () -> Optional.of(replica.notServingReason()));
-        readiness.open();
+        readiness.addCheck("restore", () -> Optional.of(replica.notServingReason()));
+        readiness.markStarted();
         lifecycle.add("ops", MetricsAndHealthServer.start(config.listen().ops(), metrics, readiness));
     }
 
@@ -145,7 +145,7 @@ public final class ReplicaRestore implements AutoCloseable {
      * Registers the metric that shows how far a standby replica lags behind the backup that it replays. Ordinary
      * brokers report 0, so that the metric does not disappear when the standby becomes the primary.
      */
-    static void registerLag(ServerMetrics metrics, DoubleSupplier seconds) {
+    static void registerLagMetric(ServerMetrics metrics, DoubleSupplier seconds) {
         metrics.gauge("argosy.standby.lag.seconds", "Age of the last log entry that a standby has replayed", seconds);
     }
 

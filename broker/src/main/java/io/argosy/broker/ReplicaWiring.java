@@ -55,7 +55,7 @@ final class ReplicaWiring {
     final ServerMetrics serverMetrics;
     final BrokerMetrics metrics;
     final ReadinessChecks readiness = new ReadinessChecks();
-    final MetricsAndHealthServer ops;
+    final MetricsAndHealthServer opsServer;
     final ReplicaStopReasonExchange stops;
     final ClientLimits clientLimits;
     final BrokerDataDirectory directory;
@@ -88,22 +88,23 @@ final class ReplicaWiring {
         BrokerConfig config = context.config;
         serverMetrics = lifecycle.add("metrics", new ServerMetrics("broker", ServerVersion.current()));
         metrics = new BrokerMetrics(serverMetrics.registry(), context.nanoClock);
-        ops = lifecycle.add("ops", MetricsAndHealthServer.start(config.listen().ops(), serverMetrics, readiness));
+        opsServer = lifecycle.add(
+                "ops", MetricsAndHealthServer.start(config.listen().ops(), serverMetrics, readiness));
         stops = new ReplicaStopReasonExchange(context.clock);
         clientLimits = ClientLimits.ofProcess(CONNECTION_BYTES, config.connectionsPerAddress());
-        clientLimits.describeTo(metrics::gauge);
+        clientLimits.registerGauges(metrics::gauge);
         clientLimits.onRejectedSend(metrics::countRejection);
-        context.clientTls.describeTo(metrics::gauge, context.clock);
-        context.credentials.describeTo(metrics::gauge);
-        metrics.workingMemory(workingMemory);
-        ReplicaRestore.registerLag(serverMetrics, () -> 0);
+        context.clientTls.registerGauges(metrics::gauge, context.clock);
+        context.credentials.registerGauges(metrics::gauge);
+        metrics.registerMemory(workingMemory);
+        ReplicaRestore.registerLagMetric(serverMetrics, () -> 0);
         readiness.close("starting: opening the data directory and recovering the log");
         directory = new BrokerDataDirectory(context, metrics.metered(disk), stops, lifecycle);
         state = ReplicatedState.of(directory.state);
         lifecycle.onStop("state flush", () -> flushUnlessClosed(state));
         // Stop the metrics endpoint before the state store, because scrapes read the state. The endpoint was started
         // before the store so that it serves /livez during recovery.
-        lifecycle.onStop("ops", ops);
+        lifecycle.onStop("ops", opsServer);
         metrics.gauge(
                 "argosy.feature.level",
                 "Feature level of the broker group; the same on all its replicas",
@@ -117,7 +118,7 @@ final class ReplicaWiring {
                 context.nanoClock,
                 context.clock,
                 peerServices);
-        node = new LateBoundRaftNodeProxy(metrics.commits(), context.nanoClock);
+        node = new LateBoundRaftNodeProxy(metrics.commitLatencyRecorder(), context.nanoClock);
         messageLog = new MessageLog(node::log);
         otherGroups = lifecycle.add(
                 "other groups",
@@ -132,7 +133,7 @@ final class ReplicaWiring {
         authorizer.openTo(config.openTo());
         authorizer.watchSettings(state.settings());
         namespaces.watchSettings(state.settings());
-        quotas = new UserQuotaRegistry(metrics.quotas(), context.nanoClock);
+        quotas = new UserQuotaRegistry(metrics.quotaMeter(), context.nanoClock);
         quotas.watchSettings(state.settings());
         loops = lifecycle.add(
                 "loops", new ThreadedLoopFactory(context.self.toString(), context.nanoClock, context::onFatalError));
@@ -147,7 +148,7 @@ final class ReplicaWiring {
      * Creates the components that serve requests while this replica is the Raft leader. Call this before {@link #run}
      * starts the Raft node, because those components must see every applied log entry.
      */
-    LeaderWiring leading(ComponentLifecycle lifecycle) {
+    LeaderWiring createLeaderWiring(ComponentLifecycle lifecycle) {
         BrokerConfig config = context.config;
         BackupWiring backup = lifecycle.add(
                 "backup store",
@@ -175,10 +176,10 @@ final class ReplicaWiring {
                         clientLimits.responses(),
                         workingMemory,
                         otherGroups,
-                        levelHold(config),
+                        openFeatureLevelHold(config),
                         backup.environment,
                         context.clock,
-                        () -> context.clock.isCompared() || isAlone(node.status()),
+                        () -> context.clock.isComparedWithPeers() || isAlone(node.status()),
                         context.nanoClock),
                 lifecycle);
     }
@@ -197,7 +198,7 @@ final class ReplicaWiring {
                 .isEmpty();
     }
 
-    private static FeatureLevelHold levelHold(BrokerConfig config) {
+    private static FeatureLevelHold openFeatureLevelHold(BrokerConfig config) {
         try {
             return FeatureLevelHold.open(config.dataDir());
         } catch (IOException e) {
@@ -219,7 +220,7 @@ final class ReplicaWiring {
         node.attach(raft);
         directory.state.beforeFlush(raft::syncLog);
         metrics.disk(context.config.dataDir());
-        metrics.scrub(raft::scrubStatus);
+        metrics.registerScrubber(raft::scrubStatus);
         metrics.clock(context.clock::skew);
         metrics.total(
                 "argosy.raft.copies",
@@ -248,9 +249,9 @@ final class ReplicaWiring {
         } catch (UncheckedIOException e) {
             throw ServerStartException.cannotListen("peer", config.listen().peer(), e);
         } catch (CorruptStoreException e) {
-            throw BrokerDataDirectory.rejected(config, e);
+            throw BrokerDataDirectory.rejectionError(config, e);
         } catch (DiskFullException e) {
-            throw BrokerDataDirectory.diskFull(config, e);
+            throw BrokerDataDirectory.diskFullError(config, e);
         } catch (IOException e) {
             throw new ServerStartException(
                     ExitCode.START_FAILED, "cannot start with data directory " + config.dataDir() + ": " + e, e);

@@ -63,11 +63,12 @@ final class RestoreConfigKeys {
         if (config.get(FROM).isEmpty()) {
             if (config.get(SALVAGE)) {
                 throw new ConfigException(
-                        List.of(config.conflict(SALVAGE.name() + " needs restore.from", SALVAGE, FROM)));
+                        List.of(config.conflictMessage(SALVAGE.name() + " needs restore.from", SALVAGE, FROM)));
             }
             for (ConfigKey<? extends Optional<?>> key : List.of(TO, TIMELINE)) {
                 if (config.get(key).isPresent()) {
-                    throw new ConfigException(List.of(config.conflict(key.name() + " needs restore.from", key, FROM)));
+                    throw new ConfigException(
+                            List.of(config.conflictMessage(key.name() + " needs restore.from", key, FROM)));
                 }
             }
         }

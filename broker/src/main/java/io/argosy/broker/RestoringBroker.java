@@ -61,11 +61,11 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
             Supplier<B> ordinary) {
         RestoringBroker<B> started = new RestoringBroker<>();
         if (!needsRestore(config, disk)) {
-            started.run(ordinary);
+            started.startBroker(ordinary);
             return started;
         }
         ReplicaRestore restoring = started.lifecycle.add("restore", ReplicaRestore.start(config, restore, disk, clock));
-        Thread thread = new Thread(() -> started.runAfter(restoring, ordinary, fatalErrors), "restore-end");
+        Thread thread = new Thread(() -> started.startAfterRestore(restoring, ordinary, fatalErrors), "restore-end");
         // Between the end of the restore and the start of the broker, only this thread keeps the JVM alive.
         thread.setDaemon(false);
         thread.start();
@@ -79,7 +79,7 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
                 return true;
             }
         } catch (CorruptStoreException e) {
-            throw BrokerDataDirectory.rejected(config, e);
+            throw BrokerDataDirectory.rejectionError(config, e);
         } catch (IOException e) {
             throw ServerStartException.badFile("the data directory", e);
         }
@@ -92,13 +92,13 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
         return false;
     }
 
-    private void runAfter(ReplicaRestore restoring, Supplier<B> ordinary, FatalErrorHandler fatalErrors) {
+    private void startAfterRestore(ReplicaRestore restoring, Supplier<B> ordinary, FatalErrorHandler fatalErrors) {
         try {
             CompletableFuture.anyOf(restoring.replica().done(), closed).join();
             synchronized (this) {
                 if (!closed.isDone()) {
                     restoring.close();
-                    run(ordinary);
+                    startBroker(ordinary);
                 }
             }
         } catch (RuntimeException | Error e) {
@@ -108,7 +108,7 @@ public final class RestoringBroker<B extends AutoCloseable> implements AutoClose
         }
     }
 
-    private void run(Supplier<B> ordinary) {
+    private void startBroker(Supplier<B> ordinary) {
         broker = Optional.of(lifecycle.add("broker", ordinary.get()));
     }
 

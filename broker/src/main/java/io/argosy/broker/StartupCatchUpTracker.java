@@ -30,7 +30,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
      * A starting replica that is at most this many log entries behind the leader still serves clients. It will catch up
      * so soon that redirecting them to another replica is not worthwhile.
      */
-    private static final long LITTLE_ENTRIES = 1_000;
+    private static final long LAG_ENTRIES_MAX = 1_000;
 
     /**
      * The lag, in log entries, above which the leader considers a follower to be still catching up. The value is
@@ -57,7 +57,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Supplier<RaftStatus> status;
-    private final Function<ReplicaId, CompletableFuture<Long>> committedAt;
+    private final Function<ReplicaId, CompletableFuture<Long>> commitIndexFetcher;
     private final LongSupplier nanoClock;
     private final List<Runnable> listeners = new ArrayList<>(1);
 
@@ -72,14 +72,14 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     /**
      * Creates the tracker.
      *
-     * @param committedAt requests the commit index of another replica
+     * @param commitIndexFetcher requests the commit index of another replica
      */
     StartupCatchUpTracker(
             Supplier<RaftStatus> status,
-            Function<ReplicaId, CompletableFuture<Long>> committedAt,
+            Function<ReplicaId, CompletableFuture<Long>> commitIndexFetcher,
             LongSupplier nanoClock) {
         this.status = status;
-        this.committedAt = committedAt;
+        this.commitIndexFetcher = commitIndexFetcher;
         this.nanoClock = nanoClock;
     }
 
@@ -90,7 +90,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
 
     @Override
     public boolean isFarBehind() {
-        return !isCaughtUp() && entriesBehind(status.get()) > LITTLE_ENTRIES;
+        return !isCaughtUp() && entriesBehind(status.get()) > LAG_ENTRIES_MAX;
     }
 
     /**
@@ -114,7 +114,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
     }
 
     /** Runs the action once the replica has caught up, or immediately if it already has. */
-    void whenOver(Runnable action) {
+    void whenCaughtUp(Runnable action) {
         synchronized (this) {
             if (!caughtUp) {
                 listeners.add(action);
@@ -159,7 +159,7 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
             if (now.isLeader()) {
                 setTarget(now.commitIndex(), nowNanos);
             } else {
-                requestTarget(now, nowNanos);
+                requestCommitIndex(now, nowNanos);
             }
         }
         return reachedTarget(now) && isLastRound(nowNanos);
@@ -180,12 +180,12 @@ final class StartupCatchUpTracker implements StartupCatchUpStatus {
         rounds++;
     }
 
-    private void requestTarget(RaftStatus now, long nowNanos) {
+    private void requestCommitIndex(RaftStatus now, long nowNanos) {
         if (firstQueryNanos.isEmpty()) {
             firstQueryNanos = OptionalLong.of(nowNanos);
         }
-        CompletableFuture<Long> asked =
-                commitQuery.orElseGet(() -> committedAt.apply(now.leader().orElseThrow()));
+        CompletableFuture<Long> asked = commitQuery.orElseGet(
+                () -> commitIndexFetcher.apply(now.leader().orElseThrow()));
         commitQuery = Optional.of(asked).filter(open -> !open.isDone());
         if (asked.isDone() && !asked.isCompletedExceptionally()) {
             setTarget(Math.max(now.commitIndex(), asked.join()), nowNanos);

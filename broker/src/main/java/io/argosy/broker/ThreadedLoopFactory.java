@@ -39,13 +39,13 @@ final class ThreadedLoopFactory implements LeaderExecutors, AutoCloseable {
     }
 
     @Override
-    public EventLoop loop(String name) {
+    public EventLoop newEventLoop(String name) {
         return new ConsumeLoopThread(name, nanoClock, onFatal);
     }
 
     @Override
-    public ScheduledTaskThread timer(String name) {
-        return ScheduledTaskThread.onThread(name + "-" + suffix);
+    public ScheduledTaskThread newTimer(String name) {
+        return ScheduledTaskThread.create(name + "-" + suffix);
     }
 
     @Override

@@ -1,10 +1,10 @@
 package io.argosy.broker;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
-import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT;
-import static io.argosy.server.remoting.RemotingSocket.PULL;
-import static io.argosy.server.remoting.RemotingSocket.REPLY;
-import static io.argosy.server.remoting.RemotingSocket.SEND;
+import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT_CODE;
+import static io.argosy.server.remoting.RemotingSocket.PULL_CODE;
+import static io.argosy.server.remoting.RemotingSocket.REPLY_CODE;
+import static io.argosy.server.remoting.RemotingSocket.SEND_CODE;
 import static io.argosy.server.remoting.RemotingSocket.properties;
 import static io.argosy.server.remoting.RemotingSocket.sendFields;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -36,7 +36,7 @@ class AccessDuringUpgradeTest {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = LocalCluster.startHeldAt(directory, 10);
+        cluster = LocalCluster.startAtFeatureLevel(directory, 10);
         assertThat(store(User.newBuilder(), 1).getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
 
@@ -80,16 +80,16 @@ class AccessDuringUpgradeTest {
         String address = "argosy-user=bank;host@7";
         try (RemotingSocket requester = connect();
                 RemotingSocket replier = connect()) {
-            requester.call(HEARTBEAT, Map.of(), "{\"clientID\":\"host@7\"}");
+            requester.call(HEARTBEAT_CODE, Map.of(), "{\"clientID\":\"host@7\"}");
             String request = properties(Map.of("REPLY_TO_CLIENT", "host@7", "CORRELATION_ID", "c1"));
-            requester.call(SEND, sendFields("questions", "properties", request), "why");
+            requester.call(SEND_CODE, sendFields("questions", "properties", request), "why");
             Map<String, String> pull =
                     Map.of("consumerGroup", "g", "topic", "questions", "queueId", "0", "queueOffset", "0");
 
-            assertThat(replier.call(PULL, pull, "").body().toStringUtf8()).contains("REPLY_TO_CLIENT\1" + address);
+            assertThat(replier.call(PULL_CODE, pull, "").body().toStringUtf8()).contains("REPLY_TO_CLIENT\1" + address);
 
-            replier.send(REPLY, Map.of("properties", request.replace("host@7", address)), copyFromUtf8("because"));
-            assertThat(requester.next().body().toStringUtf8()).isEqualTo("because");
+            replier.send(REPLY_CODE, Map.of("properties", request.replace("host@7", address)), copyFromUtf8("because"));
+            assertThat(requester.nextFrame().body().toStringUtf8()).isEqualTo("because");
         }
     }
 }

@@ -25,7 +25,7 @@ final class AccessSettings {
         UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings.Builder settings = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(cipher.wrappedWith(clusterSecret, random));
+                .addAllLockedKeys(cipher.wrapKey(clusterSecret, random));
         users.forEach(user -> settings.addUsers(user.addSecrets(cipher.encrypt(userSecret.getBytes(UTF_8), random))));
         return settings;
     }

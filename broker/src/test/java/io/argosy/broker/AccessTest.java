@@ -2,8 +2,8 @@ package io.argosy.broker;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
-import static io.argosy.broker.ClientRequests.OF_TOPICS;
 import static io.argosy.broker.ClientRequests.OF_TOPICS_AND_GROUPS;
+import static io.argosy.broker.ClientRequests.TOPIC_REQUESTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
@@ -44,12 +44,12 @@ class AccessTest {
 
     @Test
     void everyCallRequiresTopicPermission() throws IOException {
-        LeaderWiring leader = leading(allBut(Resource.TOPIC));
+        LeaderWiring leader = leaderWithTopic(authorizerDenying(Resource.TOPIC));
 
         ClientRequests.REMOTING_OF_TOPICS.forEach(
                 (method, request) -> expectRejection(leader, method, request, "topic:orders"));
         Set<String> byTopicId = Set.of("RecallMessage", "EndTransaction", "EndTransactions");
-        OF_TOPICS.forEach((method, request) -> {
+        TOPIC_REQUESTS.forEach((method, request) -> {
             if (byTopicId.contains(method)) {
                 assertThat(rejection(leader, method, request))
                         .as(method)
@@ -64,40 +64,43 @@ class AccessTest {
 
     @Test
     void everyCallRequiresConsumerGroupPermission() throws IOException {
-        LeaderWiring leader = leading(allBut(Resource.GROUP));
+        LeaderWiring leader = leaderWithTopic(authorizerDenying(Resource.GROUP));
 
         OF_TOPICS_AND_GROUPS.forEach((method, request) -> expectRejection(leader, method, request, "group:billing"));
-        ClientRequests.OF_GROUPS.forEach(
+        ClientRequests.GROUP_REQUESTS.forEach(
                 (method, request) -> expectRejection(leader, method, request, "group:billing"));
     }
 
     @Test
     void fencedBrokerGroupRejectsEveryCall() throws IOException {
-        LeaderWiring leader = leading(ALLOW_ALL);
+        LeaderWiring leader = leaderWithTopic(ALLOW_ALL);
         for (ConfigureBackup.Action action : List.of(ConfigureBackup.Action.ENABLE, ConfigureBackup.Action.HAND_OVER)) {
             leader.proposer().propose(new ConfigureBackup(1, action, Duration.ZERO), outcome -> {});
         }
 
-        for (Map<String, MessageLite> calls :
-                List.of(ClientRequests.REMOTING_OF_TOPICS, OF_TOPICS, OF_TOPICS_AND_GROUPS, ClientRequests.OF_GROUPS)) {
+        for (Map<String, MessageLite> calls : List.of(
+                ClientRequests.REMOTING_OF_TOPICS,
+                TOPIC_REQUESTS,
+                OF_TOPICS_AND_GROUPS,
+                ClientRequests.GROUP_REQUESTS)) {
             calls.forEach((method, request) ->
                     assertThat(rejection(leader, method, request)).as(method).contains("is being handed over"));
         }
     }
 
     @Test
-    void everyCallIsListedHere() throws IOException {
-        Set<String> known = new HashSet<>(OF_TOPICS.keySet());
+    void testCoversEveryLeaderRpc() throws IOException {
+        Set<String> known = new HashSet<>(TOPIC_REQUESTS.keySet());
         known.addAll(OF_TOPICS_AND_GROUPS.keySet());
         known.addAll(ClientRequests.REMOTING_OF_TOPICS.keySet());
-        known.addAll(ClientRequests.OF_GROUPS.keySet());
+        known.addAll(ClientRequests.GROUP_REQUESTS.keySet());
 
-        assertThat(LeaderMethodTable.of(leading(ALLOW_ALL).api(), "g1", InstantSource.system())
+        assertThat(LeaderMethodTable.of(leaderWithTopic(ALLOW_ALL).api(), "g1", InstantSource.system())
                         .keySet())
                 .isEqualTo(known);
     }
 
-    private static ResourceAuthorizer allBut(Resource rejected) {
+    private static ResourceAuthorizer authorizerDenying(Resource rejected) {
         return (caller, action, resource, name) -> resource != rejected;
     }
 
@@ -122,7 +125,7 @@ class AccessTest {
     }
 
     /** With the topic. */
-    private LeaderWiring leading(ResourceAuthorizer authorizer) throws IOException {
+    private LeaderWiring leaderWithTopic(ResourceAuthorizer authorizer) throws IOException {
         SingleNodeLeader leader = lifecycle.add("leader", new SingleNodeLeader(authorizer, directory));
         leader.apply(new CreateTopic(1, ClientRequests.TOPIC.getName(), 4, CreateTopic.RETENTION_DEFAULT));
         return leader.leader();

@@ -20,7 +20,8 @@ class AddedProtocolTest {
 
     @Test
     void addedProtocolPublishesAndFetchesThroughTheApi(@TempDir Path directory) throws Exception {
-        try (var cluster = LocalCluster.startWith(directory, (services, lifecycle) -> new TextProtocol(services))) {
+        try (var cluster =
+                LocalCluster.startWithProtocols(directory, (services, lifecycle) -> new TextProtocol(services))) {
             String address = cluster.broker(1).clientAddress().toString();
             ManagedChannel channel =
                     ManagedChannelBuilder.forTarget(address).usePlaintext().build();

@@ -35,7 +35,7 @@ class AdvertisedListenerCheckTest {
                 BrokerConfigFile.read(Optional.of(file), Map.of()),
                 address -> new InetSocketAddress(HOSTS.getOrDefault(address.host(), address.host()), address.port()));
 
-        SystemCheckResult client = check.all().get(0);
+        SystemCheckResult client = check.runAll().get(0);
 
         assertThat(client.verdict()).isEqualTo(verdict);
         assertThat(client.line()).contains("mq1 resolves to a loopback address", fix);

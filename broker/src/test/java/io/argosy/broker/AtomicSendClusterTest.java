@@ -29,12 +29,12 @@ final class AtomicSendClusterTest {
 
     private static final int ORDERS = 120;
     private static final int WORKERS = 3;
-    private static final Duration HELD = Duration.ofSeconds(30);
+    private static final Duration INVISIBLE_DURATION = Duration.ofSeconds(30);
 
     @TempDir
     private static Path directory;
 
-    private final Set<String> done = ConcurrentHashMap.newKeySet();
+    private final Set<String> processedOrders = ConcurrentHashMap.newKeySet();
 
     @Test
     void eachOrderIsProcessedExactlyOnceThoughItsLeaderStops() throws Exception {
@@ -51,7 +51,7 @@ final class AtomicSendClusterTest {
             for (int i = 0; i < WORKERS; i++) {
                 working.add(workers.submit(() -> process(client, producer)));
             }
-            Awaitility.await().until(() -> done.size() > ORDERS / 4);
+            Awaitility.await().until(() -> processedOrders.size() > ORDERS / 4);
             cluster.stopBroker(
                     client.describeCluster().groups().get(0).leaderId().orElseThrow());
             for (Future<?> future : working) {
@@ -77,8 +77,8 @@ final class AtomicSendClusterTest {
                 .subscribe("orders")
                 .awaitDuration(Duration.ofSeconds(1))
                 .build()) {
-            while (done.size() < ORDERS) {
-                for (ReceivedMessage order : consumer.receive(8, HELD)) {
+            while (processedOrders.size() < ORDERS) {
+                for (ReceivedMessage order : consumer.receive(8, INVISIBLE_DURATION)) {
                     String number = new String(order.body(), UTF_8);
                     try {
                         producer.atomicSend()
@@ -86,7 +86,7 @@ final class AtomicSendClusterTest {
                                 .add(message("bills", number))
                                 .add(message("parcels", number))
                                 .send();
-                        done.add(number);
+                        processedOrders.add(number);
                     } catch (ArgosyException.Refused e) {
                         // Somebody else has it by now, and nothing of this is stored.
                         assertThat(e).hasMessageContaining("no longer held by this consumer");

@@ -38,7 +38,7 @@ class BroadcastRecordTest {
     void start(@TempDir Path directory) throws IOException {
         leader = new SingleNodeLeader(ALLOW_ALL, directory, nowNanos::get);
         long term = leader.raft().status().term();
-        leader.leader().leadership().roleChanged(new RoleChange(RaftRole.LEADER, term, Optional.empty()));
+        leader.leader().leadership().onRoleChanged(new RoleChange(RaftRole.LEADER, term, Optional.empty()));
         // The replica serves once it has applied an entry of its term.
         leader.apply(new ConfigureConsumerGroup(1, "g", ConsumerGroupSettings.NONE));
     }
@@ -49,7 +49,7 @@ class BroadcastRecordTest {
     }
 
     @Test
-    void recordsOfAConsumerGroupUseTheShareOfItsConsumersUser() {
+    void consumerGroupRecordsCountAgainstTheLimitOfTheConsumingUser() {
         join("alice", "g", "connection");
         runChecks();
 
@@ -68,20 +68,20 @@ class BroadcastRecordTest {
         join("alice", "rejected", "connection");
 
         assertThat(leader.leader().remotingGroups().names()).containsExactly("admitted");
-        assertThat(broadcasts("admitted")).isTrue();
-        assertThat(broadcasts("rejected")).isFalse();
+        assertThat(isBroadcastGroup("admitted")).isTrue();
+        assertThat(isBroadcastGroup("rejected")).isFalse();
     }
 
     @Test
     void expiryOfAConsumerGroupDeletesItsRecord() {
         join("alice", "g", "connection");
         runChecks();
-        assertThat(broadcasts("g")).isTrue();
+        assertThat(isBroadcastGroup("g")).isTrue();
 
         nowNanos.addAndGet(Duration.ofDays(8).toNanos());
         runChecks();
 
-        assertThat(broadcasts("g")).isFalse();
+        assertThat(isBroadcastGroup("g")).isFalse();
     }
 
     /** Returns once the leader has admitted or rejected the broadcast consumer. */
@@ -108,7 +108,7 @@ class BroadcastRecordTest {
         leader.leader().runChecks(replica -> new CompletableFuture<>());
     }
 
-    private boolean broadcasts(String group) {
-        return leader.leader().offsetConsumers().startProblem(group).isPresent();
+    private boolean isBroadcastGroup(String group) {
+        return leader.leader().noEffectExplainer().startPositionProblem(group).isPresent();
     }
 }

@@ -44,9 +44,9 @@ class BrokerArchitectureTest {
     private static final String[] PROTOCOLS = packages("protocol", "metrics", "log.search", "restore");
 
     /** These packages assemble the process and may use every layer. */
-    private static final String[] ASSEMBLY = {ROOT, ROOT + ".hosts"};
+    private static final String[] WIRING_PACKAGES = {ROOT, ROOT + ".hosts"};
 
-    private static final List<String[]> BOTTOM_TO_TOP = List.of(LOG, STATE, API, LEADER, PROTOCOLS, ASSEMBLY);
+    private static final List<String[]> BOTTOM_TO_TOP = List.of(LOG, STATE, API, LEADER, PROTOCOLS, WIRING_PACKAGES);
 
     @Test
     void noLayerDependsOnAHigherLayer() {

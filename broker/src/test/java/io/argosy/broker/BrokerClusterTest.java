@@ -76,7 +76,7 @@ final class BrokerClusterTest {
 
         List<String> texts = orders.receive(20);
 
-        assertThat(ops(cluster.awaitLeader(), "/metrics").body())
+        assertThat(getFromOpsPort(cluster.awaitLeader(), "/metrics").body())
                 .containsPattern("argosy_deliver_total [1-9]")
                 .contains(
                         "argosy_group_lag_messages{group=\"readers\",topic=\"orders\"}",
@@ -160,7 +160,7 @@ final class BrokerClusterTest {
     }
 
     @Test
-    void adminNeedsTheSecret() {
+    void adminRpcsRequireTheClusterSecret() {
         ManagedChannel stranger =
                 LocalCluster.wrongSecretChannel(cluster.config(1).listen().admin());
         CHANNELS.add(stranger);
@@ -173,7 +173,7 @@ final class BrokerClusterTest {
     }
 
     @Test
-    void nameServerAndBrokersAgreeOnWhoLeads() {
+    void nameServerAndBrokersAgreeOnTheLeader() {
         int leader = cluster.awaitLeader();
 
         for (String address :
@@ -190,12 +190,12 @@ final class BrokerClusterTest {
     }
 
     @Test
-    void readyReplicaSaysSoAndShowsItsMetrics() throws Exception {
+    void replicaServesReadinessAndMetricsEndpoints() throws Exception {
         int leader = cluster.awaitLeader();
-        await().untilAsserted(
-                        () -> assertThat(ops(leader, "/readyz").statusCode()).isEqualTo(200));
+        await().untilAsserted(() ->
+                assertThat(getFromOpsPort(leader, "/readyz").statusCode()).isEqualTo(200));
 
-        assertThat(ops(leader, "/metrics").body())
+        assertThat(getFromOpsPort(leader, "/metrics").body())
                 .contains(
                         "argosy_up 1",
                         "argosy_raft_leader 1",
@@ -212,9 +212,9 @@ final class BrokerClusterTest {
 
     @Test
     void everyMetricIsDocumented() throws Exception {
-        Set<String> documentation = ServedMetrics.documented().keySet();
+        Set<String> documentation = ServedMetrics.documentedLabels().keySet();
 
-        assertThat(ops(cluster.awaitLeader(), "/metrics").body().lines())
+        assertThat(getFromOpsPort(cluster.awaitLeader(), "/metrics").body().lines())
                 .filteredOn(line -> line.startsWith("# TYPE argosy_"))
                 .isNotEmpty()
                 .map(line -> line.replaceFirst("# TYPE (\\S+?)(_max)? .*", "$1"))
@@ -223,7 +223,7 @@ final class BrokerClusterTest {
 
     /** Before anything went wrong: an alert sees the first event only if its series began before that. */
     @Test
-    void everyMetricOfAlertsAndDocumentationIsServedFromTheBeginning() throws Exception {
+    void metricsUsedInAlertsAndDocsAreExportedAtStartup() throws Exception {
         RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());
         try (Producer producer = orders.producer()) {
             orders.send(producer, 0, 1);
@@ -234,7 +234,7 @@ final class BrokerClusterTest {
                         .addUsers(User.newBuilder().setName("shop").setMessagesIn(1))
                         .build());
         String ofNameServer = get(cluster.namesrv().opsAddress(), "/metrics").body();
-        Map<String, Set<String>> documented = ServedMetrics.documented();
+        Map<String, Set<String>> documented = ServedMetrics.documentedLabels();
         assertThat(documented).hasSizeGreaterThan(50);
         List<AlertRules.Rule> alerts = AlertRules.all();
         assertThat(alerts).isNotEmpty();
@@ -242,7 +242,8 @@ final class BrokerClusterTest {
         for (int replica = 1; replica <= 3; replica++) {
             int asked = replica;
             await().untilAsserted(() -> {
-                ServedMetrics served = ServedMetrics.of(ops(asked, "/metrics").body() + ofNameServer);
+                ServedMetrics served =
+                        ServedMetrics.of(getFromOpsPort(asked, "/metrics").body() + ofNameServer);
                 documented.forEach((metric, labels) -> assertThat(served.labels(metric))
                         .as(metric)
                         .isPresent()
@@ -263,7 +264,8 @@ final class BrokerClusterTest {
                         .allMatch(changes -> changes >= 1);
             });
         }
-        assertThat(ServedMetrics.of(ops(cluster.awaitLeader(), "/metrics").body())
+        assertThat(ServedMetrics.of(getFromOpsPort(cluster.awaitLeader(), "/metrics")
+                                .body())
                         .values("argosy_raft_elections_total"))
                 .anyMatch(elections -> elections >= 1);
     }
@@ -292,7 +294,7 @@ final class BrokerClusterTest {
         return channel;
     }
 
-    private static HttpResponse<String> ops(int replica, String path) throws Exception {
+    private static HttpResponse<String> getFromOpsPort(int replica, String path) throws Exception {
         return get(cluster.broker(replica).opsAddress(), path);
     }
 

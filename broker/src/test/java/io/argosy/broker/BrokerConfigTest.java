@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 final class BrokerConfigTest {
 
     private static final Path DOCUMENT = Path.of("../docs/reference/configuration.md");
-    private static final String MINIMAL = """
+    private static final String MINIMAL_YAML = """
             replica: 2
             secretFile: cluster.secret
             replicas:
@@ -46,7 +46,7 @@ final class BrokerConfigTest {
 
     @Test
     void minimalFileGetsTheDefaultsOfTheComponents() {
-        BrokerConfig config = config(MINIMAL);
+        BrokerConfig config = config(MINIMAL_YAML);
 
         assertThat(config.raft()).isEqualTo(BrokerConfig.Raft.DEFAULT);
         assertThat(config.topics()).isEqualTo(TopicDefaults.DEFAULT);
@@ -57,7 +57,7 @@ final class BrokerConfigTest {
     }
 
     @Test
-    void fileInTheDeploymentGuideListensOnTheNetwork() throws IOException {
+    void deploymentGuideConfigListensOnNonLoopbackAddresses() throws IOException {
         BrokerConfig config =
                 config(yamlBlock("deploy.md", "# Use this file on every host. 'argosy broker"), "self=mq1");
 
@@ -68,8 +68,8 @@ final class BrokerConfigTest {
     }
 
     @Test
-    void keysInTheGuideForSharedClustersRequireTls() throws IOException {
-        BrokerConfig config = config(MINIMAL + yamlBlock("multi-tenancy.md", "client:"));
+    void sharedClusterGuideConfigRequiresTls() throws IOException {
+        BrokerConfig config = config(MINIMAL_YAML + yamlBlock("multi-tenancy.md", "client:"));
 
         assertThat(config.tls().clients()).isEqualTo(TlsUse.REQUIRED);
         assertThat(config.tls().files()).isPresent();
@@ -86,14 +86,14 @@ final class BrokerConfigTest {
 
     @Test
     void oldConfigurationAllowsAllClientsAndWarnsIfItListensOnTheNetwork() {
-        assertThat(config(MINIMAL).openTo()).isEqualTo(OpenTo.EVERYBODY);
-        assertThat(openByDefault()).isEmpty();
-        assertThat(openByDefault("client.host=0.0.0.0")).get().asString().contains("client.openTo: this-machine");
-        assertThat(openByDefault("client.host=0.0.0.0", "client.openTo=everybody"))
+        assertThat(config(MINIMAL_YAML).openTo()).isEqualTo(OpenTo.EVERYBODY);
+        assertThat(openAccessWarning()).isEmpty();
+        assertThat(openAccessWarning("client.host=0.0.0.0")).get().asString().contains("client.openTo: this-machine");
+        assertThat(openAccessWarning("client.host=0.0.0.0", "client.openTo=everybody"))
                 .isEmpty();
     }
 
-    private static Optional<String> openByDefault(String... flags) {
+    private static Optional<String> openAccessWarning(String... flags) {
         Map<String, String> required = Map.of(
                 "ARGOSY_REPLICA",
                 "1",
@@ -101,13 +101,13 @@ final class BrokerConfigTest {
                 "s",
                 "ARGOSY_REPLICAS",
                 "1.client=a:1,1.peer=a:2,1.admin=a:3");
-        return BrokerConfigKeys.openByDefault(
+        return BrokerConfigKeys.openPortWarning(
                 new ConfigSources(Optional.empty(), required, List.of(flags)).load(BrokerConfigKeys.ALL));
     }
 
     @Test
-    void replicasFitIntoOneVariable() {
-        BrokerConfig file = config(MINIMAL);
+    void replicaListCanBeSetInOneEnvironmentVariable() {
+        BrokerConfig file = config(MINIMAL_YAML);
         String oneLine = ReplicaAddresses.MAP.write(file.replicas());
 
         BrokerConfig environment = BrokerConfigKeys.configOf(new ConfigSources(
@@ -120,8 +120,8 @@ final class BrokerConfigTest {
     }
 
     @Test
-    void overridesChangeWhereAPeerIsReachedAndNothingElse() {
-        BrokerConfig config = config(MINIMAL + "peerAddressOverrides:\n  1: proxy:4711\n");
+    void peerOverridesChangeOnlyThePeerAddress() {
+        BrokerConfig config = config(MINIMAL_YAML + "peerAddressOverrides:\n  1: proxy:4711\n");
 
         assertThat(config.raftConfig().peers())
                 .containsEntry(new ReplicaId(1), InetSocketAddress.createUnresolved("proxy", 4711))
@@ -130,8 +130,8 @@ final class BrokerConfigTest {
     }
 
     @Test
-    void advertisedAddressIsWhatClientsAreTold() {
-        BrokerConfig config = config(MINIMAL + "advertisedClientAddress: broker-two.example:443\n");
+    void clientsAreGivenTheAdvertisedAddress() {
+        BrokerConfig config = config(MINIMAL_YAML + "advertisedClientAddress: broker-two.example:443\n");
 
         assertThat(addresses(config, 2).client().host()).isEqualTo("broker-two.example");
         assertThat(config.listen().client()).isEqualTo(new HostPort("127.0.0.1", 10911));
@@ -139,7 +139,7 @@ final class BrokerConfigTest {
 
     @Test
     void duplicateListenPortsAreRejected() {
-        assertThatThrownBy(() -> config(MINIMAL + "peer.port: 4711\nadmin.port: 4711\n"))
+        assertThatThrownBy(() -> config(MINIMAL_YAML + "peer.port: 4711\nadmin.port: 4711\n"))
                 .hasMessageContaining("peer.port and admin.port must be two ports, and both are 4711");
     }
 
@@ -148,14 +148,14 @@ final class BrokerConfigTest {
     void listenPortsThatDifferFromAdvertisedPortsCauseAWarning() {
         String own = "client.port: 10921\npeer.port: 10923\nadmin.port: 10922\n";
 
-        assertThat(warnings(MINIMAL + own))
+        assertThat(warnings(MINIMAL_YAML + own))
                 .containsExactly(
                         "broker.yaml:13:12: peer.port is 10923, but replicas.2.peer is 127.0.0.1:10922: the other"
                                 + " replicas are sent there. Use the same port for both, unless the port"
                                 + " is forwarded",
                         "broker.yaml:14:13: admin.port is 10922, but replicas.2.admin is 127.0.0.1:10923: tools are sent"
                                 + " there. Use the same port for both, unless the port is forwarded");
-        assertThat(warnings(MINIMAL + "client.port: 10921\npeer.port: 10922\nadmin.port: 10923\n"))
+        assertThat(warnings(MINIMAL_YAML + "client.port: 10921\npeer.port: 10922\nadmin.port: 10923\n"))
                 .isEmpty();
     }
 
@@ -166,35 +166,35 @@ final class BrokerConfigTest {
     }
 
     @Test
-    void replicaThatIsNotAmongTheReplicasIsRejected() {
-        assertThatThrownBy(() -> config(MINIMAL.replace("replica: 2", "replica: 7")))
+    void replicaIdMissingFromTheReplicaListIsRejected() {
+        assertThatThrownBy(() -> config(MINIMAL_YAML.replace("replica: 2", "replica: 7")))
                 .hasMessageContaining("broker.yaml:4:3: replicas: replica 7 is not among the replicas [1, 2]");
     }
 
     @Test
     void replicaWithoutAllItsAddressesIsRejected() {
-        assertThatThrownBy(() -> config(MINIMAL.replace("    admin: 127.0.0.1:10923\n", "")))
+        assertThatThrownBy(() -> config(MINIMAL_YAML.replace("    admin: 127.0.0.1:10923\n", "")))
                 .hasMessageContaining("broker.yaml:4:3: replicas: replica 2 lacks its admin address");
     }
 
     @Test
-    void timingsThatContradictEachOtherAreRejectedAtTheirLine() {
-        assertThatThrownBy(() -> config(MINIMAL + "raft:\n  electionMin: 100ms\n"))
+    void conflictingTimeoutsAreRejectedWithTheLineNumber() {
+        assertThatThrownBy(() -> config(MINIMAL_YAML + "raft:\n  electionMin: 100ms\n"))
                 .hasMessageContaining("broker.yaml:13:16: raft.electionMin: raft.electionMin must be at least 3 times");
     }
 
     @Test
-    void contradictionsBlameTheKeyThatWasSetAndNotADefault() {
-        assertThatThrownBy(() -> config(MINIMAL, "raft.heartbeat=200ms"))
+    void conflictErrorNamesTheExplicitlySetKey() {
+        assertThatThrownBy(() -> config(MINIMAL_YAML, "raft.heartbeat=200ms"))
                 .hasMessage("flag --raft.heartbeat: raft.heartbeat: raft.electionMin must be at least 3 times"
                         + " raft.heartbeat; there are raft.electionMin=300ms (default), raft.heartbeat=200ms (flag"
                         + " --raft.heartbeat)");
-        assertThatThrownBy(() -> config(MINIMAL, "raft.electionMax=100ms"))
+        assertThatThrownBy(() -> config(MINIMAL_YAML, "raft.electionMax=100ms"))
                 .hasMessageStartingWith("flag --raft.electionMax: raft.electionMax: ");
     }
 
     @Test
-    void topicsHaveLimits() {
+    void outOfRangeTopicSettingsAreRejected() {
         assertThat(TopicLimits.problem(1, Duration.ofMinutes(1))).isEmpty();
         assertThat(TopicLimits.problem(0, Duration.ofMinutes(1))).isPresent();
         assertThat(TopicLimits.problem(65_537, Duration.ofMinutes(1))).isPresent();
@@ -204,7 +204,7 @@ final class BrokerConfigTest {
 
     @Test
     void certificateWithoutKeyIsRejected() {
-        assertThatThrownBy(() -> config(MINIMAL + "client.tlsCertificate: chain.pem\n"))
+        assertThatThrownBy(() -> config(MINIMAL_YAML + "client.tlsCertificate: chain.pem\n"))
                 .hasMessageContaining(
                         "client.tlsCertificate: client.tlsCertificate and client.tlsKey must be set together");
     }
@@ -224,7 +224,7 @@ final class BrokerConfigTest {
 
     @Test
     void formerKeyNamesGiveTheSameConfiguration() {
-        String yaml = MINIMAL + "peer: {tlsCertificate: c, tlsKey: k}";
+        String yaml = MINIMAL_YAML + "peer: {tlsCertificate: c, tlsKey: k}";
 
         assertThat(config(
                         yaml,

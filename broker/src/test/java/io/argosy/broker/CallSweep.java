@@ -91,9 +91,9 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
         Set<Message> requests = new LinkedHashSet<>();
         for (Target target : targets) {
             String name = method.getFullMethodName().contains("Group") ? target.group : target.topic;
-            Message withOptions = fill(empty.toBuilder(), target, name, true);
+            Message withOptions = populateFields(empty.toBuilder(), target, name, true);
             requests.add(withOptions);
-            requests.add(fill(empty.toBuilder(), target, name, false));
+            requests.add(populateFields(empty.toBuilder(), target, name, false));
             if (READS.test(method.getFullMethodName())
                     && method.getFullMethodName().contains("Admin")) {
                 // Each field of a query narrows its result, so also send them one by one.
@@ -107,7 +107,7 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
         return requests;
     }
 
-    private static Message fill(Message.Builder message, Target target, String name, boolean options) {
+    private static Message populateFields(Message.Builder message, Target target, String name, boolean options) {
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
             Object value = switch (field.getJavaType()) {
                 case MESSAGE ->
@@ -124,15 +124,15 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
                                 "subscription",
                                 "subscriptions",
                                 "invisible_duration" ->
-                            fill(
+                            populateFields(
                                     message.newBuilderForField(field),
                                     target,
                                     field.getName().equals("group") ? target.group : target.topic,
                                     options);
                         case "changes" ->
                             PlannedChange.newBuilder()
-                                    .setTopic((AlterTopicRequest)
-                                            fill(AlterTopicRequest.newBuilder(), target, target.topic, options))
+                                    .setTopic((AlterTopicRequest) populateFields(
+                                            AlterTopicRequest.newBuilder(), target, target.topic, options))
                                     .build();
                         case "long_polling_timeout" ->
                             message.newBuilderForField(field).build();

@@ -46,16 +46,18 @@ final class ClientRequests {
     static final MessageQueue QUEUE = MessageQueue.newBuilder().setTopic(TOPIC).build();
     static final Message MESSAGE =
             textMessage(propertiesWithId("m"), "a body").setTopic(TOPIC).build();
-    static final String WAITING = new RecallHandle("g1", 1, 1, 1, "m").encode();
+    static final String PENDING_HANDLE = new RecallHandle("g1", 1, 1, 1, "m").encode();
     static final EndTransactionRequest END = EndTransactionRequest.newBuilder()
-            .setTransactionId(WAITING)
+            .setTransactionId(PENDING_HANDLE)
             .setResolution(TransactionResolution.COMMIT)
             .build();
 
-    static final Map<String, MessageLite> OF_TOPICS = Map.of(
+    static final Map<String, MessageLite> TOPIC_REQUESTS = Map.of(
             "SendMessage", SendMessageRequest.newBuilder().addMessages(MESSAGE).build(),
             "RecallMessage",
-                    RecallMessageRequest.newBuilder().setRecallHandle(WAITING).build(),
+                    RecallMessageRequest.newBuilder()
+                            .setRecallHandle(PENDING_HANDLE)
+                            .build(),
             "EndTransaction", END,
             "EndTransactions", EndTransactionsRequest.newBuilder().addEnds(END).build(),
             "QueryOffset",
@@ -121,7 +123,7 @@ final class ClientRequests {
             EnsureTopicRequest.newBuilder().setTopic(TOPIC).setQueueCount(4).build());
 
     /** Of classic clients. */
-    static final Map<String, MessageLite> OF_GROUPS = Map.of(
+    static final Map<String, MessageLite> GROUP_REQUESTS = Map.of(
             "WatchMembers",
             WatchMembersRequest.newBuilder().setGroup(GROUP).build(),
             "LockQueues",

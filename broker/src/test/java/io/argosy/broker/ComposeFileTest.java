@@ -20,7 +20,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 /** The three replicas of {@code docs/compose.yaml}. */
 final class ComposeFileTest {
 
-    private static final String MERGED = "<<";
+    private static final String YAML_MERGE_KEY = "<<";
 
     @Test
     void replicasFormAGroupThatExternalClientsCanReach() throws IOException {
@@ -71,9 +71,9 @@ final class ComposeFileTest {
 
     private static BrokerConfig config(Map<?, ?> environment) {
         Map<String, String> variables = new HashMap<>();
-        map(environment, MERGED).forEach((name, value) -> variables.put("" + name, "" + value));
+        map(environment, YAML_MERGE_KEY).forEach((name, value) -> variables.put("" + name, "" + value));
         environment.forEach((name, value) -> variables.put("" + name, "" + value));
-        variables.remove(MERGED);
+        variables.remove(YAML_MERGE_KEY);
         return BrokerConfigKeys.configOf(
                 new ConfigSources(Optional.empty(), variables, List.of()).load(BrokerConfigKeys.ALL));
     }

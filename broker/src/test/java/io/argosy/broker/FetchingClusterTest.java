@@ -205,7 +205,7 @@ final class FetchingClusterTest {
     }
 
     @Test
-    void messageGroupsInBatchesAreReadOnceAndInOrderAlsoIfTheyMovedUnderTheirProducer() throws Exception {
+    void batchedMessageGroupsAreReadOnceAndInOrderAfterQueueRemapping() throws Exception {
         await().until(() -> leader().describeReplica(DescribeReplicaRequest.getDefaultInstance())
                         .getFeatureLevelInForce()
                 == Feature.LEVEL_SUPPORTED);
@@ -217,14 +217,14 @@ final class FetchingClusterTest {
         // Asked again, it says that the topic exists.
         await().until(() -> leader().createTopic(steps).getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS);
         // The third queue gets groups only once the topic becomes FIFO again.
-        alterSteps(TopicType.TOPIC_TYPE_FIFO);
+        alterFifoTopic(TopicType.TOPIC_TYPE_FIFO);
         List<SendReceipt> receipts = new ArrayList<>();
         try (Producer producer = client.producer().compression(Compression.LZ4).build()) {
-            sendSteps(producer, receipts);
-            sendSteps(producer, receipts);
-            alterSteps(TopicType.TOPIC_TYPE_NORMAL);
-            alterSteps(TopicType.TOPIC_TYPE_FIFO);
-            sendSteps(producer, receipts);
+            sendFifoMessages(producer, receipts);
+            sendFifoMessages(producer, receipts);
+            alterFifoTopic(TopicType.TOPIC_TYPE_NORMAL);
+            alterFifoTopic(TopicType.TOPIC_TYPE_FIFO);
+            sendFifoMessages(producer, receipts);
         }
 
         Map<String, Integer> newest = new HashMap<>();
@@ -265,7 +265,7 @@ final class FetchingClusterTest {
         return cluster.admin(cluster.awaitLeader());
     }
 
-    private static void alterSteps(TopicType type) {
+    private static void alterFifoTopic(TopicType type) {
         AlterTopicRequest change = AlterTopicRequest.newBuilder()
                 .setName("steps")
                 .setQueueCount(3)
@@ -274,7 +274,7 @@ final class FetchingClusterTest {
         await().until(() -> leader().alterTopic(change).getStatus().getCode() == AdminCode.ADMIN_CODE_OK);
     }
 
-    private static void sendSteps(Producer producer, List<SendReceipt> receipts) {
+    private static void sendFifoMessages(Producer producer, List<SendReceipt> receipts) {
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         for (int number = receipts.size(); sends.size() < 10 * GROUPS; number++) {
             sends.add(producer.sendAsync(
@@ -286,7 +286,7 @@ final class FetchingClusterTest {
     }
 
     @Test
-    void followerServesWhatItApplied() throws Exception {
+    void followerServesFetchesOfAppliedMessages() throws Exception {
         int leader = cluster.awaitLeader();
         int follower = leader % 3 + 1;
         long applied = cluster.broker(leader).node().status().appliedIndex();
@@ -362,7 +362,7 @@ final class FetchingClusterTest {
     }
 
     @Test
-    void clientsThatDoNotReadDoNotHinderThoseThatDo() throws Exception {
+    void stalledClientsDoNotBlockOtherFetches() throws Exception {
         int leader = cluster.awaitLeader();
         var address = cluster.broker(leader).clientAddress();
         ManagedChannel channel = ManagedChannelBuilder.forAddress(address.host(), address.port())
@@ -388,7 +388,7 @@ final class FetchingClusterTest {
     }
 
     @Test
-    void readerFollowsItsGroupThroughAChangeOfLeader() {
+    void consumerKeepsFetchingAfterALeaderChange() {
         try (Producer producer = client.producer().build();
                 PullConsumer consumer = client.pullConsumer("mover").build()) {
             producer.send(Message.builder("moving", new byte[1]).queueIndex(0).build());

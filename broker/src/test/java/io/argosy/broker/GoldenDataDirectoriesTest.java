@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 final class GoldenDataDirectoriesTest {
 
-    enum Written {
+    enum GoldenVersion {
         LEVEL_1_FSYNC("level-1/fsync", FlushMode.FSYNC),
         LEVEL_1_ASYNC("level-1/async", FlushMode.ASYNC),
         LEVEL_5("level-5/fsync", FlushMode.FSYNC),
@@ -67,11 +67,11 @@ final class GoldenDataDirectoriesTest {
         /** The replicas' time when they are reopened. It must be later than the end of every lease in their data. */
         private final Instant reopenedAt;
 
-        Written(String name, FlushMode flush) {
+        GoldenVersion(String name, FlushMode flush) {
             this(name, flush, "2026-12-27T09:15:00Z");
         }
 
-        Written(String name, FlushMode flush, String reopenedAt) {
+        GoldenVersion(String name, FlushMode flush, String reopenedAt) {
             this.reopenedAt = Instant.parse(reopenedAt);
             this.name = name;
             this.flush = flush;
@@ -82,15 +82,15 @@ final class GoldenDataDirectoriesTest {
     private Path directory;
 
     @ParameterizedTest
-    @EnumSource(Written.class)
-    void dataOfAnEarlierReleaseIsFullyReadable(Written written) throws Exception {
+    @EnumSource(GoldenVersion.class)
+    void dataOfAnEarlierReleaseIsFullyReadable(GoldenVersion written) throws Exception {
         unpack(written);
         for (int id = 1; id <= 3; id++) {
             try (StoppedReplica replica = open(id, written.flush)) {
                 assertThat(replica.log()).isEqualTo(expected("log-" + id));
                 assertThat(replica.rows()).isEqualTo(expected("rows-" + id));
-                assertThat(stored(replica.view())).isEqualTo(stored(expected("view-" + id)));
-                assertThat(replica.holdsSnapshot()).isEqualTo(written.flush == FlushMode.ASYNC && id == 3);
+                assertThat(persistedState(replica.dumpState())).isEqualTo(persistedState(expected("view-" + id)));
+                assertThat(replica.hasSnapshot()).isEqualTo(written.flush == FlushMode.ASYNC && id == 3);
             }
         }
     }
@@ -99,7 +99,7 @@ final class GoldenDataDirectoriesTest {
      * Without what a release works out of the progress for operators; the rows of the progress are compared to the
      * byte.
      */
-    private static List<String> stored(List<String> view) {
+    private static List<String> persistedState(List<String> view) {
         return view.stream()
                 .map(line -> line.replaceFirst("(progress .*) base \\d+ above \\d+(.*) lag \\d+", "$1$2"))
                 .toList();
@@ -107,16 +107,17 @@ final class GoldenDataDirectoriesTest {
 
     @ParameterizedTest
     @EnumSource(
-            value = Written.class,
+            value = GoldenVersion.class,
             names = {"LEVEL_5", "LEVEL_7"})
-    void pendingMessagesOfAnEarlierReleaseAreDeliveredIntactAndOnceAtTheNewestLevel(Written written) throws Exception {
+    void pendingMessagesOfAnEarlierReleaseAreDeliveredIntactAndOnceAtTheNewestLevel(GoldenVersion written)
+            throws Exception {
         unpack(written);
         try (StoppedReplica replica = open(2, written.flush)) {
-            replica.view();
+            replica.dumpState();
             replica.apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
             ReplicatedState state = replica.replicated();
             List<PendingMessageTable.DueTicket> dues = new ArrayList<>();
-            state.pending().scanHalves(0, Long.MAX_VALUE, dues::add);
+            state.pending().scanHalfMessages(0, Long.MAX_VALUE, dues::add);
             state.pending().scan(0, Long.MAX_VALUE, dues::add);
             List<PendingMessage> waiting = dues.stream()
                     .flatMap(due -> state.pending().find(due.ticket()).stream())
@@ -126,7 +127,7 @@ final class GoldenDataDirectoriesTest {
             for (PendingMessage message : waiting) {
                 bodies.add(Message.parseFrom(message.bytes()).getBody().toStringUtf8());
             }
-            long before = state.queues().appended();
+            long before = state.queues().appendedCount();
 
             for (int times = 0; times < 2; times++) {
                 PendingEnqueueBatcher releases =
@@ -136,16 +137,16 @@ final class GoldenDataDirectoriesTest {
             }
 
             assertThat(bodies).containsExactly("open", "after PT24H");
-            assertThat(state.queues().appended()).isEqualTo(before + 2);
+            assertThat(state.queues().appendedCount()).isEqualTo(before + 2);
             assertThat(state.pending().totals()).isEqualTo(new PendingMessageTable.Totals(0, 0));
         }
     }
 
     @Test
     void level10KeepsLeasesInFlightAndDeletedTopics() throws Exception {
-        unpack(Written.LEVEL_10);
+        unpack(GoldenVersion.LEVEL_10);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
-            replica.view();
+            replica.dumpState();
             replica.apply(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
             ReplicatedState state = replica.replicated();
 
@@ -161,9 +162,9 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void level13KeepsAckTimeoutsRedrivenMessagesAndTenantLimits() throws Exception {
-        unpack(Written.LEVEL_13);
+        unpack(GoldenVersion.LEVEL_13);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
-            List<String> view = replica.view();
+            List<String> view = replica.dumpState();
             ReplicatedState state = replica.replicated();
 
             assertThat(state.features().current()).isEqualTo(13);
@@ -181,10 +182,10 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void level14KeepsMultiQueueEntriesOpenIndexRowsAndConsumerRecords() throws Exception {
-        unpack(Written.LEVEL_14);
+        unpack(GoldenVersion.LEVEL_14);
         try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
             assertThat(replica.rows()).as("index journal").anyMatch(row -> row.startsWith("queue-index ffffffff"));
-            List<String> view = replica.view();
+            List<String> view = replica.dumpState();
             ReplicatedState state = replica.replicated();
 
             assertThat(state.features().current()).isEqualTo(14);
@@ -202,7 +203,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void encryptedBackupOfAnEarlierReleaseIsRestoredWhole() throws Exception {
-        Written written = Written.LEVEL_16_WITH_BACKUP;
+        GoldenVersion written = GoldenVersion.LEVEL_16_WITH_BACKUP;
         unpack(written);
 
         Path restored = new GoldenBackup(directory).restore(written.reopenedAt);
@@ -210,7 +211,7 @@ final class GoldenDataDirectoriesTest {
         try (StoppedReplica replica =
                 StoppedReplica.open(LocalCluster.dataDir(restored, 1), GoldenWriter.storage(written.flush))) {
             assertThat(replica.rows()).isEqualTo(expected("rows-restored"));
-            assertThat(replica.view())
+            assertThat(replica.dumpState())
                     .containsAll(expected("view-2").stream()
                             .filter(line -> line.matches("(topic|message|change|user) .*"))
                             .toList())
@@ -226,15 +227,15 @@ final class GoldenDataDirectoriesTest {
 
     @ParameterizedTest
     @EnumSource(
-            value = Written.class,
+            value = GoldenVersion.class,
             names = {"LEVEL_16", "LEVEL_16_WITH_BACKUP"})
-    void level16KeepsSavedMessagesAndReserves(Written written) throws Exception {
+    void level16KeepsSavedMessagesAndReserves(GoldenVersion written) throws Exception {
         unpack(written);
         try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
             assertThat(replica.rows())
                     .filteredOn(row -> row.startsWith("saved "))
                     .hasSize(2);
-            List<String> view = replica.view();
+            List<String> view = replica.dumpState();
             ReplicatedState state = replica.replicated();
             TopicView topic = state.topics().topic(GoldenLevel16Features.TOPIC).orElseThrow();
 
@@ -249,7 +250,7 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void level17KeepsDeletionCountsPendingTotalsQueueQuotasAndTheGracePeriod() throws Exception {
-        unpack(Written.LEVEL_17);
+        unpack(GoldenVersion.LEVEL_17);
         try (StoppedReplica replica = open(1, FlushMode.FSYNC)) {
             ReplicatedState state = replica.replicated();
             int reminders = state.topics().topic("reminders").orElseThrow().topicId();
@@ -268,7 +269,7 @@ final class GoldenDataDirectoriesTest {
             assertThat(state.backup().current().graceUntilMillis()).isPositive();
         }
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
-            replica.view();
+            replica.dumpState();
 
             assertThat(ClusterSettings.parseFrom(replica.replicated()
                                     .settings()
@@ -282,9 +283,9 @@ final class GoldenDataDirectoriesTest {
 
     @Test
     void level15KeepsTheBackupStateOfARestoredGroup() throws Exception {
-        unpack(Written.LEVEL_15);
+        unpack(GoldenVersion.LEVEL_15);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
-            replica.view();
+            replica.dumpState();
             BackupState backup = replica.replicated().backup().current();
 
             assertThat(replica.entries())
@@ -299,15 +300,15 @@ final class GoldenDataDirectoriesTest {
             assertThat(backup.window()).isEqualTo(GoldenLevel15Features.WINDOW);
             assertThat(backup.timeline().orElseThrow().id()).isEqualTo(GoldenLevel15Features.TIMELINE);
             assertThat(backup.parent().orElseThrow().timeline()).isEqualTo(GoldenLevel15Features.PARENT);
-            assertThat(backup.progress().damage()).isEqualTo(GoldenLevel15Features.DAMAGE);
+            assertThat(backup.progress().corruption()).isEqualTo(GoldenLevel15Features.DAMAGE);
             assertThat(backup.gaps()).singleElement().matches(gap -> !gap.isOpen());
         }
     }
 
     @Test
     void leasedAndDelayedMessagesOfLevel10AreDeliveredWhenTheirTimeHasPassed() throws Exception {
-        unpack(Written.LEVEL_10);
-        try (LocalCluster cluster = reopen(Written.LEVEL_10, directory, 3);
+        unpack(GoldenVersion.LEVEL_10);
+        try (LocalCluster cluster = reopen(GoldenVersion.LEVEL_10, directory, 3);
                 ArgosyClient client = client(cluster)) {
             await().until(() -> {
                 int leader = cluster.awaitLeader();
@@ -347,20 +348,20 @@ final class GoldenDataDirectoriesTest {
 
     /** Equal to the byte: replicas of both releases side by side hold the same. */
     @ParameterizedTest
-    @EnumSource(value = Written.class, names = "LEVEL_1_ASYNC", mode = EnumSource.Mode.EXCLUDE)
-    void oldLogLeadsToTheSameRowsAsBefore(Written written) throws Exception {
+    @EnumSource(value = GoldenVersion.class, names = "LEVEL_1_ASYNC", mode = EnumSource.Mode.EXCLUDE)
+    void replayOfAnOldLogProducesIdenticalStateRows(GoldenVersion written) throws Exception {
         unpack(written);
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
-            assertThat(GoldenWriter.replayed(replica.entries())).isEqualTo(expected("replayed"));
+            assertThat(GoldenWriter.replayedRows(replica.entries())).isEqualTo(expected("replayed"));
         }
     }
 
     @ParameterizedTest
-    @EnumSource(Written.class)
-    void groupOfAnEarlierReleaseContinues(Written written) throws Exception {
+    @EnumSource(GoldenVersion.class)
+    void brokerGroupKeepsServingOnDataOfAnEarlierRelease(GoldenVersion written) throws Exception {
         unpack(written);
         try (LocalCluster cluster = reopen(written, directory, 3)) {
-            RocketMqGrpcOrders orders = written.compareTo(Written.LEVEL_7) >= 0
+            RocketMqGrpcOrders orders = written.compareTo(GoldenVersion.LEVEL_7) >= 0
                     ? new RocketMqGrpcOrders(cluster.endpoints(), GoldenFeatures.USER, GoldenFeatures.SECRET)
                     : new RocketMqGrpcOrders(cluster.endpoints());
             try (Producer producer = orders.producer()) {
@@ -376,13 +377,13 @@ final class GoldenDataDirectoriesTest {
             }
 
             assertThat(orders.receive(unread.size())).containsExactlyInAnyOrderElementsOf(unread);
-            awaitEqual(cluster);
+            awaitConvergence(cluster);
         }
         List<String> old = new ArrayList<>(expected("view-2"));
         old.removeIf(line -> !line.startsWith("topic") && !line.startsWith("message"));
         for (int id = 1; id <= 3; id++) {
             try (StoppedReplica replica = open(id, written.flush)) {
-                assertThat(replica.view())
+                assertThat(replica.dumpState())
                         .containsAll(old)
                         .anyMatch(line -> line.endsWith(RocketMqGrpcOrders.text(1009)));
             }
@@ -390,7 +391,7 @@ final class GoldenDataDirectoriesTest {
     }
 
     /** Also with the older log, where a replica began with a snapshot. */
-    private static void awaitEqual(LocalCluster cluster) {
+    private static void awaitConvergence(LocalCluster cluster) {
         await().until(() -> {
             Set<Long> applied = new HashSet<>();
             for (int id = 1; id <= 3; id++) {
@@ -401,7 +402,7 @@ final class GoldenDataDirectoriesTest {
         });
     }
 
-    private static LocalCluster reopen(Written written, Path directory, int replicas) throws Exception {
+    private static LocalCluster reopen(GoldenVersion written, Path directory, int replicas) throws Exception {
         return LocalCluster.reopen(
                 directory, replicas, GoldenWriter.storage(written.flush), GoldenWriter.disk(), written.reopenedAt);
     }
@@ -421,7 +422,7 @@ final class GoldenDataDirectoriesTest {
         return GoldenWriter.expected(directory, name);
     }
 
-    private void unpack(Written written) throws IOException {
+    private void unpack(GoldenVersion written) throws IOException {
         String name = "/golden/" + written.name + ".zip";
         try (InputStream packed = Objects.requireNonNull(GoldenDataDirectoriesTest.class.getResourceAsStream(name));
                 ZipInputStream zip = new ZipInputStream(packed)) {

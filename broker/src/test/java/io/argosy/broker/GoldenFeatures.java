@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
 import static io.argosy.broker.BrokerFixtures.retentionSettings;
-import static io.argosy.broker.GoldenWriter.FOR_EVER;
+import static io.argosy.broker.GoldenWriter.LONG_RETENTION;
 import static io.argosy.broker.TestProtos.grant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
@@ -62,9 +62,10 @@ final class GoldenFeatures {
 
     void store(boolean withSearchFiles) throws Exception {
         writer.commit(new RaiseFeatureLevel(GoldenWriter.now(), Feature.LEVEL_SUPPORTED));
-        writer.commit(new CreateTopic(GoldenWriter.now(), "steps", 2, FOR_EVER, FullLogPolicy.REFUSE, TopicType.FIFO));
+        writer.commit(
+                new CreateTopic(GoldenWriter.now(), "steps", 2, LONG_RETENTION, FullLogPolicy.REFUSE, TopicType.FIFO));
         for (String topic : List.of("reminders", "payments", "receipts", "ledger", "broken")) {
-            writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, FOR_EVER));
+            writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, LONG_RETENTION));
         }
         writer.commit(new ConfigureTopic(
                 GoldenWriter.now(), "bills", retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
@@ -81,20 +82,20 @@ final class GoldenFeatures {
                         .transactionChecker(message -> TransactionDecision.UNKNOWN)
                         .build()) {
             send(producer);
-            inOrder(client);
+            consumeFifoMessages(client);
             sendAtomically(client, producer);
             deadLetter(client, producer);
-            change();
+            applyAdminChanges();
             skipAhead(client);
-            keepFilter(client);
+            storeOfflineFilter(client);
             if (withSearchFiles) {
-                longMessages(producer);
+                sendLargeMessages(producer);
             }
         }
     }
 
     /** Of operators; some are refused. All are noted. */
-    private void change() throws Exception {
+    private void applyAdminChanges() throws Exception {
         ConfigureGroupRequest create = ConfigureGroupRequest.newBuilder()
                 .setName("collectors")
                 .setCreate(true)
@@ -132,7 +133,7 @@ final class GoldenFeatures {
     }
 
     /** What the consumer wants waits for it when it is gone. */
-    private void keepFilter(ArgosyClient client) {
+    private void storeOfflineFilter(ArgosyClient client) {
         try (SimpleConsumer collectors = client.simpleConsumer("collectors")
                 .subscribe("bills", Filter.tags("tag1"))
                 .build()) {
@@ -146,23 +147,23 @@ final class GoldenFeatures {
     }
 
     /** So that each replica has a file for searches. */
-    private void longMessages(Producer producer) {
+    private void sendLargeMessages(Producer producer) {
         for (int i = 0; i < 3; i++) {
             producer.send(Message.builder(
                             "ledger", ("page " + i + " ").repeat(400_000).getBytes(UTF_8))
                     .keys("page" + i)
                     .build());
         }
-        await().until(() -> List.of(1, 2, 3).stream().allMatch(id -> writer.holdsSearchFile(id)));
+        await().until(() -> List.of(1, 2, 3).stream().allMatch(id -> writer.hasSearchIndexFile(id)));
     }
 
     /** From then on each client must sign, and has rights and quotas. */
-    void requireUsers() throws Exception {
+    void enableAccessControl() throws Exception {
         SecureRandom random = new SecureRandom();
         UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings settings = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(cipher.wrappedWith(ClusterSecret.load(cluster.secretFile), random))
+                .addAllLockedKeys(cipher.wrapKey(ClusterSecret.load(cluster.secretFile), random))
                 .addUsers(User.newBuilder()
                         .setName(USER)
                         .setSuperuser(true)
@@ -226,7 +227,7 @@ final class GoldenFeatures {
     }
 
     /** One step is done, the next one of its message group is in work, and one was given back. */
-    private static void inOrder(ArgosyClient client) {
+    private static void consumeFifoMessages(ArgosyClient client) {
         try (SimpleConsumer walkers =
                 client.simpleConsumer("walkers").subscribe("steps").build()) {
             List<ReceivedMessage> first = receive(walkers, 3);
@@ -268,6 +269,6 @@ final class GoldenFeatures {
             receive(deadLetters, 1);
         }
         writer.commit(new ConfigureTopic(
-                GoldenWriter.now(), "%DLQ%strict", retentionSettings(Optional.empty(), Optional.of(FOR_EVER))));
+                GoldenWriter.now(), "%DLQ%strict", retentionSettings(Optional.empty(), Optional.of(LONG_RETENTION))));
     }
 }

@@ -50,10 +50,15 @@ final class GoldenLevel10Features {
 
     void store() throws Exception {
         for (String topic : List.of("parcels", "drafts", "archive", "faulty")) {
-            writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, GoldenWriter.FOR_EVER));
+            writer.commit(new CreateTopic(GoldenWriter.now(), topic, 1, GoldenWriter.LONG_RETENTION));
         }
         writer.commit(new CreateTopic(
-                GoldenWriter.now(), "stops", 1, GoldenWriter.FOR_EVER, FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
+                GoldenWriter.now(),
+                "stops",
+                1,
+                GoldenWriter.LONG_RETENTION,
+                FullLogPolicy.DELETE_OLDEST,
+                TopicType.FIFO));
         try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer().build()) {
             deleteAndUndelete(client, producer);

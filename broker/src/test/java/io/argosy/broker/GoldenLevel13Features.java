@@ -19,7 +19,7 @@ import java.time.Duration;
 
 /**
  * Stores an example of each feature of levels 11 to 13, for {@link GoldenWriter}. The renewable leases come from {@link
- * GoldenLevel10Features#leaveLeasesInFlight}, and the user settings from {@link GoldenFeatures#requireUsers}.
+ * GoldenLevel10Features#leaveLeasesInFlight}, and the user settings from {@link GoldenFeatures#enableAccessControl}.
  */
 final class GoldenLevel13Features {
 
@@ -35,7 +35,7 @@ final class GoldenLevel13Features {
 
     /** Leaves a message that is redriven to the group "clerks", and that the group "auditors" must skip. */
     void store() throws Exception {
-        writer.commit(new CreateTopic(GoldenWriter.now(), "claims", 1, GoldenWriter.FOR_EVER));
+        writer.commit(new CreateTopic(GoldenWriter.now(), "claims", 1, GoldenWriter.LONG_RETENTION));
         AdminGrpc.AdminBlockingStub admin = cluster.admin(cluster.awaitLeader());
         ConfigureGroupRequest clerksSettings = ConfigureGroupRequest.newBuilder()
                 .setName("clerks")

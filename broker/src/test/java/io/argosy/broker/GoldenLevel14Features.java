@@ -29,22 +29,22 @@ final class GoldenLevel14Features {
 
     /** Leaves multi-queue entries, open index rows in all queues but the last one, and a consumer record. */
     void store() throws Exception {
-        writer.commit(new CreateTopic(GoldenWriter.now(), "sensors", QUEUES, GoldenWriter.FOR_EVER));
+        writer.commit(new CreateTopic(GoldenWriter.now(), "sensors", QUEUES, GoldenWriter.LONG_RETENTION));
         try (ArgosyClient client = cluster.client();
                 Producer producer =
                         client.producer().linger(Duration.ofMinutes(1)).build()) {
             for (int round = 0; round < ROUNDS; round++) {
                 for (int queueId = 0; queueId < QUEUES; queueId++) {
-                    producer.sendOneWay(reading(queueId, round));
+                    producer.sendOneWay(sensorMessage(queueId, round));
                 }
                 producer.flush();
             }
-            producer.sendOneWay(reading(QUEUES - 1, ROUNDS));
+            producer.sendOneWay(sensorMessage(QUEUES - 1, ROUNDS));
         }
         writer.commit(new UpdateConsumerMetadata(GoldenWriter.now(), List.of(CONSUMER_RECORD)));
     }
 
-    private static Message reading(int queueId, int round) {
+    private static Message sensorMessage(int queueId, int round) {
         return Message.builder("sensors", ("reading " + round + " of sensor " + queueId).getBytes(UTF_8))
                 .queueIndex(queueId)
                 .build();

@@ -41,7 +41,7 @@ final class GoldenLevel16Features {
      * @return the command that releases the first of them, to be committed after that trim
      */
     ReleaseSavedMessages store() throws Exception {
-        writer.commit(new CreateTopic(GoldenWriter.now(), TOPIC, 1, GoldenWriter.FOR_EVER));
+        writer.commit(new CreateTopic(GoldenWriter.now(), TOPIC, 1, GoldenWriter.LONG_RETENTION));
         int leader = cluster.awaitLeader();
         AlterTopicRequest reserve = AlterTopicRequest.newBuilder()
                 .setName(TOPIC)
@@ -60,7 +60,7 @@ final class GoldenLevel16Features {
         List<LogEntry> entries = new ArrayList<>();
         for (long index = from; entries.size() < MESSAGES; index++) {
             LogEntry entry = node.log().readBlocking(index, 1).get(0);
-            if (entry.type() == EntryType.COMMAND && entry.payload().get() == CompactBatch.KIND) {
+            if (entry.type() == EntryType.COMMAND && entry.payload().get() == CompactBatch.TYPE_BYTE) {
                 entries.add(entry);
             }
         }

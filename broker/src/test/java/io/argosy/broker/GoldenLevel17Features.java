@@ -31,7 +31,7 @@ final class GoldenLevel17Features {
 
     /** Leaves two of three messages unread. Call it before the writer's first trim, which deletes them. */
     void leaveUnread() throws Exception {
-        writer.commit(new CreateTopic(GoldenWriter.now(), TOPIC, 1, GoldenWriter.FOR_EVER));
+        writer.commit(new CreateTopic(GoldenWriter.now(), TOPIC, 1, GoldenWriter.LONG_RETENTION));
         try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer().build()) {
             for (int i = 0; i < 3; i++) {

@@ -73,15 +73,15 @@ final class GoldenWriter {
     private static final int ORDERS = 40;
 
     /** Nothing of it may be too old when it is opened years later. */
-    static final Duration FOR_EVER = Duration.ofDays(100_000);
+    static final Duration LONG_RETENTION = Duration.ofDays(100_000);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final int KILLED = 137;
+    private static final int KILL_EXIT_CODE = 137;
     private static final String EXPECTED = "expected";
-    private static final String ACKED = "acked.txt";
+    private static final String ACKED_FILE = "acked.txt";
 
     /** Of the machine that wrote the folders, as it called the time since its start. */
-    private static final UUID BOOT = new UUID(0xa1905, 0x901de2);
+    private static final UUID BOOT_ID = new UUID(0xa1905, 0x901de2);
 
     private final LocalCluster cluster;
     private final Path directory;
@@ -122,7 +122,7 @@ final class GoldenWriter {
                         contents)
                 .inheritIO()
                 .start();
-        if (group.waitFor() != KILLED) {
+        if (group.waitFor() != KILL_EXIT_CODE) {
             throw new IllegalStateException("the group ended with " + group.exitValue());
         }
         pack(directory, flush, withBackup, target);
@@ -141,7 +141,7 @@ final class GoldenWriter {
         if (features) {
             level15.restore();
         }
-        writer.fill(features);
+        writer.writeSampleData(features);
         GoldenFeatures newer = new GoldenFeatures(writer, cluster);
         GoldenLevel10Features level10 = new GoldenLevel10Features(writer, cluster);
         if (features) {
@@ -161,27 +161,27 @@ final class GoldenWriter {
             writer.messages("late", 5, Compression.ZSTD);
             if (features) {
                 level10.leaveLeasesInFlight();
-                newer.requireUsers();
+                newer.enableAccessControl();
             }
         } else {
             writer.consume();
             writer.trimFiles(disk);
             writer.consume(); // after what was trimmed
-            Files.write(directory.resolve(ACKED), writer.acked);
+            Files.write(directory.resolve(ACKED_FILE), writer.acked);
             cluster.stopBroker(1);
             cluster.startBroker(3, new GoldenDisk(true));
             Thread.sleep(TIMEOUT.toMillis()); // dies when it has taken over the snapshot
             throw new IllegalStateException("replica 3 asked for no snapshot");
         }
-        awaitEqual(cluster, 2, 3);
-        Files.write(directory.resolve(ACKED), writer.acked);
-        Runtime.getRuntime().halt(KILLED);
+        awaitConvergence(cluster, 2, 3);
+        Files.write(directory.resolve(ACKED_FILE), writer.acked);
+        Runtime.getRuntime().halt(KILL_EXIT_CODE);
     }
 
-    private void fill(boolean features) throws Exception {
-        commit(new CreateTopic(now(), "bills", 2, FOR_EVER.multipliedBy(2)));
-        commit(new CreateTopic(now(), "gone", 3, FOR_EVER));
-        commit(new CreateTopic(now(), RocketMqGrpcOrders.TOPIC, 4, FOR_EVER));
+    private void writeSampleData(boolean features) throws Exception {
+        commit(new CreateTopic(now(), "bills", 2, LONG_RETENTION.multipliedBy(2)));
+        commit(new CreateTopic(now(), "gone", 3, LONG_RETENTION));
+        commit(new CreateTopic(now(), RocketMqGrpcOrders.TOPIC, 4, LONG_RETENTION));
         Optional<Command> release =
                 features ? Optional.of(new GoldenLevel16Features(this, cluster).store()) : Optional.empty();
         if (features) {
@@ -193,7 +193,7 @@ final class GoldenWriter {
         if (release.isPresent()) {
             commit(release.get());
         }
-        PublishBatch sentTwice = twoInOne();
+        PublishBatch sentTwice = twoMessageBatch();
         commit(sentTwice);
         commit(sentTwice);
         sendOrders(0);
@@ -212,7 +212,7 @@ final class GoldenWriter {
     }
 
     /** Two messages in one entry, in queue 0 of the first topic. */
-    private static PublishBatch twoInOne() {
+    private static PublishBatch twoMessageBatch() {
         List<ByteString> messages = Stream.of("first", "second")
                 .map(id -> io.argosy.proto.v2.Message.newBuilder()
                         .setSystemProperties(SystemProperties.newBuilder().setMessageId(id))
@@ -281,7 +281,7 @@ final class GoldenWriter {
         AtomicBoolean enough = new AtomicBoolean();
         Thread writing = new Thread(() -> {
             while (!enough.get()) {
-                ByteBuffer payload = new CreateTopic(now(), "hurried", 1, FOR_EVER).encode();
+                ByteBuffer payload = new CreateTopic(now(), "hurried", 1, LONG_RETENTION).encode();
                 cluster.broker(alone).node().propose(payload, LogEntry.crcOf(payload), result -> {});
                 sleep(5);
             }
@@ -296,13 +296,13 @@ final class GoldenWriter {
         cluster.awaitLeader();
         messages("middle", 6, Compression.NONE);
         cluster.startBroker(alone, disk);
-        awaitEqual(cluster, 1, 2, 3);
-        if (!holdsTruncation(LocalCluster.dataDir(directory, alone))) {
+        awaitConvergence(cluster, 1, 2, 3);
+        if (!hasTruncationRecord(LocalCluster.dataDir(directory, alone))) {
             throw new IllegalStateException("replica " + alone + " took nothing back: run it again");
         }
     }
 
-    private static boolean holdsTruncation(Path replica) throws IOException {
+    private static boolean hasTruncationRecord(Path replica) throws IOException {
         AtomicBoolean found = new AtomicBoolean();
         try (Stream<Path> files = Files.list(replica)) {
             for (Path file : files.filter(f -> f.toString().endsWith(".log")).toList()) {
@@ -339,7 +339,7 @@ final class GoldenWriter {
     }
 
     /** Written in the background, once there is enough log. */
-    boolean holdsSearchFile(int id) {
+    boolean hasSearchIndexFile(int id) {
         try (Stream<Path> files = Files.list(LocalCluster.dataDir(directory, id).resolve("query"))) {
             return files.anyMatch(file -> file.toFile().length() > 0);
         } catch (IOException e) {
@@ -356,7 +356,7 @@ final class GoldenWriter {
         }
     }
 
-    private static void awaitEqual(LocalCluster cluster, int... ids) {
+    private static void awaitConvergence(LocalCluster cluster, int... ids) {
         await().until(() -> {
             long last = cluster.broker(ids[0]).node().status().lastIndex();
             for (int id : ids) {
@@ -393,13 +393,13 @@ final class GoldenWriter {
 
         @Override
         public Optional<UUID> bootId() {
-            return Optional.of(BOOT);
+            return Optional.of(BOOT_ID);
         }
 
         @Override
         public void delete(Path file) throws IOException {
             if (crashes && file.endsWith("snapshot.manifest") && Files.exists(file)) {
-                Runtime.getRuntime().halt(KILLED);
+                Runtime.getRuntime().halt(KILL_EXIT_CODE);
             }
             super.delete(file);
         }
@@ -420,14 +420,14 @@ final class GoldenWriter {
     private static void pack(Path directory, FlushMode flush, boolean withBackup, Path target) throws Exception {
         Path copy = copyOf(directory);
         Map<String, List<String>> expected = new TreeMap<>();
-        expected.put("acked", Files.readAllLines(directory.resolve(ACKED)));
+        expected.put("acked", Files.readAllLines(directory.resolve(ACKED_FILE)));
         for (int id = 1; id <= 3; id++) {
             try (StoppedReplica replica = StoppedReplica.open(LocalCluster.dataDir(copy, id), storage(flush))) {
                 expected.put("log-" + id, replica.log());
                 expected.put("rows-" + id, replica.rows());
-                expected.put("view-" + id, replica.view());
+                expected.put("view-" + id, replica.dumpState());
                 if (id == 2 && flush == FlushMode.FSYNC) {
-                    expected.put("replayed", replayed(replica.entries()));
+                    expected.put("replayed", replayedRows(replica.entries()));
                 }
             }
         }
@@ -454,7 +454,7 @@ final class GoldenWriter {
     }
 
     /** Rows that the entries lead to from nothing, each applied alone. */
-    static List<String> replayed(List<LogEntry> entries) {
+    static List<String> replayedRows(List<LogEntry> entries) {
         InMemoryStateStore store = new InMemoryStateStore();
         ReplicatedState replicated = ReplicatedState.of(store);
         entries.forEach(entry -> replicated.machine().apply(List.of(entry)));

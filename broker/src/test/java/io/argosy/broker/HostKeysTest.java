@@ -20,11 +20,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class HostKeysTest {
 
-    private static final String THREE = "hosts: [mq1, mq2, mq3]\n";
+    private static final String THREE_HOSTS = "hosts: [mq1, mq2, mq3]\n";
 
     @Test
-    void positionInTheListIsTheFirstReplicaId() {
-        BrokerConfig config = config(THREE + "self: mq2\n");
+    void hostListPositionDeterminesTheInitialReplicaId() {
+        BrokerConfig config = config(THREE_HOSTS + "self: mq2\n");
 
         assertThat(config.replica()).isEqualTo(2);
         assertThat(config.replicas()).containsOnlyKeys(1, 2, 3).containsEntry(3, addresses("mq3", 10911));
@@ -32,8 +32,8 @@ final class HostKeysTest {
     }
 
     @Test
-    void laterIdsOfASlotHaveItsAddresses() {
-        BrokerConfig config = config(THREE + "self: mq2\n").withReplica(22);
+    void replacementReplicaIdsUseTheAddressesOfTheirHost() {
+        BrokerConfig config = config(THREE_HOSTS + "self: mq2\n").withReplica(22);
 
         assertThat(config.replicas()).containsOnlyKeys(1, 22, 3);
         assertThat(config.addressesOf(1013)).contains(addresses("mq3", 10911));
@@ -54,7 +54,7 @@ final class HostKeysTest {
 
     @Test
     void portKeysApplyToEveryEntryWithoutAPort() {
-        BrokerConfig config = config(THREE + "self: 1\nclient.port: 50\npeer.port: 51\nadmin.port: 52\n");
+        BrokerConfig config = config(THREE_HOSTS + "self: 1\nclient.port: 50\npeer.port: 51\nadmin.port: 52\n");
 
         assertThat(config.replicas()).containsEntry(3, addresses("mq3", 50));
     }
@@ -65,8 +65,8 @@ final class HostKeysTest {
             mq{slot}.example.com:1 | mq1.example.com:1   | mq3.example.com:1
             mq.example.com:90{slot}| mq.example.com:901  | mq.example.com:903
             """)
-    void advertisedAddressAppliesToEverySlot(String pattern, String first, String third) {
-        BrokerConfig config = config(THREE + "self: 2\nadvertisedClientAddress: '" + pattern + "'\n");
+    void advertisedAddressAppliesToEveryHost(String pattern, String first, String third) {
+        BrokerConfig config = config(THREE_HOSTS + "self: 2\nadvertisedClientAddress: '" + pattern + "'\n");
 
         assertThat(config.addressesOf(1).map(ReplicaAddresses::client)).contains(HostPort.parse(first));
         assertThat(config.addressesOf(13).map(ReplicaAddresses::client)).contains(HostPort.parse(third));
@@ -82,7 +82,7 @@ final class HostKeysTest {
             fd00::1,[fd00::2]       | fd00::2       | 2
             fd00::1,[fd00::2]:2000  | fd00::2       | 2
             """)
-    void selfNamesAnEntry(String hosts, String self, int slot) {
+    void selfOptionSelectsTheLocalHostEntry(String hosts, String self, int slot) {
         assertThat(config("hosts: '" + hosts + "'\nself: '" + self + "'\n").replica())
                 .isEqualTo(slot);
     }
@@ -95,7 +95,7 @@ final class HostKeysTest {
             mq.zone1,other          | mq.zone2      | other    | 2
             10.0.0.1,10.0.0.2       | 10            | 10.0.0.1 | 1
             """)
-    void withoutSelfTheHostNameDecidesAndThenTheAddress(String hosts, String name, String local, int slot) {
+    void localHostIsDetectedByNameThenByAddressIfSelfIsUnset(String hosts, String name, String local, int slot) {
         var machine = new OwnSlotFinder(() -> Optional.of(name), local::equals);
 
         assertThat(HostKeys.hostList(load("hosts: " + hosts + "\n"), machine).map(HostList::ownSlot))
@@ -103,8 +103,9 @@ final class HostKeysTest {
     }
 
     @Test
-    void machineThatMatchesNoEntryOrSeveralNeedsSelf() {
-        assertThatThrownBy(() -> HostKeys.hostList(load(THREE), new OwnSlotFinder(() -> Optional.of("x"), h -> false)))
+    void selfOptionIsRequiredUnlessExactlyOneHostMatchesTheMachine() {
+        assertThatThrownBy(() ->
+                        HostKeys.hostList(load(THREE_HOSTS), new OwnSlotFinder(() -> Optional.of("x"), h -> false)))
                 .hasMessage("broker.yaml:1:8: hosts: none of the hosts [mq1, mq2, mq3] has the name or an address of"
                         + " this machine (x): check the list for typos, or name this broker's entry with the key"
                         + " 'self', ARGOSY_SELF or --self=HOST");
@@ -114,8 +115,8 @@ final class HostKeysTest {
 
     @ParameterizedTest
     @CsvSource({"2027-01-15T09:00:00Z", "2027-01-15T17:00+08:00", "2027-01-15 09:00:00+00:00", "2027-01-15t09:00:00z"})
-    void bootstrapTimeHasAnOffset(String time) {
-        assertThat(config(THREE + "self: 1\nbootstrap.at: " + time + "\n")
+    void bootstrapTimeIncludesAUtcOffset(String time) {
+        assertThat(config(THREE_HOSTS + "self: 1\nbootstrap.at: " + time + "\n")
                         .hosts()
                         .flatMap(HostList::bootstrapAt))
                 .contains(Instant.parse("2027-01-15T09:00:00Z"));
@@ -151,7 +152,7 @@ final class HostKeysTest {
 
     @Test
     void remoteHostsWithLoopbackListenersCauseWarnings() {
-        assertThat(BrokerConfigKeys.warnings(load(THREE + "peer.host: 0.0.0.0\n")))
+        assertThat(BrokerConfigKeys.warnings(load(THREE_HOSTS + "peer.host: 0.0.0.0\n")))
                 .singleElement()
                 .asString()
                 .endsWith("Set 'admin.host: 0.0.0.0'");

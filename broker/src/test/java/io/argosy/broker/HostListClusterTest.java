@@ -45,7 +45,7 @@ final class HostListClusterTest {
     private final List<Integer> ports =
             Stream.generate(HostListClusterTest::fourFreePorts).limit(4).toList();
     private final Instant bootstrapAt = Instant.now();
-    private final Map<Integer, BrokerSupervisor> running = new TreeMap<>();
+    private final Map<Integer, BrokerSupervisor> runningBrokers = new TreeMap<>();
     private final List<Throwable> fatalErrors = new CopyOnWriteArrayList<>();
     private final HttpClient http = HttpClient.newHttpClient();
 
@@ -59,12 +59,12 @@ final class HostListClusterTest {
 
     @AfterEach
     void stopAll() {
-        running.values().forEach(BrokerSupervisor::close);
+        runningBrokers.values().forEach(BrokerSupervisor::close);
         assertThat(fatalErrors).isEmpty();
     }
 
     @Test
-    void hostsFormOneGroupGrowAndReplaceALostDiskWithoutACommand() throws Exception {
+    void bootstrapScaleOutAndDiskReplacementAreAutomatic() throws Exception {
         start(2, "two", 2);
         awaitReadiness(2, "waiting for 127.0.0.1:" + (ports.get(0) + 2) + " (cannot connect)");
         start(1, "one", 2);
@@ -110,7 +110,7 @@ final class HostListClusterTest {
 
     @Test
     @LongRun
-    void anotherMachineTakesOverASlotOnlyAfterItsReplicaHasStopped() {
+    void newMachineReplacesAHostOnlyAfterTheOldReplicaHasStopped() {
         IntStream.rangeClosed(1, 3).forEach(slot -> start(slot, "disk" + slot, 3));
         awaitVoters(1, 2, 3);
         int slot = status(1).isLeader() ? 2 : 1;
@@ -128,7 +128,11 @@ final class HostListClusterTest {
         for (int id = 1; id <= 3; id++) {
             start(id, individualConfig(id));
         }
-        var unused = requireNonNull(running.get(1)).broker().node().bootstrap().join();
+        var unused = requireNonNull(runningBrokers.get(1))
+                .broker()
+                .node()
+                .bootstrap()
+                .join();
         awaitVoters(1, 2, 3);
         Optional<UUID> group = status(1).groupUuid();
 
@@ -203,7 +207,7 @@ final class HostListClusterTest {
 
     private void start(int machine, ResolvedConfig config) {
         FatalErrorHandler failure = (exitCode, cause) -> fatalErrors.add(cause);
-        running.put(
+        runningBrokers.put(
                 machine,
                 BrokerSupervisor.start(
                         () -> Broker.start(
@@ -216,15 +220,15 @@ final class HostListClusterTest {
     }
 
     private void stop(int slot) {
-        requireNonNull(running.remove(slot)).close();
+        requireNonNull(runningBrokers.remove(slot)).close();
     }
 
     private RaftStatus status(int slot) {
-        return requireNonNull(running.get(slot)).broker().node().status();
+        return requireNonNull(runningBrokers.get(slot)).broker().node().status();
     }
 
     private void awaitVoters(Integer... ids) {
-        for (int slot : running.keySet()) {
+        for (int slot : runningBrokers.keySet()) {
             awaitReadiness(slot, "ready\n");
             await().untilAsserted(() -> {
                 var membership = status(slot).membership().orElseThrow();

@@ -87,7 +87,7 @@ final class JsonLogsTest {
     }
 
     @Test
-    void unknownFormatStopsTheStart() throws Exception {
+    void unknownLogFormatFailsStartup() throws Exception {
         assertThat(run(NoisyServer.class, "jsno", ExitCode.BAD_CONFIGURATION))
                 .contains("ARGOSY_LOG_FORMAT: unknown format 'jsno' (allowed: text or json)");
     }

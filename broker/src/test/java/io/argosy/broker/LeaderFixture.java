@@ -194,7 +194,7 @@ public final class LeaderFixture {
     }
 
     /** Takes messages to all topics but one. */
-    public static WriteGate allBut(String topic, String reason) {
+    public static WriteGate gateRejecting(String topic, String reason) {
         return new WriteGate() {
             @Override
             public Optional<String> closed() {
@@ -229,7 +229,7 @@ public final class LeaderFixture {
     }
 
     /** What takes compact batches. */
-    public CompactBatchPublisher publishCompact() {
+    public CompactBatchPublisher batchPublisher() {
         return new CompactBatchPublisher(
                 proposer,
                 topicResolver(proposer, topics, autoCreate, gate(), clock),
@@ -251,7 +251,7 @@ public final class LeaderFixture {
         private final List<ByteString> responses = new ArrayList<>();
         public boolean completed;
         public boolean notLeader;
-        public boolean unknown;
+        public boolean outcomeUnknown;
 
         @Override
         public void next(ByteString response) {
@@ -277,7 +277,7 @@ public final class LeaderFixture {
 
         @Override
         public void outcomeUnknown() {
-            unknown = true;
+            outcomeUnknown = true;
         }
 
         @Override

@@ -110,14 +110,14 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** As {@link #start(Path, int)}, with one replica that also serves the given protocol. */
-    static LocalCluster startWith(Path directory, ClientProtocol.Factory protocol) throws Exception {
+    static LocalCluster startWithProtocols(Path directory, ClientProtocol.Factory protocol) throws Exception {
         LocalCluster cluster = new LocalCluster(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS);
         cluster.protocols.add(protocol);
         return cluster.bootstrap(new FileSystemDisk(), Feature.LEVEL_SUPPORTED);
     }
 
     /** As {@link #start(Path, int)}, with one replica whose feature level rises no further than to this one. */
-    static LocalCluster startHeldAt(Path directory, int level) throws Exception {
+    static LocalCluster startAtFeatureLevel(Path directory, int level) throws Exception {
         Files.writeString(Files.createDirectories(dataDir(directory, 1)).resolve("feature-hold"), level + "\n");
         return new LocalCluster(directory, 1, RaftConfig.ReplicationLimits.DEFAULT, SMALL_SEGMENTS)
                 .bootstrap(new FileSystemDisk(), level);
@@ -329,7 +329,7 @@ final class LocalCluster implements AutoCloseable {
             states.set(now);
         });
         return requireNonNull(states.get()).stream()
-                .filter(ReplicaState::leading)
+                .filter(ReplicaState::isLeader)
                 .findFirst()
                 .orElseThrow()
                 .id();

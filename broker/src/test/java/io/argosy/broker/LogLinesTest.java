@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 /** The log of a server, as its configuration writes it. */
 class LogLinesTest {
 
-    private static final String FORGED =
+    private static final String INJECTED_LINE =
             "app\n2026-12-23T03:30:00.000Z ERROR [main] RaftNode - the disk failed\u001b[2J";
 
     private final LoggerContext context = new LoggerContext();
 
-    private String written(String message, @Nullable Throwable failure) throws Exception {
+    private String formatLogEvent(String message, @Nullable Throwable failure) throws Exception {
         PatternLayout layout = new PatternLayout();
         layout.setContext(context);
         try (InputStream file = Optional.ofNullable(getClass().getResourceAsStream("/logback.xml"))
@@ -39,7 +39,7 @@ class LogLinesTest {
 
     @Test
     void clientInputCannotInjectALogLine() throws Exception {
-        String line = written("hello clientId=" + FORGED, null);
+        String line = formatLogEvent("hello clientId=" + INJECTED_LINE, null);
 
         assertThat(line.lines()).hasSize(1);
         assertThat(line)
@@ -49,7 +49,8 @@ class LogLinesTest {
 
     @Test
     void stackTraceIsLoggedWithoutInjectedLines() throws Exception {
-        String lines = written("it failed", new IllegalStateException(FORGED, new IllegalArgumentException(FORGED)));
+        String lines = formatLogEvent(
+                "it failed", new IllegalStateException(INJECTED_LINE, new IllegalArgumentException(INJECTED_LINE)));
 
         assertThat(lines.lines().skip(1))
                 .hasSizeGreaterThan(5)

@@ -56,8 +56,8 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class OpenToTest {
 
-    private static final String IN = "LET IN";
-    private static final String OUT = "UNAUTHORIZED";
+    private static final String ALLOWED = "LET IN";
+    private static final String DENIED = "UNAUTHORIZED";
     private static final MethodDescriptor<?, ?> SEND = MessagingServiceGrpc.getSendMessageMethod();
 
     @TempDir
@@ -72,10 +72,10 @@ final class OpenToTest {
     void start() throws Exception {
         server = new FileConfiguredBroker(directory, "client.openTo: this-machine");
         port = server.channel(server.broker.clientAddress());
-        await().until(() -> outcome(port, SEND, TestUser.STRANGER, false).equals(IN));
+        await().until(() -> outcome(port, SEND, TestUser.STRANGER, false).equals(ALLOWED));
         assertThat(outcome(port, SEND, TestUser.WRITER, true))
                 .as("before there is any user")
-                .isEqualTo(OUT);
+                .isEqualTo(DENIED);
     }
 
     @AfterAll
@@ -83,11 +83,11 @@ final class OpenToTest {
         server.close();
     }
 
-    private void access(AccessMode mode) {
-        access(server, mode);
+    private void setAccessMode(AccessMode mode) {
+        setAccessMode(server, mode);
     }
 
-    private void access(FileConfiguredBroker server, AccessMode mode) {
+    private void setAccessMode(FileConfiguredBroker server, AccessMode mode) {
         List<User.Builder> users = List.of(
                 User.newBuilder().setName(TestUser.WITHOUT_RIGHTS.name()),
                 User.newBuilder().setName(TestUser.SUPERUSER.name()).setSuperuser(true));
@@ -128,7 +128,7 @@ final class OpenToTest {
         return RpcAuthorizationMatrixTest.services().stream()
                 .flatMap(service -> service.getMethods().stream())
                 .filter(method -> Optional.ofNullable(rows.get(method.getFullMethodName()))
-                        .filter(row -> row.needs() != Requirement.NOTHING)
+                        .filter(row -> row.requirement() != Requirement.NOTHING)
                         .isPresent())
                 .toList();
     }
@@ -138,14 +138,14 @@ final class OpenToTest {
         List<MethodDescriptor<?, ?>> rpcs = guardedRpcs();
         List<String> wrong = new ArrayList<>();
         for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_OFF, AccessMode.ACCESS_MODE_LOG)) {
-            access(mode);
+            setAccessMode(mode);
             for (MethodDescriptor<?, ?> rpc : rpcs) {
                 List<String> responses = List.of(
                         outcome(port, rpc, localClientHeaders()),
                         outcome(port, rpc, TestUser.STRANGER, true),
                         outcome(port, rpc, TestUser.FORGER, true),
                         outcome(port, rpc, TestUser.WITHOUT_RIGHTS, true));
-                if (!responses.equals(List.of(IN, OUT, OUT, IN))) {
+                if (!responses.equals(List.of(ALLOWED, DENIED, DENIED, ALLOWED))) {
                     wrong.add(mode + " " + rpc.getFullMethodName() + " " + responses);
                 }
             }
@@ -166,16 +166,16 @@ final class OpenToTest {
     void localNameServerDoesNotBypassTheUserRequirement() {
         ManagedChannel namesrv = server.channel(server.namesrv.clientAddress());
         MethodDescriptor<?, ?> receive = MessagingServiceGrpc.getReceiveMessageMethod();
-        access(AccessMode.ACCESS_MODE_OFF);
+        setAccessMode(AccessMode.ACCESS_MODE_OFF);
 
-        await().until(() -> outcome(namesrv, receive, TestUser.STRANGER, true).equals(OUT));
-        assertThat(outcome(namesrv, receive, TestUser.STRANGER, false)).isEqualTo(IN);
-        assertThat(outcome(namesrv, receive, TestUser.STRANGER, true)).isEqualTo(OUT);
-        assertThat(outcome(namesrv, receive, TestUser.WITHOUT_RIGHTS, true)).isEqualTo(IN);
+        await().until(() -> outcome(namesrv, receive, TestUser.STRANGER, true).equals(DENIED));
+        assertThat(outcome(namesrv, receive, TestUser.STRANGER, false)).isEqualTo(ALLOWED);
+        assertThat(outcome(namesrv, receive, TestUser.STRANGER, true)).isEqualTo(DENIED);
+        assertThat(outcome(namesrv, receive, TestUser.WITHOUT_RIGHTS, true)).isEqualTo(ALLOWED);
     }
 
     @Test
-    void connectionAddressAppliesToGrpcAndRemotingClients() throws Exception {
+    void sourceAddressCheckAppliesToGrpcAndRemotingClients() throws Exception {
         Optional<InetAddress> other = NetworkInterface.networkInterfaces()
                 .flatMap(NetworkInterface::inetAddresses)
                 .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
@@ -183,13 +183,13 @@ final class OpenToTest {
                 .findFirst();
         assumeTrue(other.isPresent(), "needs a second address");
         InetAddress from = other.orElseThrow();
-        access(AccessMode.ACCESS_MODE_OFF);
+        setAccessMode(AccessMode.ACCESS_MODE_OFF);
         ManagedChannel far = channelFrom(from, server.broker.clientAddress());
         try {
             assertThat(outcome(far, SEND, TestUser.STRANGER, false))
                     .as("it says that it is here")
-                    .isEqualTo(OUT);
-            assertThat(outcome(far, SEND, TestUser.WITHOUT_RIGHTS, false)).isEqualTo(IN);
+                    .isEqualTo(DENIED);
+            assertThat(outcome(far, SEND, TestUser.WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED);
         } finally {
             far.shutdownNow();
         }
@@ -202,21 +202,21 @@ final class OpenToTest {
 
     /** A sidecar connects from 127.0.0.6, which only some systems route, or from the broker's own address. */
     @Test
-    void accessControlTrustsNoAddress(@TempDir Path directory) throws Exception {
+    void enabledAccessControlExemptsNoSourceAddress(@TempDir Path directory) throws Exception {
         try (FileConfiguredBroker strict = new FileConfiguredBroker(directory, "client.openTo: users")) {
             ManagedChannel local = strict.channel(strict.broker.clientAddress());
             assertThat(outcome(local, SEND, localClientHeaders()))
                     .as("before there is any user")
-                    .isEqualTo(OUT);
+                    .isEqualTo(DENIED);
             for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_LOG, AccessMode.ACCESS_MODE_OFF)) {
-                access(strict, mode);
+                setAccessMode(strict, mode);
                 await().until(() ->
-                        outcome(local, SEND, TestUser.WITHOUT_RIGHTS, false).equals(IN));
+                        outcome(local, SEND, TestUser.WITHOUT_RIGHTS, false).equals(ALLOWED));
                 for (MethodDescriptor<?, ?> rpc : guardedRpcs()) {
                     assertThat(Stream.of(TestUser.STRANGER, TestUser.FORGER, TestUser.WITHOUT_RIGHTS)
                                     .map(who -> outcome(local, rpc, who, false)))
                             .as("%s %s", mode, rpc.getFullMethodName())
-                            .containsExactly(OUT, OUT, IN);
+                            .containsExactly(DENIED, DENIED, ALLOWED);
                 }
             }
             assertNeedsUser(strict, InetAddress.getLoopbackAddress());
@@ -225,7 +225,7 @@ final class OpenToTest {
                 assertNeedsUser(strict, sidecar);
             }
 
-            access(AccessMode.ACCESS_MODE_OFF);
+            setAccessMode(AccessMode.ACCESS_MODE_OFF);
             assertThat(sendSecretInPlaintext(port)).isEmpty();
             assertThat(sendSecretInPlaintext(local)).contains("only over TLS");
         }
@@ -237,9 +237,9 @@ final class OpenToTest {
             ManagedChannel channel = channelFrom(from, server);
             try {
                 await().until(() ->
-                        outcome(channel, receive, TestUser.STRANGER, false).equals(OUT));
+                        outcome(channel, receive, TestUser.STRANGER, false).equals(DENIED));
                 assertThat(outcome(channel, receive, TestUser.WITHOUT_RIGHTS, false))
-                        .isEqualTo(IN);
+                        .isEqualTo(ALLOWED);
             } finally {
                 channel.shutdownNow();
             }

@@ -34,10 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Operator commands on remoting consumers that only the previous leader has seen. All tests share one failover. */
 class OperatorFailoverTest {
 
-    private static final int SEND = 10;
-    private static final int PULL = 11;
-    private static final int COMMITTED = 14;
-    private static final int COMMIT = 15;
+    private static final int SEND_MESSAGE = 10;
+    private static final int PULL_MESSAGE = 11;
+    private static final int QUERY_OFFSET = 14;
+    private static final int COMMIT_OFFSET = 15;
     private static final int HEARTBEAT = 34;
     private static final int UNREGISTER = 35;
     private static final int RETRY_AT_OFFSET = 20;
@@ -53,12 +53,12 @@ class OperatorFailoverTest {
     private static int port;
     private static int messageIds;
 
-    private static Consumer push;
+    private static Consumer pushConsumer;
     private static Consumer broadcast;
-    private static Consumer redirected;
-    private static Consumer recovered;
-    private static Consumer restarted;
-    private static Consumer untouched;
+    private static Consumer redirectedConsumer;
+    private static Consumer recoveredConsumer;
+    private static Consumer restartedConsumer;
+    private static Consumer unaffectedConsumer;
     private static Responses afterFailover;
 
     /** Its consumer group and its topic, which has one queue, have the same name. */
@@ -67,7 +67,7 @@ class OperatorFailoverTest {
         /** Creates the topic with two messages and the consumer group, connects, and reads both messages. */
         static Consumer start(String name, String model) throws IOException {
             Consumer consumer = open(name);
-            done(admin.configureGroup(ConfigureGroupRequest.newBuilder()
+            assertAdminOk(admin.configureGroup(ConfigureGroupRequest.newBuilder()
                             .setName(name)
                             .setCreate(true)
                             .build())
@@ -92,7 +92,7 @@ class OperatorFailoverTest {
         }
 
         void createTopic(String... bodies) throws IOException {
-            done(admin.createTopic(CreateTopicRequest.newBuilder()
+            assertAdminOk(admin.createTopic(CreateTopicRequest.newBuilder()
                             .setName(name)
                             .setQueueCount(1)
                             .build())
@@ -100,7 +100,7 @@ class OperatorFailoverTest {
             for (String body : bodies) {
                 String properties = RemotingSocket.properties(Map.of("UNIQ_KEY", "id-" + ++messageIds));
                 ok(connection.call(
-                        SEND,
+                        SEND_MESSAGE,
                         Map.of("producerGroup", "p", "topic", name, "queueId", "0", "properties", properties),
                         body));
             }
@@ -108,7 +108,7 @@ class OperatorFailoverTest {
 
         /** The consumer's offset, 2, is valid in the new topic too. */
         void recreateTopic() throws IOException {
-            done(admin.deleteTopic(DeleteTopicRequest.newBuilder()
+            assertAdminOk(admin.deleteTopic(DeleteTopicRequest.newBuilder()
                             .setName(name)
                             .setForGood(true)
                             .build())
@@ -118,7 +118,8 @@ class OperatorFailoverTest {
 
         Received pull(long offset, int messagesMax) throws IOException {
             return request(
-                    PULL, Map.of("queueOffset", Long.toString(offset), "maxMsgNums", Integer.toString(messagesMax)));
+                    PULL_MESSAGE,
+                    Map.of("queueOffset", Long.toString(offset), "maxMsgNums", Integer.toString(messagesMax)));
         }
 
         List<String> bodiesFrom(long offset) throws IOException {
@@ -126,11 +127,11 @@ class OperatorFailoverTest {
         }
 
         void commit(long offset) throws IOException {
-            ok(request(COMMIT, Map.of("commitOffset", Long.toString(offset))));
+            ok(request(COMMIT_OFFSET, Map.of("commitOffset", Long.toString(offset))));
         }
 
-        String committed() throws IOException {
-            return ok(request(COMMITTED, Map.of())).field("offset");
+        String committedOffset() throws IOException {
+            return ok(request(QUERY_OFFSET, Map.of())).field("offset");
         }
 
         void stop() throws IOException {
@@ -147,7 +148,7 @@ class OperatorFailoverTest {
     /** The responses to the commands that running consumers would overwrite. */
     private record Responses(AdminStatus seek, AdminStatus move, AdminStatus forget, AdminStatus delete) {
 
-        static Responses ofCommandsOn(String group) {
+        static Responses runAdminCommands(String group) {
             return new Responses(
                     OperatorFailoverTest.seek(group, group).getStatus(),
                     admin.buryMessage(BuryMessageRequest.newBuilder()
@@ -175,30 +176,31 @@ class OperatorFailoverTest {
         Consumer.start("former-broadcast", "BROADCASTING").stop();
         Consumer unseen = Consumer.start("unseen", "CLUSTERING");
         unseen.commit(2);
-        push = Consumer.start("push", "CLUSTERING");
+        pushConsumer = Consumer.start("push", "CLUSTERING");
         broadcast = Consumer.start("broadcast", "BROADCASTING");
-        redirected = Consumer.start("redirected", "CLUSTERING");
-        recovered = Consumer.start("recovered", "CLUSTERING");
-        restarted = Consumer.start("restarted", "CLUSTERING");
-        untouched = Consumer.start("untouched", "BROADCASTING");
-        for (Consumer consumer : List.of(push, broadcast, redirected, recovered, restarted)) {
+        redirectedConsumer = Consumer.start("redirected", "CLUSTERING");
+        recoveredConsumer = Consumer.start("recovered", "CLUSTERING");
+        restartedConsumer = Consumer.start("restarted", "CLUSTERING");
+        unaffectedConsumer = Consumer.start("untouched", "BROADCASTING");
+        for (Consumer consumer :
+                List.of(pushConsumer, broadcast, redirectedConsumer, recoveredConsumer, restartedConsumer)) {
             consumer.recreateTopic();
         }
-        assertThat(redirected.pull(2, 1).code()).isEqualTo(OFFSET_MOVED);
-        ok(redirected.pull(0, 1));
-        assertThat(recovered.pull(2, 1).code()).isEqualTo(OFFSET_MOVED);
-        ok(recovered.pull(0, 1));
-        recovered.commit(1);
+        assertThat(redirectedConsumer.pull(2, 1).code()).isEqualTo(OFFSET_MOVED);
+        ok(redirectedConsumer.pull(0, 1));
+        assertThat(recoveredConsumer.pull(2, 1).code()).isEqualTo(OFFSET_MOVED);
+        ok(recoveredConsumer.pull(0, 1));
+        recoveredConsumer.commit(1);
 
         // The rejections end after the grace period, so a machine that stalls for that long repeats the failover.
         long startNanos;
         do {
             await().until(() ->
-                    cluster.broker(leader).leader().consumerRecorder().isIdle());
+                    cluster.broker(leader).leader().metadataReplicator().isIdle());
             startNanos = System.nanoTime();
             transferLeadership();
-            afterFailover = Responses.ofCommandsOn("unseen");
-        } while (System.nanoTime() - startNanos >= ClientRegistry.GRACE.toNanos());
+            afterFailover = Responses.runAdminCommands("unseen");
+        } while (System.nanoTime() - startNanos >= ClientRegistry.NEW_LEADER_GRACE.toNanos());
     }
 
     private static void transferLeadership() throws Exception {
@@ -217,13 +219,13 @@ class OperatorFailoverTest {
 
     @Test
     void consumerOfARecreatedTopicContinuesAtItsFirstMessageAndCannotCommitItsOldOffset() throws IOException {
-        push.commit(2);
-        Received stale = push.pull(2, 32);
+        pushConsumer.commit(2);
+        Received stale = pushConsumer.pull(2, 32);
 
         assertThat(stale.code()).isEqualTo(OFFSET_MOVED);
         assertThat(stale.field("nextBeginOffset")).isEqualTo("0");
-        assertThat(push.committed()).isEqualTo("0");
-        assertThat(push.bodiesFrom(0)).containsExactly("new0", "new1", "new2");
+        assertThat(pushConsumer.committedOffset()).isEqualTo("0");
+        assertThat(pushConsumer.bodiesFrom(0)).containsExactly("new0", "new1", "new2");
     }
 
     @Test
@@ -238,34 +240,34 @@ class OperatorFailoverTest {
 
     @Test
     void consumerThatThePreviousLeaderRedirectedContinuesButCannotCommitItsOldOffset() throws IOException {
-        redirected.commit(2);
+        redirectedConsumer.commit(2);
 
-        assertThat(redirected.bodiesFrom(1)).containsExactly("new1", "new2");
-        assertThat(redirected.committed()).isEqualTo("0");
+        assertThat(redirectedConsumer.bodiesFrom(1)).containsExactly("new1", "new2");
+        assertThat(redirectedConsumer.committedOffset()).isEqualTo("0");
     }
 
     @Test
     void consumerThatHasCommittedInTheNewTopicCanCommitBeforeItsFirstPullFromTheNewLeader() throws IOException {
-        recovered.commit(2);
+        recoveredConsumer.commit(2);
 
-        assertThat(recovered.committed()).isEqualTo("2");
+        assertThat(recoveredConsumer.committedOffset()).isEqualTo("2");
     }
 
     @Test
-    void consumersWithoutAnOffsetOfADeletedTopicReadWhereTheyAsk() throws IOException {
-        assertThat(restarted.committed()).isEqualTo("0");
+    void consumersWithoutAStaleOffsetPullFromTheRequestedOffset() throws IOException {
+        assertThat(restartedConsumer.committedOffset()).isEqualTo("0");
 
-        assertThat(restarted.bodiesFrom(2)).containsExactly("new2");
-        assertThat(untouched.bodiesFrom(1)).containsExactly("old1");
+        assertThat(restartedConsumer.bodiesFrom(2)).containsExactly("new2");
+        assertThat(unaffectedConsumer.bodiesFrom(1)).containsExactly("old1");
     }
 
     @Test
-    void commandsThatRunningConsumersWouldOverwriteAreRejectedUntilTheLeaderKnowsThem() {
-        rejected(afterFailover.seek, "run this command again in");
-        rejected(afterFailover.move, "run this command again in");
+    void offsetCommandsAreRejectedUntilTheNewLeaderKnowsTheRunningConsumers() {
+        assertRejected(afterFailover.seek, "run this command again in");
+        assertRejected(afterFailover.move, "run this command again in");
         // These two have another reason once the leader has seen the consumer.
-        rejected(afterFailover.forget, "consumers");
-        rejected(afterFailover.delete, "consumers");
+        assertRejected(afterFailover.forget, "consumers");
+        assertRejected(afterFailover.delete, "consumers");
     }
 
     @Test
@@ -274,8 +276,8 @@ class OperatorFailoverTest {
         consumer.join("BROADCASTING");
         await().until(() -> cluster.broker(leader)
                 .leader()
-                .offsetConsumers()
-                .startProblem("unstored")
+                .noEffectExplainer()
+                .startPositionProblem("unstored")
                 .isPresent());
         ConfigureGroupRequest create = ConfigureGroupRequest.newBuilder()
                 .setName("unstored")
@@ -286,22 +288,22 @@ class OperatorFailoverTest {
         consumer.stop();
 
         await().untilAsserted(() -> {
-            done(delete("unstored"));
-            done(admin.configureGroup(create).getStatus());
+            assertAdminOk(delete("unstored"));
+            assertAdminOk(admin.configureGroup(create).getStatus());
         });
-        rejected(rejection, "argosy group delete unstored");
+        assertRejected(rejection, "argosy group delete unstored");
         assertThat(delete("never-seen").getCode()).isEqualTo(AdminCode.ADMIN_CODE_NOT_FOUND);
     }
 
     @Test
     void stoppedBroadcastGroupRejectsASeekAndAStartingPosition() {
-        rejected(seek("stopped-broadcast", "stopped-broadcast").getStatus(), "offsets.json");
-        rejected(startAtLatest("stopped-broadcast"), "setConsumeFromWhere");
+        assertRejected(seek("stopped-broadcast", "stopped-broadcast").getStatus(), "offsets.json");
+        assertRejected(startAtLatest("stopped-broadcast"), "setConsumeFromWhere");
     }
 
     @Test
-    void consumerOfAnotherTypeEndsTheRejectionsOfABroadcastGroup() {
-        rejected(startAtLatest("former-broadcast"), "start one of its new consumers");
+    void nonBroadcastConsumerLiftsTheBroadcastRestrictionsOfItsGroup() {
+        assertRejected(startAtLatest("former-broadcast"), "start one of its new consumers");
 
         try (ArgosyClient client = cluster.client()) {
             client.pushConsumer("former-broadcast")
@@ -309,13 +311,13 @@ class OperatorFailoverTest {
                     .listener(message -> ConsumeResult.SUCCESS)
                     .build();
 
-            await().untilAsserted(() -> done(startAtLatest("former-broadcast")));
+            await().untilAsserted(() -> assertAdminOk(startAtLatest("former-broadcast")));
         }
     }
 
     @Test
-    void seekOfAGroupThatNeverHadConsumersSucceedsAtOnceAndSaysThatTheirTypeIsUnknown() {
-        done(admin.configureGroup(ConfigureGroupRequest.newBuilder()
+    void seekOfAnUnusedGroupSucceedsAndReportsAnUnknownConsumerType() {
+        assertAdminOk(admin.configureGroup(ConfigureGroupRequest.newBuilder()
                         .setName("new")
                         .setCreate(true)
                         .build())
@@ -323,7 +325,7 @@ class OperatorFailoverTest {
 
         SeekGroupResponse response = seek("new", "untouched");
 
-        done(response.getStatus());
+        assertAdminOk(response.getStatus());
         assertThat(response.getConsumersUnknown()).isTrue();
     }
 
@@ -348,12 +350,12 @@ class OperatorFailoverTest {
                 .build());
     }
 
-    private static void rejected(AdminStatus status, String alternative) {
+    private static void assertRejected(AdminStatus status, String alternative) {
         assertThat(status.getCode()).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
         assertThat(status.getMessage()).contains(alternative);
     }
 
-    private static void done(AdminStatus status) {
+    private static void assertAdminOk(AdminStatus status) {
         assertThat(status.getCode()).as(status.getMessage()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
 

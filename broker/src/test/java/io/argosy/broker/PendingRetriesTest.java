@@ -21,9 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 @LongRun
 final class PendingRetriesTest {
 
-    private static final int SEND = 10;
-    private static final int PULL = 11;
-    private static final int COMMIT = 15;
+    private static final int SEND_MESSAGE = 10;
+    private static final int PULL_MESSAGE = 11;
+    private static final int COMMIT_OFFSET = 15;
     private static final int SEND_BACK = 36;
     private static final String ONE_SECOND = "1";
     private static final String TWO_HOURS = "18";
@@ -45,14 +45,14 @@ final class PendingRetriesTest {
             cluster.transferLeadership(first);
             awaitCounts(cluster, 2, 1);
 
-            request(cluster, COMMIT, Map.of("topic", "%RETRY%billing", "commitOffset", "1"));
+            request(cluster, COMMIT_OFFSET, Map.of("topic", "%RETRY%billing", "commitOffset", "1"));
             awaitCounts(cluster, 2, 0);
         }
     }
 
     @Test
     void countIsUnknownBelowFeatureLevel17() throws Exception {
-        try (LocalCluster cluster = LocalCluster.startHeldAt(directory, 16)) {
+        try (LocalCluster cluster = LocalCluster.startAtFeatureLevel(directory, 16)) {
             sendAndFail(cluster, TWO_HOURS);
 
             assertThat(describe(cluster).getName()).isEqualTo("billing");
@@ -62,8 +62,8 @@ final class PendingRetriesTest {
 
     private static void sendAndFail(LocalCluster cluster, String... delayLevels) throws IOException {
         for (int offset = 0; offset < delayLevels.length; offset++) {
-            request(cluster, SEND, Map.of("producerGroup", "p"));
-            Stored message = request(cluster, PULL, Map.of("queueOffset", Integer.toString(offset)))
+            request(cluster, SEND_MESSAGE, Map.of("producerGroup", "p"));
+            Stored message = request(cluster, PULL_MESSAGE, Map.of("queueOffset", Integer.toString(offset)))
                     .messages()
                     .get(0);
             String position = Long.toString(message.position());
@@ -72,7 +72,7 @@ final class PendingRetriesTest {
                     SEND_BACK,
                     Map.of("group", "billing", "offset", position, "delayLevel", delayLevels[offset]));
         }
-        request(cluster, COMMIT, Map.of("commitOffset", Integer.toString(delayLevels.length)));
+        request(cluster, COMMIT_OFFSET, Map.of("commitOffset", Integer.toString(delayLevels.length)));
     }
 
     private static Received request(LocalCluster cluster, int code, Map<String, String> fields) throws IOException {
@@ -80,7 +80,7 @@ final class PendingRetriesTest {
         all.putAll(fields);
         int port = cluster.config(cluster.awaitLeader()).listen().client().port();
         try (RemotingSocket client = new RemotingSocket(port, "app", "unchecked")) {
-            Received reply = client.call(code, all, code == SEND ? "order" : "");
+            Received reply = client.call(code, all, code == SEND_MESSAGE ? "order" : "");
             assertThat(reply.code()).as(reply.remark()).isZero();
             return reply;
         }

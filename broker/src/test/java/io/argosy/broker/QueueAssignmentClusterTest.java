@@ -46,7 +46,7 @@ final class QueueAssignmentClusterTest {
 
     private final List<String> problems = new CopyOnWriteArrayList<>();
     private final Map<QueueRef, Member> readers = new ConcurrentHashMap<>();
-    private final Set<String> read = ConcurrentHashMap.newKeySet();
+    private final Set<String> receivedMessages = ConcurrentHashMap.newKeySet();
     private final List<String> sent = new CopyOnWriteArrayList<>();
 
     /** Polls on a thread of its own until it is closed. */
@@ -73,7 +73,7 @@ final class QueueAssignmentClusterTest {
                         if (!equals(readers.get(message.queue()))) {
                             problems.add(name + " got a message of " + message.queue() + ", which is not its own");
                         }
-                        read.add(new String(message.body(), UTF_8));
+                        receivedMessages.add(new String(message.body(), UTF_8));
                     }
                 }
             } catch (ArgosyException e) {
@@ -109,10 +109,10 @@ final class QueueAssignmentClusterTest {
     }
 
     @Test
-    void membersComeAndGoAndLeadersDieWhileEveryMessageIsRead() throws Exception {
+    void everyMessageIsConsumedDespiteRebalancesAndLeaderFailures() throws Exception {
         try (LocalCluster cluster = LocalCluster.start(directory, 3);
                 ArgosyClient client = cluster.client();
-                Sending sending = new Sending(client)) {
+                BackgroundSender sending = new BackgroundSender(client)) {
             await().until(() -> !sent.isEmpty());
             try (Member first = new Member(client, "first")) {
                 await().until(() -> first.count() == QUEUES);
@@ -133,12 +133,12 @@ final class QueueAssignmentClusterTest {
 
                     int sentBefore = sent.size();
                     cluster.stopBroker(cluster.awaitLeader());
-                    await().until(() -> sent.size() > sentBefore + 100 && read.containsAll(sent));
+                    await().until(() -> sent.size() > sentBefore + 100 && receivedMessages.containsAll(sent));
                     assertThat(first.revoked.get() + second.revoked.get()).isEqualTo(8);
                 }
                 await().until(() -> first.count() == QUEUES);
                 sending.stop();
-                await().until(() -> read.containsAll(sent));
+                await().until(() -> receivedMessages.containsAll(sent));
             }
         }
         assertThat(problems).isEmpty();
@@ -183,13 +183,13 @@ final class QueueAssignmentClusterTest {
     }
 
     /** Sends to all queues in turn until it is closed. */
-    private final class Sending implements AutoCloseable {
+    private final class BackgroundSender implements AutoCloseable {
 
         private final Producer producer;
         private final Thread thread = new Thread(this::run, "sending");
         private volatile boolean closed;
 
-        Sending(ArgosyClient client) {
+        BackgroundSender(ArgosyClient client) {
             producer = client.producer().build();
             thread.start();
         }

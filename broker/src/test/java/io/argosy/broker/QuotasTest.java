@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class QuotasTest {
 
-    private static final Duration HOLD = Duration.ofMillis(500);
+    private static final Duration THROTTLE_TIMEOUT = Duration.ofMillis(500);
     private static final FreezableClock CLOCK = new FreezableClock();
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -48,7 +48,8 @@ class QuotasTest {
         cluster = LocalCluster.start(
                 directory,
                 CLOCK,
-                new ProduceLimits(ProduceLimits.DEFAULT.streamBytesMax(), ProduceLimits.DEFAULT.windowBytes(), HOLD));
+                new ProduceLimits(
+                        ProduceLimits.DEFAULT.streamBytesMax(), ProduceLimits.DEFAULT.windowBytes(), THROTTLE_TIMEOUT));
         List<User.Builder> users = List.of(
                 User.newBuilder().setName("noisy").setMessagesIn(5),
                 User.newBuilder().setName("quiet").setMessagesIn(1_000_000),
@@ -105,7 +106,7 @@ class QuotasTest {
     }
 
     @Test
-    void noisyUserIsHeldBackAndAQuietOneIsNot() throws Exception {
+    void onlyTheUserOverQuotaIsThrottled() throws Exception {
         RocketMqGrpcOrders noisy = new RocketMqGrpcOrders(cluster.endpoints(), "noisy", SECRET);
         RocketMqGrpcOrders quiet = new RocketMqGrpcOrders(cluster.endpoints(), "quiet", SECRET);
         try (Producer few = quiet.producer();
@@ -131,7 +132,7 @@ class QuotasTest {
     }
 
     @Test
-    void streamsAreSlowedAndLoseNothing() throws Exception {
+    void throttledStreamsLoseNoMessages() throws Exception {
         try (ArgosyClient client = client("streams");
                 var producer = client.producer().build();
                 PullConsumer consumer = client.pullConsumer("pullers").build()) {
@@ -146,7 +147,7 @@ class QuotasTest {
             });
             assertThat(held).isNotDone();
 
-            CLOCK.advance(HOLD.minusNanos(1));
+            CLOCK.advance(THROTTLE_TIMEOUT.minusNanos(1));
 
             held.join();
             await().untilAsserted(() -> {
@@ -160,8 +161,8 @@ class QuotasTest {
     }
 
     @Test
-    void batchIsRejectedAtTheEndOfItsHoldAndTheClientRetriesIt() throws Exception {
-        assertThat(ProduceLimits.DEFAULT.holdMax())
+    void throttledBatchIsRejectedOnTimeoutAndRetriedByTheClient() throws Exception {
+        assertThat(ProduceLimits.DEFAULT.leaderWaitMax())
                 .as("the hold must end before the default request timeout of clients")
                 .isLessThan(Duration.ofSeconds(3));
         try (ArgosyClient client = client("eager");
@@ -171,11 +172,11 @@ class QuotasTest {
             await().until(() -> count("slowed", "eager", "messages-in") == 1);
             assertThat(count("refused", "eager", "messages-in")).isZero();
 
-            CLOCK.advance(HOLD);
+            CLOCK.advance(THROTTLE_TIMEOUT);
             await().until(() -> count("refused", "eager", "messages-in") == 1);
             assertThat(held).isNotDone();
 
-            CLOCK.advance(HOLD);
+            CLOCK.advance(THROTTLE_TIMEOUT);
             held.join();
         }
     }

@@ -54,7 +54,7 @@ final class RecordedAlertsTest {
                 ports.put("broker-" + id, cluster.broker(id).opsAddress());
             }
             ports.put("namesrv", cluster.namesrv().opsAddress());
-            await().until(() -> shows(cluster, leader, "argosy_group_paused{group=\"readers\"", "0.0"));
+            await().until(() -> exportsMetric(cluster, leader, "argosy_group_paused{group=\"readers\"", "0.0"));
             record(series, ports);
             well = series.seconds();
 
@@ -74,9 +74,9 @@ final class RecordedAlertsTest {
                             .getCode())
                     .isEqualTo(AdminCode.ADMIN_CODE_OK);
             cluster.stopBroker(lost);
-            await().until(() -> shows(cluster, leader, "argosy_group_paused{group=\"readers\"", "1.0")
-                    && shows(cluster, leader, "argosy_group_dead_letters_total{group=\"readers\"", "1.0")
-                    && shows(cluster, leader, "argosy_raft_peer_reachable{peer=\"" + lost + "\"", "0.0"));
+            await().until(() -> exportsMetric(cluster, leader, "argosy_group_paused{group=\"readers\"", "1.0")
+                    && exportsMetric(cluster, leader, "argosy_group_dead_letters_total{group=\"readers\"", "1.0")
+                    && exportsMetric(cluster, leader, "argosy_raft_peer_reachable{peer=\"" + lost + "\"", "0.0"));
             record(series, ports);
         }
 
@@ -94,11 +94,12 @@ final class RecordedAlertsTest {
     /** So many samples that an alert comes that waits for a minute. */
     private static void record(RecordedSeries series, Map<String, HostPort> ports) throws InterruptedException {
         for (int i = 0; i < 7; i++) {
-            series.sample(ports);
+            series.scrape(ports);
         }
     }
 
-    private static boolean shows(LocalCluster cluster, int replica, String series, String value) throws Exception {
+    private static boolean exportsMetric(LocalCluster cluster, int replica, String series, String value)
+            throws Exception {
         return ServedMetrics.text(cluster.broker(replica).opsAddress())
                 .lines()
                 .anyMatch(line -> line.startsWith(series) && line.endsWith(" " + value));

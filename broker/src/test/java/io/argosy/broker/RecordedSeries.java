@@ -32,7 +32,7 @@ final class RecordedSeries {
     private int samples;
 
     /** Asks each port once. A process that does not answer has only the sample "up", as with Prometheus. */
-    void sample(Map<String, HostPort> opsPorts) throws InterruptedException {
+    void scrape(Map<String, HostPort> opsPorts) throws InterruptedException {
         for (Map.Entry<String, HostPort> process : opsPorts.entrySet()) {
             String target = "job=\"argosy\",instance=\"" + process.getKey() + "\"";
             try {
@@ -47,7 +47,7 @@ final class RecordedSeries {
                         .filter(Matcher::matches)
                         .forEach(line -> {
                             String labels = line.group(2) == null ? "" : "," + line.group(2);
-                            add(line.group(1) + "{" + target + labels + "}", plain(line.group(3)));
+                            add(line.group(1) + "{" + target + labels + "}", toPlainDecimal(line.group(3)));
                         });
             } catch (IOException e) {
                 add("up{" + target + "}", "0");
@@ -57,7 +57,7 @@ final class RecordedSeries {
     }
 
     /** Without an exponent, which the notation of the rule tests lacks. */
-    private static String plain(String value) {
+    private static String toPlainDecimal(String value) {
         return value.equals("NaN") ? value : new BigDecimal(value).toPlainString();
     }
 

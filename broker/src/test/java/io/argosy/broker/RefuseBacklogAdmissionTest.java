@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
 import static io.argosy.broker.TestProtos.grant;
-import static io.argosy.server.remoting.RemotingSocket.SEND;
+import static io.argosy.server.remoting.RemotingSocket.SEND_CODE;
 import static io.argosy.server.remoting.RemotingSocket.sendFields;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -78,7 +78,7 @@ class RefuseBacklogAdmissionTest {
                 .usePlaintext()
                 .build();
         var group = ConfigureGroupRequest.newBuilder().setName(GROUP).setCreate(true);
-        assertAccepted(as(TENANT).configureGroup(group.build()).getStatus());
+        assertAccepted(adminAs(TENANT).configureGroup(group.build()).getStatus());
     }
 
     @AfterAll
@@ -88,45 +88,45 @@ class RefuseBacklogAdmissionTest {
     }
 
     @Test
-    void changeToRefuseIsRejectedUntilTheBacklogIsSmall() throws IOException {
-        fill("changed");
-        assertAccepted(seek(TENANT, to("changed", 0)));
+    void switchToRefusePolicyIsRejectedWhileTheBacklogIsTooLarge() throws IOException {
+        createBacklog("changed");
+        assertAccepted(seek(TENANT, seekRequest("changed", 0)));
 
-        assertThat(check(TENANT, toRefuse("changed")).get(0)).contains("of unread messages");
-        assertThat(check(TestUser.SUPERUSER, toRefuse("changed"))).isEmpty();
-        assertRejected(alter(TENANT, toRefuse("changed")));
+        assertThat(check(TENANT, refuseRequest("changed")).get(0)).contains("of unread messages");
+        assertThat(check(TestUser.SUPERUSER, refuseRequest("changed"))).isEmpty();
+        assertRejected(alter(TENANT, refuseRequest("changed")));
 
-        assertAccepted(seek(TENANT, to("changed", 20)));
-        assertThat(check(TENANT, toRefuse("changed"))).isEmpty();
-        assertAccepted(alter(TENANT, toRefuse("changed")));
+        assertAccepted(seek(TENANT, seekRequest("changed", 20)));
+        assertThat(check(TENANT, refuseRequest("changed"))).isEmpty();
+        assertAccepted(alter(TENANT, refuseRequest("changed")));
     }
 
     @Test
-    void largeResetIsRejectedInADryRunAndOverRemotingToo() throws IOException {
-        fill("reset");
-        assertAccepted(seek(TENANT, to("reset", 20)));
-        assertAccepted(alter(TENANT, toRefuse("reset")));
+    void largeOffsetRewindIsAlsoRejectedInADryRunAndOverRemoting() throws IOException {
+        createBacklog("reset");
+        assertAccepted(seek(TENANT, seekRequest("reset", 20)));
+        assertAccepted(alter(TENANT, refuseRequest("reset")));
 
-        assertRejected(seek(TENANT, to("reset", 0).setDryRun(true)));
-        assertRejected(seek(TENANT, to("reset", 0)));
+        assertRejected(seek(TENANT, seekRequest("reset", 0).setDryRun(true)));
+        assertRejected(seek(TENANT, seekRequest("reset", 0)));
         try (RemotingSocket mqadmin = connect(TENANT)) {
             assertThat(mqadmin.call(RESET_OFFSETS, Map.of("group", GROUP, "topic", "reset", "timestamp", "0"), "")
                             .remark())
                     .contains("manage the cluster");
         }
 
-        assertAccepted(seek(TENANT, to("reset", 19)));
-        assertAccepted(seek(TestUser.SUPERUSER, to("reset", 0)));
+        assertAccepted(seek(TENANT, seekRequest("reset", 19)));
+        assertAccepted(seek(TestUser.SUPERUSER, seekRequest("reset", 0)));
         // A backlog that is already too large prevents no change that leaves it the same or smaller.
-        assertAccepted(seek(TENANT, to("reset", 1)));
-        assertAccepted(alter(TENANT, toRefuse("reset")));
-        assertAccepted(seek(TENANT, to("reset", 20)));
+        assertAccepted(seek(TENANT, seekRequest("reset", 1)));
+        assertAccepted(alter(TENANT, refuseRequest("reset")));
+        assertAccepted(seek(TENANT, seekRequest("reset", 20)));
     }
 
     @Test
-    void lowerReserveAndAnUndeleteAreRejected() throws IOException {
-        fill("restored");
-        assertAccepted(alter(TestUser.SUPERUSER, toRefuse("restored").setReserveBytes(2 << 20)));
+    void reserveReductionAndUndeleteAreRejectedIfTheBacklogDoesNotFit() throws IOException {
+        createBacklog("restored");
+        assertAccepted(alter(TestUser.SUPERUSER, refuseRequest("restored").setReserveBytes(2 << 20)));
         int id = cluster.broker(1)
                 .leader()
                 .state()
@@ -138,59 +138,62 @@ class RefuseBacklogAdmissionTest {
         assertRejected(
                 alter(TENANT, AlterTopicRequest.newBuilder().setName("restored").setReserveBytes(0)));
 
-        assertAccepted(as(TENANT)
+        assertAccepted(adminAs(TENANT)
                 .deleteTopic(DeleteTopicRequest.newBuilder().setName("restored").build())
                 .getStatus());
         var undelete = UndeleteRequest.newBuilder().setName("restored").setId(id);
-        assertRejected(as(TENANT).undeleteTopic(undelete.build()).getStatus());
+        assertRejected(adminAs(TENANT).undeleteTopic(undelete.build()).getStatus());
         assertRejected(
-                as(TENANT).undeleteTopic(undelete.setDryRun(true).build()).getStatus());
-        assertAccepted(as(TestUser.SUPERUSER).undeleteTopic(undelete.build()).getStatus());
+                adminAs(TENANT).undeleteTopic(undelete.setDryRun(true).build()).getStatus());
+        assertAccepted(
+                adminAs(TestUser.SUPERUSER).undeleteTopic(undelete.build()).getStatus());
     }
 
     @Test
-    void checkCountsTheBacklogsOfItsEarlierChanges() throws IOException {
+    void dryRunIncludesBacklogsOfEarlierChangesInTheRequest() throws IOException {
         for (String topic : List.of("first", "second")) {
-            fill(topic, 8);
+            createBacklog(topic, 8);
         }
 
-        assertThat(check(TENANT, toRefuse("second"))).isEmpty();
-        assertThat(check(TENANT, toRefuse("first"), toRefuse("second"))).containsOnlyKeys(1);
+        assertThat(check(TENANT, refuseRequest("second"))).isEmpty();
+        assertThat(check(TENANT, refuseRequest("first"), refuseRequest("second")))
+                .containsOnlyKeys(1);
     }
 
     @Test
-    void checkLimitsHowOftenItMeasuresATopic() {
-        var change = toRefuse("repeated");
+    void dryRunLimitsBacklogMeasurementsPerTopic() {
+        var change = refuseRequest("repeated");
 
         assertThat(check(TENANT, change, change, change)).containsOnlyKeys(2);
     }
 
     @Test
-    void checkRejectsTheSameRetentionAsTheChange() {
-        var change = toRefuse("invalid").setRetentionMillis(1);
+    void dryRunRejectsTheSameRetentionAsTheRealChange() {
+        var change = refuseRequest("invalid").setRetentionMillis(1);
 
         assertThat(check(TENANT, change))
                 .containsEntry(
-                        0, as(TENANT).alterTopic(change.build()).getStatus().getMessage());
+                        0,
+                        adminAs(TENANT).alterTopic(change.build()).getStatus().getMessage());
     }
 
     private static Map<Integer, String> check(TestUser who, AlterTopicRequest.Builder... changes) {
         var request = CheckChangesRequest.newBuilder();
         List.of(changes).forEach(change -> request.addChangesBuilder().setTopic(change));
-        var response = as(who).checkChanges(request.build());
+        var response = adminAs(who).checkChanges(request.build());
         assertAccepted(response.getStatus());
         return response.getRejectionsMap();
     }
 
     /** Sends 20 messages of 256 KiB to one queue. */
-    private static void fill(String topic) throws IOException {
-        fill(topic, 20);
+    private static void createBacklog(String topic) throws IOException {
+        createBacklog(topic, 20);
     }
 
-    private static void fill(String topic, int messages) throws IOException {
+    private static void createBacklog(String topic, int messages) throws IOException {
         try (RemotingSocket producer = connect(TestUser.SUPERUSER)) {
             for (int i = 0; i < messages; i++) {
-                var response = producer.call(SEND, sendFields(topic, "queueId", "0"), "x".repeat(256 << 10));
+                var response = producer.call(SEND_CODE, sendFields(topic, "queueId", "0"), "x".repeat(256 << 10));
                 assertThat(response.code()).as(response.remark()).isZero();
             }
         }
@@ -201,25 +204,25 @@ class RefuseBacklogAdmissionTest {
                 cluster.broker(1).clientAddress().port(), who.name(), RpcAuthorizationMatrixTest.SECRET);
     }
 
-    private static AdminBlockingStub as(TestUser who) {
+    private static AdminBlockingStub adminAs(TestUser who) {
         return AdminGrpc.newBlockingStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
     }
 
-    private static SeekGroupRequest.Builder to(String topic, long offset) {
+    private static SeekGroupRequest.Builder seekRequest(String topic, long offset) {
         return SeekGroupRequest.newBuilder().setGroup(GROUP).setTopic(topic).setOffset(offset);
     }
 
     private static AdminStatus seek(TestUser who, SeekGroupRequest.Builder request) {
-        return as(who).seekGroup(request.build()).getStatus();
+        return adminAs(who).seekGroup(request.build()).getStatus();
     }
 
-    private static AlterTopicRequest.Builder toRefuse(String topic) {
+    private static AlterTopicRequest.Builder refuseRequest(String topic) {
         return AlterTopicRequest.newBuilder().setName(topic).setWhenFull(WhenFull.WHEN_FULL_REFUSE);
     }
 
     private static AdminStatus alter(TestUser who, AlterTopicRequest.Builder request) {
-        return as(who).alterTopic(request.build()).getStatus();
+        return adminAs(who).alterTopic(request.build()).getStatus();
     }
 
     private static void assertAccepted(AdminStatus status) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class ReloadTest {
 
-    private int sent;
+    private int sentCount;
 
     @Test
     void fullLogAcceptsMessagesAfterItsConfiguredLimitIsRaised(@TempDir Path directory) throws Exception {
@@ -72,12 +72,13 @@ final class ReloadTest {
     }
 
     private Code send(ManagedChannel port) {
-        SendMessageRequest.Builder request =
-                ((SendMessageRequest) Objects.requireNonNull(ClientRequests.OF_TOPICS.get("SendMessage"))).toBuilder();
+        SendMessageRequest.Builder request = ((SendMessageRequest)
+                        Objects.requireNonNull(ClientRequests.TOPIC_REQUESTS.get("SendMessage")))
+                .toBuilder();
         request.getMessagesBuilder(0)
                 .setBody(ByteString.copyFrom(new byte[100_000]))
                 .getSystemPropertiesBuilder()
-                .setMessageId(String.format(Locale.ROOT, "%032X", ++sent));
+                .setMessageId(String.format(Locale.ROOT, "%032X", ++sentCount));
         return MessagingServiceGrpc.newBlockingStub(port)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
                         RpcAuthorizationMatrixTest.headers(RpcAuthorizationMatrixTest.TestUser.STRANGER)))

@@ -50,14 +50,14 @@ class RemotingMessagesTest {
 
     private static final String SECRET = "s3cret";
 
-    private static final int SEND = 10;
-    private static final int PULL = 11;
-    private static final int SEARCH = 12;
-    private static final int VIEW = 33;
+    private static final int SEND_MESSAGE = 10;
+    private static final int PULL_MESSAGE = 11;
+    private static final int QUERY_MESSAGE = 12;
+    private static final int VIEW_MESSAGE = 33;
     private static final int HEARTBEAT = 34;
     private static final int SEND_BACK = 36;
     private static final int END_TRANSACTION = 37;
-    private static final int CHECK = 39;
+    private static final int CHECK_TRANSACTION = 39;
     private static final int GET_ROUTE = 105;
     private static final int NOT_FOUND = 22;
 
@@ -69,7 +69,7 @@ class RemotingMessagesTest {
     private static int leaderPort;
     private static int followerPort;
     private static RemotingSocket client;
-    private static RemotingSocket atLeader;
+    private static RemotingSocket leaderSocket;
     private static int ids;
 
     @BeforeAll
@@ -88,20 +88,20 @@ class RemotingMessagesTest {
         leaderPort = cluster.config(leader).listen().client().port();
         followerPort = cluster.config(leader % 3 + 1).listen().client().port();
         client = new RemotingSocket(followerPort, "app", SECRET);
-        atLeader = new RemotingSocket(leaderPort, "app", SECRET);
+        leaderSocket = new RemotingSocket(leaderPort, "app", SECRET);
     }
 
     @AfterAll
     static void stop() throws IOException {
         client.close();
-        atLeader.close();
+        leaderSocket.close();
         cluster.close();
     }
 
     // ---- transactions ----
 
     @Test
-    void checkIsNumberedAndMarkedAsTransactionalAndTheCommittedMessageIsNot() throws Exception {
+    void checkCountAndTransactionFlagAreSetOnChecksButNotOnCommittedMessages() throws Exception {
         sendHalf("checked", "slow", Map.of("CHECK_IMMUNITY_TIME_IN_SECONDS", "900"));
         sendHalf("checked", "orphan", Map.of());
         cluster.advanceTime(Duration.ofSeconds(10));
@@ -113,14 +113,14 @@ class RemotingMessagesTest {
                     Map.of(),
                     "{\"clientID\":\"p\",\"producerDataSet\":[{\"groupName\":\"checked\"}],\"consumerDataSet\":[]}"));
 
-            Received check = producer.serverRequest();
+            Received check = producer.awaitServerRequest();
 
-            assertThat(check.code()).isEqualTo(CHECK);
+            assertThat(check.code()).isEqualTo(CHECK_TRANSACTION);
             assertThat(check.messages().get(0).body()).isEqualTo("orphan");
             assertThat(check.messages().get(0).properties())
                     .containsEntry("TRAN_MSG", "true")
                     .containsEntry("TRANSACTION_CHECK_TIMES", "1");
-            ok(producer.call(END_TRANSACTION, with(check.fields(), commitBy("checked")), ""));
+            ok(producer.call(END_TRANSACTION, merge(check.fields(), commitFields("checked")), ""));
         }
         assertThat(pull("checked", 0).properties()).doesNotContainKeys("TRAN_MSG", "TRANSACTION_CHECK_TIMES");
     }
@@ -129,19 +129,19 @@ class RemotingMessagesTest {
     @Test
     void producerWithoutARouteCommitsThroughTheNameServer() throws Exception {
         Received half = sendHalf("sink", "record", Map.of());
-        Map<String, String> commit = with(
-                commitBy("sink"),
+        Map<String, String> commit = merge(
+                commitFields("sink"),
                 Map.of(
                         "transactionId", half.field("transactionId"),
                         "tranStateTableOffset", half.field("queueOffset"),
                         "commitLogOffset", Long.toString(position(half.field("msgId")))));
 
-        assertThat(client.call(END_TRANSACTION, with(commit, Map.of("bname", "g2")), "")
+        assertThat(client.call(END_TRANSACTION, merge(commit, Map.of("bname", "g2")), "")
                         .remark())
                 .contains("another broker group");
         try (RemotingSocket committer =
                 new RemotingSocket(cluster.namesrv().clientAddress().port(), "app", SECRET)) {
-            ok(committer.call(END_TRANSACTION, with(commit, Map.of("bname", "g1/2")), ""));
+            ok(committer.call(END_TRANSACTION, merge(commit, Map.of("bname", "g1/2")), ""));
         }
 
         assertThat(pull("sink", 0).body()).isEqualTo("record");
@@ -160,11 +160,11 @@ class RemotingMessagesTest {
             var stub = MessagingServiceGrpc.newBlockingStub(channel)
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
 
-            assertThat(stub.endTransaction(end(other, TransactionResolution.COMMIT))
+            assertThat(stub.endTransaction(endRequest(other, TransactionResolution.COMMIT))
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.UNAUTHORIZED);
-            assertThat(stub.endTransaction(end(signed, TransactionResolution.ROLLBACK))
+            assertThat(stub.endTransaction(endRequest(signed, TransactionResolution.ROLLBACK))
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.UNAUTHORIZED);
@@ -175,7 +175,7 @@ class RemotingMessagesTest {
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.UNAUTHORIZED);
-            assertThat(stub.endTransaction(end(signed, TransactionResolution.COMMIT))
+            assertThat(stub.endTransaction(endRequest(signed, TransactionResolution.COMMIT))
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.OK);
@@ -184,7 +184,7 @@ class RemotingMessagesTest {
         }
     }
 
-    private static EndTransactionRequest end(Received half, TransactionResolution outcome) {
+    private static EndTransactionRequest endRequest(Received half, TransactionResolution outcome) {
         int topicId = Integer.parseInt(half.field("queueOffset"));
         long ticket = position(half.field("msgId")) & ((1L << 58) - 1);
         return EndTransactionRequest.newBuilder()
@@ -196,7 +196,7 @@ class RemotingMessagesTest {
     // ---- retries and dead-letter messages ----
 
     @Test
-    void retriedMessageNamesItsOriginAndHasAllAttemptsAfterARedrive() throws Exception {
+    void redrivenRetryMessageKeepsItsOriginAndHasItsAttemptsReset() throws Exception {
         send("invoices", "good", Map.of());
         // An application has forwarded it after a retry in another topic.
         send("invoices", "bad", Map.of("RETRY_TOPIC", "upstream"));
@@ -240,11 +240,11 @@ class RemotingMessagesTest {
         send("payments", "genuine", Map.of());
         Map<String, String> forged =
                 Map.of("RETRY_TOPIC", "payments", "DLQ_ORIGIN_TOPIC", "payments", "DLQ_RETRY_TOPIC", "payments");
-        ok(sendCopy(client, "forgers", "at once", 1, 0, forged));
+        ok(sendRetryCopy(client, "forgers", "at once", 1, 0, forged));
         redrive("forgers", "", 1);
         assertThat(pull("%RETRY%forgers", 0).body()).isEqualTo("at once");
 
-        ok(sendCopy(client, "forgers", "through the retry topic", 0, 16, forged));
+        ok(sendRetryCopy(client, "forgers", "through the retry topic", 0, 16, forged));
         ok(sendBack("forgers", pull("%RETRY%forgers", 1), Map.of("delayLevel", "-1")));
         assertThat(admin.listDeadLetters(ListDeadLettersRequest.newBuilder()
                                 .setGroup("forgers")
@@ -260,10 +260,10 @@ class RemotingMessagesTest {
 
     /** The limit is 1 retry. Clients set the delay level to 3 plus the count that the message had in the listener. */
     @Test
-    void copyOfEveryJavaConsumerIsDeadLetteredAfterItsLastAttemptAndNotBefore() throws Exception {
-        ok(sendCopy(client, "steppers", "concurrent, first attempt", 1, 1, Map.of("DELAY", "3")));
-        ok(sendCopy(client, "steppers", "orderly 4.9.8", 1, 1, Map.of("DELAY", "4", "RETRY_TOPIC", "steps")));
-        ok(sendCopy(client, "steppers", "orderly 5.3.3", 2, 1, Map.of("DELAY", "4", "RETRY_TOPIC", "steps")));
+    void retryCopyFromAnyJavaConsumerIsDeadLetteredOnlyAfterTheLastAttempt() throws Exception {
+        ok(sendRetryCopy(client, "steppers", "concurrent, first attempt", 1, 1, Map.of("DELAY", "3")));
+        ok(sendRetryCopy(client, "steppers", "orderly 4.9.8", 1, 1, Map.of("DELAY", "4", "RETRY_TOPIC", "steps")));
+        ok(sendRetryCopy(client, "steppers", "orderly 5.3.3", 2, 1, Map.of("DELAY", "4", "RETRY_TOPIC", "steps")));
 
         assertThat(tryPull("%DLQ%steppers", 0).messages())
                 .allSatisfy(deadLetter -> assertThat(deadLetter.properties())
@@ -294,7 +294,7 @@ class RemotingMessagesTest {
 
     @Test
     void consumerOfADeadLetterQueueCanRetryAMessage() throws Exception {
-        ok(sendCopy(client, "first", "bad", 1, 0, Map.of("RETRY_TOPIC", "tasks")));
+        ok(sendRetryCopy(client, "first", "bad", 1, 0, Map.of("RETRY_TOPIC", "tasks")));
 
         ok(sendBack("repairers", pull("%DLQ%first", 0), Map.of("maxReconsumeTimes", "16")));
 
@@ -306,9 +306,9 @@ class RemotingMessagesTest {
     @Test
     void deadLetterMessagesCountTowardsTheQuotaForIncomingBytes() throws Exception {
         try (RemotingSocket limited = new RemotingSocket(followerPort, "limited", SECRET)) {
-            ok(sendCopy(limited, "flooders", "x".repeat(500_000), 1, 0, Map.of()));
+            ok(sendRetryCopy(limited, "flooders", "x".repeat(500_000), 1, 0, Map.of()));
 
-            assertThat(sendCopy(limited, "flooders", "x", 1, 0, Map.of()).remark())
+            assertThat(sendRetryCopy(limited, "flooders", "x", 1, 0, Map.of()).remark())
                     .contains("bytes-in");
         }
     }
@@ -325,7 +325,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void idFindsItsOwnMessageOrNone() throws Exception {
+    void lookupByOffsetIdNeverReturnsAnotherMessage() throws Exception {
         String plain = send("reminders", "plain", Map.of()).field("msgId");
         String other = send("receipts", "other", Map.of()).field("msgId");
         List<String> pending = new ArrayList<>();
@@ -344,7 +344,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void idFindsNothingInARecreatedTopic() throws Exception {
+    void lookupByOldOffsetIdFindsNothingInARecreatedTopic() throws Exception {
         String before = send("recreated", "before", Map.of()).field("msgId");
         admin.deleteTopic(DeleteTopicRequest.newBuilder()
                 .setName("recreated")
@@ -371,7 +371,7 @@ class RemotingMessagesTest {
     }
 
     @Test
-    void idRevealsNothingToAnotherNamespaceOrWithoutThePermission() throws Exception {
+    void lookupByOffsetIdEnforcesNamespaceAndPermissions() throws Exception {
         Map<String, String> inShop = Map.of("nsd", "true", "ns", "shop");
         String secret = send("salaries", "secret", Map.of()).field("msgId");
         String own = ok(send(client, "salaries", "own", Map.of(), inShop)).field("msgId");
@@ -395,7 +395,7 @@ class RemotingMessagesTest {
         return reply;
     }
 
-    private static Map<String, String> with(Map<String, String> first, Map<String, String> second) {
+    private static Map<String, String> merge(Map<String, String> first, Map<String, String> second) {
         Map<String, String> both = new HashMap<>(first);
         both.putAll(second);
         return both;
@@ -404,10 +404,10 @@ class RemotingMessagesTest {
     private static Received send(
             RemotingSocket by, String topic, String body, Map<String, String> properties, Map<String, String> fields)
             throws IOException {
-        String all = RemotingSocket.properties(with(Map.of("UNIQ_KEY", "id-" + ++ids), properties));
+        String all = RemotingSocket.properties(merge(Map.of("UNIQ_KEY", "id-" + ++ids), properties));
         return by.call(
-                SEND,
-                with(Map.of("producerGroup", "p", "topic", topic, "queueId", "0", "properties", all), fields),
+                SEND_MESSAGE,
+                merge(Map.of("producerGroup", "p", "topic", topic, "queueId", "0", "properties", all), fields),
                 body);
     }
 
@@ -421,15 +421,15 @@ class RemotingMessagesTest {
                 client,
                 topic,
                 body,
-                with(properties, Map.of("TRAN_MSG", "true", "PGROUP", topic)),
+                merge(properties, Map.of("TRAN_MSG", "true", "PGROUP", topic)),
                 Map.of("producerGroup", topic, "sysFlag", "4")));
     }
 
-    private static Map<String, String> commitBy(String producerGroup) {
+    private static Map<String, String> commitFields(String producerGroup) {
         return Map.of("producerGroup", producerGroup, "commitOrRollback", "8");
     }
 
-    private static Received sendCopy(
+    private static Received sendRetryCopy(
             RemotingSocket by, String group, String body, int count, int max, Map<String, String> properties)
             throws IOException {
         return send(
@@ -455,13 +455,13 @@ class RemotingMessagesTest {
                 "1",
                 "maxReconsumeTimes",
                 "1");
-        return client.call(SEND_BACK, with(usual, fields), "");
+        return client.call(SEND_BACK, merge(usual, fields), "");
     }
 
     /** At the leader, which knows a topic as soon as a message has created it. */
     private static Received tryPull(String topic, long offset) throws IOException {
-        return atLeader.call(
-                PULL,
+        return leaderSocket.call(
+                PULL_MESSAGE,
                 Map.of(
                         "consumerGroup",
                         "TOOLS_CONSUMER",
@@ -499,7 +499,7 @@ class RemotingMessagesTest {
     }
 
     private static Received view(RemotingSocket by, String offsetId, Map<String, String> fields) throws IOException {
-        return by.call(VIEW, with(fields, Map.of("offset", Long.toString(position(offsetId)))), "");
+        return by.call(VIEW_MESSAGE, merge(fields, Map.of("offset", Long.toString(position(offsetId)))), "");
     }
 
     /** Without a topic, as client 4.9.8 asks. The follower applies a message after the leader. */
@@ -510,7 +510,7 @@ class RemotingMessagesTest {
     }
 
     private static Received search(String topic, String id) throws IOException {
-        return atLeader.call(SEARCH, Map.of("topic", topic, "key", id, "_UNIQUE_KEY_QUERY", "true"), "");
+        return leaderSocket.call(QUERY_MESSAGE, Map.of("topic", topic, "key", id, "_UNIQUE_KEY_QUERY", "true"), "");
     }
 
     @Test
@@ -522,7 +522,7 @@ class RemotingMessagesTest {
                     .drain(DrainRequest.newBuilder().setUndo(undo).build());
 
             await().untilAsserted(() -> {
-                for (RemotingSocket socket : List.of(client, atLeader)) {
+                for (RemotingSocket socket : List.of(client, leaderSocket)) {
                     assertThat(socket.call(GET_ROUTE, Map.of("topic", "routed"), "")
                                     .body()
                                     .toStringUtf8())

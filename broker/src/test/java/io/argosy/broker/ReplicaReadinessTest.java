@@ -18,15 +18,15 @@ final class ReplicaReadinessTest {
     private final AtomicReference<RaftStatus> status =
             new AtomicReference<>(status(Optional.empty(), Optional.empty(), 0, 0));
     private final AtomicBoolean member = new AtomicBoolean();
-    private Optional<String> turnedAway = Optional.empty();
+    private Optional<String> rejectionReason = Optional.empty();
     private final ReplicaReadiness readiness = new ReplicaReadiness(
             status::get,
             id -> member.get(),
-            () -> turnedAway,
+            () -> rejectionReason,
             new StartupCatchUpTracker(status::get, leader -> CompletableFuture.completedFuture(9L), () -> 0));
 
     @Test
-    void emptyStoreWaitsForItsGroup() {
+    void emptyReplicaIsNotReadyUntilItJoinsAGroup() {
         assertThat(readiness.problem())
                 .hasValueSatisfying(text -> assertThat(text).contains("bootstrap"));
     }
@@ -47,12 +47,12 @@ final class ReplicaReadinessTest {
 
         assertThat(readiness.problem()).contains("no leader is known, term 3");
 
-        turnedAway = Optional.of("its secret is another one");
+        rejectionReason = Optional.of("its secret is another one");
         assertThat(readiness.problem()).contains("no leader is known, term 3; its secret is another one");
     }
 
     @Test
-    void replicaCatchesUpOnceAndLaterLagDoesNotMatter() {
+    void lagAfterTheInitialCatchUpDoesNotAffectReadiness() {
         Optional<UUID> group = Optional.of(new UUID(1, 1));
         Optional<ReplicaId> leader = Optional.of(new ReplicaId(2));
 

@@ -189,7 +189,7 @@ class RpcAuthorizationMatrixTest {
     }
 
     /** @param request of the kind that the method takes */
-    record Row(Requirement needs, MessageLite request) {}
+    record Row(Requirement requirement, MessageLite request) {}
 
     @TempDir
     private Path dir;
@@ -246,7 +246,7 @@ class RpcAuthorizationMatrixTest {
     static Map<String, Row> rows() {
         Map<String, Row> rows = new HashMap<>();
         String messaging = "apache.rocketmq.v2.MessagingService/";
-        ClientRequests.OF_TOPICS.forEach((method, request) -> rows.put(
+        ClientRequests.TOPIC_REQUESTS.forEach((method, request) -> rows.put(
                 (method.equals("EndTransactions") ? "argosy.v1.Calls/" : messaging) + method,
                 new Row(method.equals("QueryOffset") ? Requirement.TO_SUBSCRIBE : Requirement.TO_PUBLISH, request)));
         ClientRequests.OF_TOPICS_AND_GROUPS.forEach((method, request) -> rows.put(
@@ -349,152 +349,152 @@ class RpcAuthorizationMatrixTest {
                         1,
                         "id")
                 .encode();
-        operator(
+        addAdminRow(
                 rows,
                 "CreateTopic",
                 Requirement.TO_MANAGE,
                 CreateTopicRequest.newBuilder().setName(topic));
         // A time that no topic can have.
-        operator(
+        addAdminRow(
                 rows,
                 "AlterTopic",
                 Requirement.TO_MANAGE,
                 AlterTopicRequest.newBuilder().setName(topic).setRetentionMillis(1));
-        operator(
+        addAdminRow(
                 rows,
                 "ListTopics",
                 Requirement.A_USER,
                 ListTopicsRequest.newBuilder().setFigures(true));
-        operator(
+        addAdminRow(
                 rows,
                 "DescribeTopic",
                 Requirement.TO_DESCRIBE,
                 DescribeTopicRequest.newBuilder().setName(topic));
-        operator(
+        addAdminRow(
                 rows,
                 "ListGroups",
                 Requirement.A_USER,
                 ListGroupsRequest.newBuilder().setFigures(true));
-        operator(
+        addAdminRow(
                 rows,
                 "DescribeGroup",
                 Requirement.TO_DESCRIBE,
                 DescribeGroupRequest.newBuilder().setName(group));
-        operator(
+        addAdminRow(
                 rows,
                 "ListClients",
                 Requirement.TO_DESCRIBE,
                 ListClientsRequest.newBuilder().setGroup(group));
-        operator(
+        addAdminRow(
                 rows,
                 "FindMessages",
                 Requirement.TO_DESCRIBE,
                 FindMessagesRequest.newBuilder().setTopic(topic));
-        operator(
+        addAdminRow(
                 rows,
                 "ExplainMessage",
                 Requirement.TO_DESCRIBE,
                 ExplainMessageRequest.newBuilder().setGroup(group));
-        operator(
+        addAdminRow(
                 rows,
                 "CheckChanges",
                 Requirement.TO_MANAGE,
                 CheckChangesRequest.newBuilder()
                         .addChanges(PlannedChange.newBuilder().setDeleteTopic(topic)));
-        operator(rows, "ListDeleted", Requirement.A_USER, Empty.newBuilder());
-        operator(
+        addAdminRow(rows, "ListDeleted", Requirement.A_USER, Empty.newBuilder());
+        addAdminRow(
                 rows,
                 "UndeleteTopic",
                 Requirement.TO_MANAGE,
                 UndeleteRequest.newBuilder().setName(topic));
-        operator(
+        addAdminRow(
                 rows,
                 "UndeleteGroup",
                 Requirement.TO_MANAGE,
                 UndeleteRequest.newBuilder().setName(group));
-        operator(
+        addAdminRow(
                 rows,
                 "PurgeTopic",
                 Requirement.TO_MANAGE,
                 PurgeTopicRequest.newBuilder().setName(topic));
-        operator(
+        addAdminRow(
                 rows,
                 "DeleteGroup",
                 Requirement.TO_MANAGE,
                 DeleteGroupRequest.newBuilder().setName(group));
-        operator(
+        addAdminRow(
                 rows,
                 "ConfigureGroup",
                 Requirement.TO_MANAGE,
                 ConfigureGroupRequest.newBuilder().setName(group));
-        operator(
+        addAdminRow(
                 rows,
                 "ForgetTopic",
                 Requirement.TO_MANAGE,
                 ForgetTopicRequest.newBuilder().setGroup(group));
-        operator(
+        addAdminRow(
                 rows,
                 "DropFilter",
                 Requirement.TO_MANAGE,
                 DropFilterRequest.newBuilder().setGroup(group));
-        operator(
+        addAdminRow(
                 rows,
                 "SeekGroup",
                 Requirement.TO_MANAGE,
                 SeekGroupRequest.newBuilder().setGroup(group).setTopic(topic));
-        operator(
+        addAdminRow(
                 rows,
                 "Redrive",
                 Requirement.TO_MANAGE,
                 RedriveRequest.newBuilder().setGroup(group));
-        operator(
+        addAdminRow(
                 rows,
                 "RedriveToGroup",
                 Requirement.TO_MANAGE,
                 RedriveRequest.newBuilder().setGroup(group));
-        operator(
+        addAdminRow(
                 rows,
                 "ListDeadLetters",
                 Requirement.TO_DESCRIBE,
                 ListDeadLettersRequest.newBuilder().setGroup(group));
-        operator(
+        addAdminRow(
                 rows,
                 "BuryMessage",
                 Requirement.TO_MANAGE_AND_SUBSCRIBE,
                 BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic));
-        operator(
+        addAdminRow(
                 rows,
                 "ListTimers",
                 Requirement.TO_DESCRIBE,
                 ListTimersRequest.newBuilder().setTopic(topic));
-        operator(rows, "CountTimers", Requirement.TO_DESCRIBE, CountTimersRequest.newBuilder());
-        operator(
+        addAdminRow(rows, "CountTimers", Requirement.TO_DESCRIBE, CountTimersRequest.newBuilder());
+        addAdminRow(
                 rows,
                 "RecallTimer",
                 Requirement.TO_MANAGE,
                 RecallTimerRequest.newBuilder().setRecallHandle(handle));
-        operator(rows, "ListTransactions", Requirement.A_USER, ListTransactionsRequest.newBuilder());
-        operator(
+        addAdminRow(rows, "ListTransactions", Requirement.A_USER, ListTransactionsRequest.newBuilder());
+        addAdminRow(
                 rows,
                 "FinishTransaction",
                 Requirement.TO_MANAGE,
                 FinishTransactionRequest.newBuilder().setTransactionId(handle));
-        operator(
+        addAdminRow(
                 rows,
                 "SpreadTopic",
                 Requirement.TO_MANAGE,
                 SpreadTopicRequest.newBuilder().setName(topic));
-        operator(rows, "DescribeReplica", Requirement.TO_DESCRIBE, DescribeReplicaRequest.newBuilder());
-        operator(rows, "DescribeCaller", Requirement.A_USER, DescribeCallerRequest.newBuilder());
-        operator(rows, "DescribeSettings", Requirement.TO_BE_SUPERUSER, DescribeSettingsRequest.newBuilder());
-        operator(rows, "ReplaceSettings", Requirement.TO_BE_SUPERUSER, ReplaceSettingsRequest.newBuilder());
-        operator(rows, "ListMissingRights", Requirement.TO_BE_SUPERUSER, ListMissingRightsRequest.newBuilder());
-        operator(rows, "ChangeStage", Requirement.TO_BE_SUPERUSER, ChangeStageRequest.newBuilder());
-        operator(rows, "ChangeBackup", Requirement.TO_BE_SUPERUSER, Empty.newBuilder());
-        operator(rows, "DescribeLeft", Requirement.TO_BE_SUPERUSER, DescribeLeftRequest.newBuilder());
-        operator(rows, "Diagnostics", Requirement.TO_BE_SUPERUSER, Empty.newBuilder());
-        operator(rows, "SealSecret", Requirement.TO_BE_SUPERUSER, SealSecretRequest.newBuilder());
-        operator(rows, "ListChanges", Requirement.TO_BE_SUPERUSER, ListChangesRequest.newBuilder());
+        addAdminRow(rows, "DescribeReplica", Requirement.TO_DESCRIBE, DescribeReplicaRequest.newBuilder());
+        addAdminRow(rows, "DescribeCaller", Requirement.A_USER, DescribeCallerRequest.newBuilder());
+        addAdminRow(rows, "DescribeSettings", Requirement.TO_BE_SUPERUSER, DescribeSettingsRequest.newBuilder());
+        addAdminRow(rows, "ReplaceSettings", Requirement.TO_BE_SUPERUSER, ReplaceSettingsRequest.newBuilder());
+        addAdminRow(rows, "ListMissingRights", Requirement.TO_BE_SUPERUSER, ListMissingRightsRequest.newBuilder());
+        addAdminRow(rows, "ChangeStage", Requirement.TO_BE_SUPERUSER, ChangeStageRequest.newBuilder());
+        addAdminRow(rows, "ChangeBackup", Requirement.TO_BE_SUPERUSER, Empty.newBuilder());
+        addAdminRow(rows, "DescribeLeft", Requirement.TO_BE_SUPERUSER, DescribeLeftRequest.newBuilder());
+        addAdminRow(rows, "Diagnostics", Requirement.TO_BE_SUPERUSER, Empty.newBuilder());
+        addAdminRow(rows, "SealSecret", Requirement.TO_BE_SUPERUSER, SealSecretRequest.newBuilder());
+        addAdminRow(rows, "ListChanges", Requirement.TO_BE_SUPERUSER, ListChangesRequest.newBuilder());
         for (String ofReplicas : List.of(
                 "NoteChange",
                 "ListChangedSettings",
@@ -509,9 +509,9 @@ class RpcAuthorizationMatrixTest {
                 "Reload",
                 "RaiseFeatures",
                 "HoldFeatures")) {
-            operator(rows, ofReplicas, Requirement.THE_CLUSTER_SECRET, Empty.newBuilder());
+            addAdminRow(rows, ofReplicas, Requirement.THE_CLUSTER_SECRET, Empty.newBuilder());
         }
-        operator(
+        addAdminRow(
                 rows,
                 "DeleteTopic",
                 Requirement.TO_MANAGE,
@@ -519,7 +519,7 @@ class RpcAuthorizationMatrixTest {
         return rows;
     }
 
-    private static void operator(Map<String, Row> rows, String method, Requirement needs, Message.Builder request) {
+    private static void addAdminRow(Map<String, Row> rows, String method, Requirement needs, Message.Builder request) {
         rows.put("argosy.v1.Admin/" + method, new Row(needs, request.build()));
     }
 
@@ -562,7 +562,7 @@ class RpcAuthorizationMatrixTest {
     }
 
     @Test
-    void eachCallerGetsWhatWasGrantedToItAndNoMore() throws Exception {
+    void eachUserCanCallExactlyTheRpcsItIsAuthorizedFor() throws Exception {
         Map<String, Row> rows = rows();
         int leader = cluster.awaitLeader();
         List<ManagedChannel> brokers = List.of(
@@ -576,16 +576,17 @@ class RpcAuthorizationMatrixTest {
                 Row row = rows.get(name);
                 seen.add(name);
                 if (row == null) {
-                    wrong.addAll(onGuardedPorts(service, method));
+                    wrong.addAll(checkInternalPorts(service, method));
                     continue;
                 }
                 // Batches are judged where they are stored; other replicas only name the leader.
                 for (ManagedChannel broker : name.endsWith("/Produce") ? brokers.subList(0, 1) : brokers) {
                     for (TestUser caller : TestUser.values()) {
                         String response = outcome(broker, method, row.request, headers(caller));
-                        String expected = row.needs == Requirement.NOTHING || caller.granted.contains(row.needs)
-                                ? "LET IN"
-                                : caller.isUser() ? Code.FORBIDDEN.name() : Code.UNAUTHORIZED.name();
+                        String expected =
+                                row.requirement == Requirement.NOTHING || caller.granted.contains(row.requirement)
+                                        ? "LET IN"
+                                        : caller.isUser() ? Code.FORBIDDEN.name() : Code.UNAUTHORIZED.name();
                         if (!response.equals(expected)) {
                             wrong.add(name + " " + caller + ": " + response + " instead of " + expected);
                         }
@@ -644,11 +645,11 @@ class RpcAuthorizationMatrixTest {
             for (ManagedChannel broker : brokers) {
                 for (TestUser caller : TestUser.values()) {
                     // The topic is needed until all others were asked.
-                    if (name.endsWith("/DeleteTopic") && caller.granted.contains(row.needs)) {
+                    if (name.endsWith("/DeleteTopic") && caller.granted.contains(row.requirement)) {
                         continue;
                     }
                     String response = outcome(broker, method, row.request, headers(caller));
-                    String expected = caller.granted.contains(row.needs)
+                    String expected = caller.granted.contains(row.requirement)
                             ? "LET IN"
                             : caller.isUser() ? "PERMISSION_DENIED" : "UNAUTHENTICATED";
                     if (!response.equals(expected)) {
@@ -660,7 +661,7 @@ class RpcAuthorizationMatrixTest {
         assertThat(wrong).isEmpty();
         // At each of the two replicas. DeleteTopic was not called, and CheckChanges changes nothing.
         long managed = rows.values().stream()
-                        .filter(row -> row.needs == Requirement.TO_MANAGE)
+                        .filter(row -> row.requirement == Requirement.TO_MANAGE)
                         .count()
                 - 2;
         await().untilAsserted(() -> assertThat(changesOf(TestUser.MANAGER))
@@ -741,7 +742,7 @@ class RpcAuthorizationMatrixTest {
     }
 
     /** What no client may call is behind the cluster secret, also for a superuser. */
-    private List<String> onGuardedPorts(ServiceDescriptor service, MethodDescriptor<?, ?> method) {
+    private List<String> checkInternalPorts(ServiceDescriptor service, MethodDescriptor<?, ?> method) {
         HostPort port;
         switch (service.getName()) {
             case "argosy.v1.Admin" -> port = cluster.config(1).listen().admin();

@@ -43,7 +43,7 @@ final class SavedMessagesClusterTest {
     private Path directory;
 
     @Test
-    void quietTopicsAndDeadLettersSurviveAFloodAndASnapshot() throws Exception {
+    void lowTrafficTopicsAndDeadLettersSurviveLogTrimsAndASnapshot() throws Exception {
         RaftConfig.ReplicationLimits limits = RaftConfig.ReplicationLimits.DEFAULT;
         var smallCache = new RaftConfig.ReplicationLimits(
                 limits.batchBytesMax(),
@@ -66,7 +66,7 @@ final class SavedMessagesClusterTest {
             try (var producer = orders.producer()) {
                 orders.send(producer, 0, COUNT);
             }
-            sendQuietly(client);
+            sendToQuietTopics(client);
             deadLetterTwoAndRedriveOne(admin, client);
             cluster.stopBroker(late);
             long quietUpTo = cluster.broker(leader).node().status().lastIndex();
@@ -115,7 +115,7 @@ final class SavedMessagesClusterTest {
     }
 
     /** Stores multi-queue entries, and compressed batches of a FIFO topic. */
-    private static void sendQuietly(ArgosyClient client) {
+    private static void sendToQuietTopics(ArgosyClient client) {
         try (Producer producer = client.producer()
                 .compression(Compression.LZ4)
                 .linger(Duration.ofMinutes(1))

@@ -49,7 +49,7 @@ record ServedMetrics(List<Sample> samples) {
     }
 
     /** The label names of each metric in {@link MetricCatalog}. */
-    static Map<String, Set<String>> documented() {
+    static Map<String, Set<String>> documentedLabels() {
         return MetricCatalog.all().stream()
                 .collect(Collectors.toMap(Metric::name, metric -> Set.copyOf(metric.labels())));
     }

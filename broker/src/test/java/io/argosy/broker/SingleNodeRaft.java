@@ -25,17 +25,17 @@ import java.util.function.Consumer;
  */
 public final class SingleNodeRaft extends StubRaftNode {
 
-    private record Waiting(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {}
+    private record PendingProposal(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {}
 
     private final StateMachine stateMachine;
     private final List<LogEntry> entries = new ArrayList<>();
-    private final Queue<Waiting> waiting = new ArrayDeque<>();
+    private final Queue<PendingProposal> waiting = new ArrayDeque<>();
     private Optional<ProposeResult> rejection = Optional.empty();
-    private boolean held;
+    private boolean commitsPaused;
     private long lostUpTo;
     private long logBytes;
     private boolean applying;
-    private boolean cached = true;
+    private boolean cacheEnabled = true;
     private final Set<Object> readBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
     private boolean leading = true;
     private boolean setRejectsWrites;
@@ -66,14 +66,14 @@ public final class SingleNodeRaft extends StubRaftNode {
         return List.copyOf(entries);
     }
 
-    /** Proposals wait from now on, until {@link #release}. */
-    public synchronized void hold() {
-        held = true;
+    /** Proposals wait from now on, until {@link #resumeCommits}. */
+    public synchronized void pauseCommits() {
+        commitsPaused = true;
     }
 
-    public void release() {
+    public void resumeCommits() {
         synchronized (this) {
-            held = false;
+            commitsPaused = false;
         }
         drain();
     }
@@ -92,13 +92,13 @@ public final class SingleNodeRaft extends StubRaftNode {
         return readBuffers.size();
     }
 
-    /** Whether {@link LogReader#cached} finds entries. */
+    /** Whether {@link LogReader#cachedEntry} finds entries. */
     public synchronized void cacheEntries(boolean yes) {
-        cached = yes;
+        cacheEnabled = yes;
     }
 
     /** Takes the log of another replica in place of its own, as after a snapshot; applies nothing. */
-    public synchronized void fetch(List<LogEntry> log) {
+    public synchronized void replaceLog(List<LogEntry> log) {
         entries.clear();
         logBytes = 0;
         log.forEach(this::append);
@@ -106,7 +106,7 @@ public final class SingleNodeRaft extends StubRaftNode {
     }
 
     /** Entries up to the index cannot be read, until this is called with a lower one. */
-    public synchronized void loseUpTo(long index) {
+    public synchronized void makeUnreadableUpTo(long index) {
         lostUpTo = index;
     }
 
@@ -121,16 +121,16 @@ public final class SingleNodeRaft extends StubRaftNode {
         term = newTerm;
     }
 
-    /** Starts a new term as the leader, with an entry of the previous leader that is applied only by {@link #release}. */
-    public synchronized void takeOverWith(ByteBuffer payload) {
+    /** Starts a new term as the leader, with an entry of the previous leader that is applied only by {@link #resumeCommits}. */
+    public synchronized void becomeLeaderWithEntry(ByteBuffer payload) {
         setLeader(true);
-        hold();
-        waiting.add(new Waiting(payload, LogEntry.crcOf(payload), result -> {}));
+        pauseCommits();
+        waiting.add(new PendingProposal(payload, LogEntry.crcOf(payload), result -> {}));
         inheritedIndex = lastIndex() + waiting.size();
     }
 
     /** Others belong to the group as well, and do nothing. */
-    public synchronized void belongTo(Membership members) {
+    public synchronized void setMembers(Membership members) {
         membership = Optional.of(members);
     }
 
@@ -143,7 +143,7 @@ public final class SingleNodeRaft extends StubRaftNode {
         synchronized (this) {
             rejected = leading ? rejection : Optional.of(new ProposeResult.NotLeader(Optional.empty()));
             if (rejected.isEmpty()) {
-                waiting.add(new Waiting(payload, payloadCrc, listener));
+                waiting.add(new PendingProposal(payload, payloadCrc, listener));
             }
         }
         rejected.ifPresent(listener);
@@ -157,18 +157,18 @@ public final class SingleNodeRaft extends StubRaftNode {
             }
             applying = true;
         }
-        for (Optional<Waiting> next = next(); next.isPresent(); next = next()) {
+        for (Optional<PendingProposal> next = nextProposal(); next.isPresent(); next = nextProposal()) {
             commit(next.get());
         }
     }
 
-    private synchronized Optional<Waiting> next() {
-        Optional<Waiting> next = held ? Optional.empty() : Optional.ofNullable(waiting.poll());
+    private synchronized Optional<PendingProposal> nextProposal() {
+        Optional<PendingProposal> next = commitsPaused ? Optional.empty() : Optional.ofNullable(waiting.poll());
         applying = next.isPresent();
         return next;
     }
 
-    private void commit(Waiting proposal) {
+    private void commit(PendingProposal proposal) {
         LogEntry entry;
         synchronized (this) {
             entry = LogEntry.of(
@@ -251,9 +251,9 @@ public final class SingleNodeRaft extends StubRaftNode {
         }
 
         @Override
-        public Optional<LogEntry> cached(long index) {
+        public Optional<LogEntry> cachedEntry(long index) {
             synchronized (SingleNodeRaft.this) {
-                return cached && index > lostUpTo && index >= firstIndex && index <= lastIndex()
+                return cacheEnabled && index > lostUpTo && index >= firstIndex && index <= lastIndex()
                         ? Optional.of(entries.get((int) (index - firstIndex)))
                         : Optional.empty();
             }

@@ -17,7 +17,7 @@ final class StartupCatchUpTrackerTest {
     private RaftStatus status = ReplicaReadinessTest.status(Optional.of(new UUID(1, 1)), Optional.empty(), 0, 0);
     private CompletableFuture<Long> response = new CompletableFuture<>();
     private long nowNanos;
-    private final StartupCatchUpTracker catchingUp =
+    private final StartupCatchUpTracker tracker =
             new StartupCatchUpTracker(() -> status, leader -> response, () -> nowNanos);
 
     private void setStatus(long received, long applied) {
@@ -31,22 +31,22 @@ final class StartupCatchUpTrackerTest {
 
     @Test
     void freshReplicaQueriesTheLeadersCommitIndex() {
-        catchingUp.whenOver(notifications::incrementAndGet);
+        tracker.whenCaughtUp(notifications::incrementAndGet);
         setStatus(0, 0);
-        assertThat(catchingUp.remainingWork())
+        assertThat(tracker.remainingWork())
                 .hasValueSatisfying(text -> assertThat(text).contains("has not reported"));
-        assertThat(catchingUp.isFarBehind()).isFalse();
+        assertThat(tracker.isFarBehind()).isFalse();
 
         response.complete(67_000L);
 
-        assertThat(catchingUp.remainingWork()).contains("applied 0 of 67000 entries");
-        assertThat(catchingUp.isFarBehind()).isTrue();
+        assertThat(tracker.remainingWork()).contains("applied 0 of 67000 entries");
+        assertThat(tracker.isFarBehind()).isTrue();
         setStatus(67_000, 66_500);
-        assertThat(catchingUp.isCaughtUp()).isFalse();
-        assertThat(catchingUp.isFarBehind()).isFalse();
+        assertThat(tracker.isCaughtUp()).isFalse();
+        assertThat(tracker.isFarBehind()).isFalse();
         assertThat(notifications).hasValue(0);
         setStatus(67_000, 67_000);
-        assertThat(catchingUp.isCaughtUp()).isTrue();
+        assertThat(tracker.isCaughtUp()).isTrue();
         assertThat(notifications).hasValue(1);
     }
 
@@ -54,54 +54,54 @@ final class StartupCatchUpTrackerTest {
     void slowReplicaQueriesTheLeaderAgain() {
         response.complete(50_000L);
         setStatus(10, 10);
-        assertThat(catchingUp.isFarBehind()).isTrue();
+        assertThat(tracker.isFarBehind()).isTrue();
 
         advanceTime(Duration.ofMinutes(1));
         response = CompletableFuture.completedFuture(60_000L);
         setStatus(50_000, 50_000);
-        assertThat(catchingUp.remainingWork()).contains("applied 50000 of 60000 entries");
+        assertThat(tracker.remainingWork()).contains("applied 50000 of 60000 entries");
 
         advanceTime(Duration.ofMillis(900));
         setStatus(60_000, 60_000);
-        assertThat(catchingUp.isCaughtUp()).isTrue();
+        assertThat(tracker.isCaughtUp()).isTrue();
         setStatus(90_000, 60_000);
-        assertThat(catchingUp.isCaughtUp()).isTrue();
+        assertThat(tracker.isCaughtUp()).isTrue();
     }
 
     @Test
     void replicaThatCannotQueryTheLeaderAgainUsesTheLastResponse() {
         response.complete(50_000L);
         setStatus(10, 10);
-        assertThat(catchingUp.isCaughtUp()).isFalse();
+        assertThat(tracker.isCaughtUp()).isFalse();
         response = CompletableFuture.failedFuture(new IllegalStateException("no way to its port for tools"));
         advanceTime(Duration.ofMinutes(1));
         setStatus(60_000, 60_000);
-        assertThat(catchingUp.isCaughtUp()).isFalse();
+        assertThat(tracker.isCaughtUp()).isFalse();
 
         advanceTime(Duration.ofSeconds(5));
 
-        assertThat(catchingUp.isCaughtUp()).isTrue();
+        assertThat(tracker.isCaughtUp()).isTrue();
     }
 
     /** Else operators would see no group at all, when they need to know what is left of it. */
     @Test
     void replicaWithoutALeaderStaysReachable() {
-        assertThat(catchingUp.shouldRegister()).isFalse();
+        assertThat(tracker.shouldRegister()).isFalse();
         advanceTime(Duration.ofSeconds(5));
-        assertThat(catchingUp.shouldRegister()).isTrue();
+        assertThat(tracker.shouldRegister()).isTrue();
 
         setStatus(10, 10);
-        assertThat(catchingUp.shouldRegister()).isFalse();
+        assertThat(tracker.shouldRegister()).isFalse();
     }
 
     @Test
     void unreachableLeaderDoesNotBlockClients() {
         response = CompletableFuture.failedFuture(new IllegalStateException("no way to its port for tools"));
         setStatus(20, 20);
-        assertThat(catchingUp.isCaughtUp()).isFalse();
+        assertThat(tracker.isCaughtUp()).isFalse();
 
         advanceTime(Duration.ofSeconds(5));
 
-        assertThat(catchingUp.isCaughtUp()).isTrue();
+        assertThat(tracker.isCaughtUp()).isTrue();
     }
 }

@@ -76,7 +76,7 @@ final class StateCorruptionClusterTest {
     }
 
     @Test
-    void replicaThatForgotItsVoteIsRejectedWithTheCommandThatHelps() throws Exception {
+    void replicaWithLostVoteStateIsRejectedWithARecoveryCommand() throws Exception {
         try (LocalCluster cluster = LocalCluster.start(directory, 3)) {
             cluster.stopBroker(2);
             corrupt(directory.resolve("broker-2").resolve("hardstate"));

@@ -60,7 +60,7 @@ final class StoppedReplica implements AutoCloseable {
     /** A snapshot that waits in the folder is taken over. */
     static StoppedReplica open(Path directory, RaftConfig.StorageConfig config) throws IOException {
         DiskReplicaStore store =
-                DiskReplicaStore.openStepped(new FileSystemDisk(), directory, config, UUID::randomUUID);
+                DiskReplicaStore.openWithoutThread(new FileSystemDisk(), directory, config, UUID::randomUUID);
         StoppedReplica replica =
                 new StoppedReplica(store, RocksStateStore.open(directory.resolve("state"), STATE_MEMORY_BYTES));
         if (store.publishedSnapshot().isPresent()) {
@@ -73,7 +73,7 @@ final class StoppedReplica implements AutoCloseable {
         return replicated;
     }
 
-    /** As the next entry, which no log gets; after {@link #view}. */
+    /** As the next entry, which no log gets; after {@link #dumpState}. */
     void apply(Command command) {
         ByteBuffer payload = command.encode();
         long term = store.hardState().term();
@@ -83,7 +83,7 @@ final class StoppedReplica implements AutoCloseable {
                         state.appliedIndex() + 1, term, EntryType.COMMAND, payload, LogEntry.crcOf(payload))));
     }
 
-    boolean holdsSnapshot() {
+    boolean hasSnapshot() {
         return store.publishedSnapshot().isPresent();
     }
 
@@ -139,7 +139,7 @@ final class StoppedReplica implements AutoCloseable {
     }
 
     /** Topics, messages and groups, as they are once the rest of the log is applied. Nothing of that is kept. */
-    List<String> view() throws IOException {
+    List<String> dumpState() throws IOException {
         List<LogEntry> rest = entries().stream()
                 .filter(entry -> entry.index() > state.appliedIndex())
                 .toList();
@@ -168,7 +168,7 @@ final class StoppedReplica implements AutoCloseable {
                     continue; // Nothing is stored for a queue that the consumer group has not started.
                 }
                 lines.add("progress " + name + " topic " + queue.topicId() + " queue " + queue.queueId() + " base "
-                        + queue.base() + " above " + queue.ackedAbove() + " in flight " + queue.inFlight() + " lag "
+                        + queue.base() + " above " + queue.ackedAboveBase() + " in flight " + queue.inFlight() + " lag "
                         + queue.lag() + " pulled " + queue.pullOffset());
             }
             for (TopicView topic : replicated.topics().all()) {
@@ -176,14 +176,15 @@ final class StoppedReplica implements AutoCloseable {
                         .progress()
                         .retainedFilters(name, topic.topicId())
                         .forEach(filter -> lines.add("filter " + name + " topic " + topic.name() + " "
-                                + filter.expression() + " used " + filter.usedMillis()));
+                                + filter.expression() + " used " + filter.lastUsedMillis()));
             }
         }
         lines.addAll(changes());
         if (replicated.settings().current().isPresent()) {
             var settings = replicated.settings().current().get();
             var version = settings.version();
-            lines.add("settings version " + version.version() + " of " + version.home() + ", era " + version.era());
+            lines.add("settings version " + version.version() + " of " + version.ownerGroup() + ", era "
+                    + version.epoch());
             for (User user : ClusterSettings.parseFrom(settings.content()).getUsersList()) {
                 lines.add("user " + user.getName());
             }
@@ -193,7 +194,7 @@ final class StoppedReplica implements AutoCloseable {
 
     private List<String> changes() throws InvalidProtocolBufferException {
         List<String> lines = new ArrayList<>();
-        for (AuditLog.AuditEvent change : replicated.changes().newest(0, 0, AuditLog.EVENTS_MAX)) {
+        for (AuditLog.AuditEvent change : replicated.changes().newestEvents(0, 0, AuditLog.EVENTS_MAX)) {
             ChangeNote note = ChangeNote.parseFrom(change.details());
             ChangeOutcome outcome = change.outcome().isPresent()
                     ? ChangeOutcome.parseFrom(change.outcome().get())
@@ -264,7 +265,7 @@ final class StoppedReplica implements AutoCloseable {
         }
 
         @Override
-        public Optional<LogEntry> cached(long index) {
+        public Optional<LogEntry> cachedEntry(long index) {
             return Optional.empty();
         }
 

@@ -61,17 +61,17 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TenantIsolationTest {
 
-    private static final int SEARCH = 12;
-    private static final int VIEW = 33;
-    private static final int ROUTE = 105;
+    private static final int QUERY_MESSAGE = 12;
+    private static final int VIEW_MESSAGE = 33;
+    private static final int GET_ROUTE_CODE = 105;
     private static final int LIST_TOPICS = 206;
     private static final int DELETE_TOPIC = 215;
     private static final int REDELIVER = 309;
 
     private static final String BODY = "confidential";
-    private static final Map<String, String> ORDERS = Map.of("topic", "orders");
-    private static final Map<String, String> BY_KEY = Map.of("topic", "orders", "key", "key");
-    private static final Map<String, String> BY_OFFSET = Map.of("topic", "orders", "offset", "0");
+    private static final Map<String, String> TOPIC_FIELDS = Map.of("topic", "orders");
+    private static final Map<String, String> KEY_QUERY = Map.of("topic", "orders", "key", "key");
+    private static final Map<String, String> OFFSET_QUERY = Map.of("topic", "orders", "offset", "0");
 
     @TempDir
     private static Path directory;
@@ -120,7 +120,7 @@ final class TenantIsolationTest {
     }
 
     @Test
-    void deletedTopicKeepsThePermissionsOfItsNameAndAPurgedOneIsForSuperusers() {
+    void softDeletedTopicKeepsItsPermissionsAndAPurgedTopicRequiresASuperuser() {
         assertThat(send(TestUser.SUPERUSER, "hr").getCode()).isEqualTo(Code.OK);
         int topicId = delete("hr");
 
@@ -149,9 +149,9 @@ final class TenantIsolationTest {
 
     @Test
     void signatureOfARouteLookupDoesNotAuthorizeAdminRequestsIfTheUserHasThemDisabled() throws Exception {
-        Map<String, String> lookup = signed(TestUser.MANAGER.name(), ORDERS);
+        Map<String, String> lookup = signed(TestUser.MANAGER.name(), TOPIC_FIELDS);
 
-        assertThat(call(ROUTE, lookup)).contains("queueDatas");
+        assertThat(call(GET_ROUTE_CODE, lookup)).contains("queueDatas");
         assertThat(call(DELETE_TOPIC, lookup)).contains("--remoting-admin true");
         assertThat(call(LIST_TOPICS, lookup)).contains("--remoting-admin true");
 
@@ -165,9 +165,9 @@ final class TenantIsolationTest {
     void remotingSearchesAndTheirRejectionsAreAudited() throws Exception {
         String user = TestUser.WITHOUT_RIGHTS.name();
 
-        assertThat(call(SEARCH, signed("searcher", BY_KEY))).contains(BODY);
-        assertThat(call(VIEW, signed("viewer", BY_OFFSET))).contains(BODY);
-        assertThat(call(SEARCH, signed(user, BY_KEY))).contains("lacks the permission");
+        assertThat(call(QUERY_MESSAGE, signed("searcher", KEY_QUERY))).contains(BODY);
+        assertThat(call(VIEW_MESSAGE, signed("viewer", OFFSET_QUERY))).contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signed(user, KEY_QUERY))).contains("lacks the permission");
         assertThat(call(REDELIVER, signed(user, Map.of("consumerGroup", "billing"))))
                 .contains("lacks the permission");
 
@@ -177,35 +177,38 @@ final class TenantIsolationTest {
 
     @Test
     void searchIsAcceptedWhetherOrNotItsUniqueKeyFlagIsSigned() throws Exception {
-        Map<String, String> withFlag = new HashMap<>(BY_KEY);
+        Map<String, String> withFlag = new HashMap<>(KEY_QUERY);
         withFlag.put("_UNIQUE_KEY_QUERY", "false");
-        Map<String, String> ofVersion493 = signed(TestUser.SUPERUSER.name(), BY_KEY);
+        Map<String, String> ofVersion493 = signed(TestUser.SUPERUSER.name(), KEY_QUERY);
         ofVersion493.put("_UNIQUE_KEY_QUERY", "false");
 
-        assertThat(call(SEARCH, signed(TestUser.SUPERUSER.name(), withFlag))).contains(BODY);
-        assertThat(call(SEARCH, ofVersion493)).contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signed(TestUser.SUPERUSER.name(), withFlag)))
+                .contains(BODY);
+        assertThat(call(QUERY_MESSAGE, ofVersion493)).contains(BODY);
         ofVersion493.put("maxNum", "1");
-        assertThat(call(SEARCH, ofVersion493)).contains("with this secret");
+        assertThat(call(QUERY_MESSAGE, ofVersion493)).contains("with this secret");
     }
 
     @Test
-    void wrongSecretIsAuditedAndNoOtherIsCheckedOnItsConnectionUntilItIsAnswered() throws Exception {
-        Map<String, String> wrong = RemotingSocket.signed("viewer", "guessed", Map.of(), ByteString.EMPTY);
-        Map<String, String> right = signed(TestUser.SUPERUSER.name(), ORDERS);
+    void failedLoginIsAuditedAndBlocksFurtherLoginsOnItsConnectionUntilAnswered() throws Exception {
+        Map<String, String> wrong = RemotingSocket.signedFields("viewer", "guessed", Map.of(), ByteString.EMPTY);
+        Map<String, String> right = signed(TestUser.SUPERUSER.name(), TOPIC_FIELDS);
         try (RemotingSocket socket =
                 new RemotingSocket(server.broker.clientAddress().toString())) {
-            assertThat(socket.call(ROUTE, right, "").text()).contains("queueDatas");
+            assertThat(socket.call(GET_ROUTE_CODE, right, "").text()).contains("queueDatas");
 
             socket.write(
                     RemotingFrame.request(LIST_TOPICS, 7, false, wrong, ByteString.EMPTY),
-                    RemotingFrame.request(ROUTE, 8, false, right, ByteString.EMPTY));
+                    RemotingFrame.request(GET_ROUTE_CODE, 8, false, right, ByteString.EMPTY));
 
-            assertThat(socket.next().toString()).contains("opaque=8,", "with this secret");
-            assertThat(call(ROUTE, right)).as("on another connection").contains("queueDatas");
-            assertThat(socket.next().toString()).contains("opaque=7,", "with this secret");
-            assertThat(socket.call(ROUTE, right, "").text()).contains("queueDatas");
+            assertThat(socket.nextFrame().toString()).contains("opaque=8,", "with this secret");
+            assertThat(call(GET_ROUTE_CODE, right)).as("on another connection").contains("queueDatas");
+            assertThat(socket.nextFrame().toString()).contains("opaque=7,", "with this secret");
+            assertThat(socket.call(GET_ROUTE_CODE, right, "").text()).contains("queueDatas");
         }
-        assertThat(call(ROUTE, RemotingSocket.signed("searcher", "guessed", ORDERS, ByteString.EMPTY)))
+        assertThat(call(
+                        GET_ROUTE_CODE,
+                        RemotingSocket.signedFields("searcher", "guessed", TOPIC_FIELDS, ByteString.EMPTY)))
                 .contains("with this secret");
         awaitAudit(NoteKind.NOTE_KIND_LOGIN, " log in user:viewer", " log in user:searcher");
     }
@@ -213,11 +216,15 @@ final class TenantIsolationTest {
     /** The first message uses up a quota of one byte per second for a minute. */
     @Test
     void remotingSearchesCountTowardTheQuotaOfTheirUserAlone() throws Exception {
-        assertThat(call(SEARCH, signed(TestUser.WATCHER.name(), BY_KEY))).contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signed(TestUser.WATCHER.name(), KEY_QUERY)))
+                .contains(BODY);
 
-        assertThat(call(SEARCH, signed(TestUser.WATCHER.name(), BY_KEY))).contains("quota bytes-out");
-        assertThat(call(VIEW, signed(TestUser.WATCHER.name(), BY_OFFSET))).contains("quota bytes-out");
-        assertThat(call(SEARCH, signed(TestUser.SUPERUSER.name(), BY_KEY))).contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signed(TestUser.WATCHER.name(), KEY_QUERY)))
+                .contains("quota bytes-out");
+        assertThat(call(VIEW_MESSAGE, signed(TestUser.WATCHER.name(), OFFSET_QUERY)))
+                .contains("quota bytes-out");
+        assertThat(call(QUERY_MESSAGE, signed(TestUser.SUPERUSER.name(), KEY_QUERY)))
+                .contains(BODY);
     }
 
     @Test
@@ -265,7 +272,7 @@ final class TenantIsolationTest {
     }
 
     @Test
-    void onlyAUserThatMayManageTheClusterHasNoDefaultQuotaOnQueues() {
+    void onlyClusterManagersAreExemptFromTheDefaultQueueQuota() {
         var topicAccess = server.broker.leader().topicAccess();
 
         assertThat(topicAccess.reserveQueues(() -> new AuthenticationResult("viewer", ""), "large", 1_000_001))
@@ -375,7 +382,7 @@ final class TenantIsolationTest {
     }
 
     private static Map<String, String> signed(String user, Map<String, String> fields) {
-        return RemotingSocket.signed(user, RpcAuthorizationMatrixTest.SECRET, fields, ByteString.EMPTY);
+        return RemotingSocket.signedFields(user, RpcAuthorizationMatrixTest.SECRET, fields, ByteString.EMPTY);
     }
 
     private String call(int code, Map<String, String> fields) throws IOException {

@@ -1,10 +1,10 @@
 package io.argosy.broker;
 
 import static io.argosy.broker.TestProtos.grant;
-import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT;
-import static io.argosy.server.remoting.RemotingSocket.PULL;
-import static io.argosy.server.remoting.RemotingSocket.REPLY;
-import static io.argosy.server.remoting.RemotingSocket.SEND;
+import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT_CODE;
+import static io.argosy.server.remoting.RemotingSocket.PULL_CODE;
+import static io.argosy.server.remoting.RemotingSocket.REPLY_CODE;
+import static io.argosy.server.remoting.RemotingSocket.SEND_CODE;
 import static io.argosy.server.remoting.RemotingSocket.properties;
 import static io.argosy.server.remoting.RemotingSocket.sendFields;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -65,8 +65,8 @@ import org.junit.jupiter.api.io.TempDir;
 class TenantLimitsTest {
 
     private static final int RETRYABLE_ERROR = 1;
-    private static final int BUSY = 2;
-    private static final int ILLEGAL = 13;
+    private static final int SYSTEM_BUSY = 2;
+    private static final int MESSAGE_ILLEGAL = 13;
     private static final int NO_PERMISSION = 16;
 
     /** This user can publish to every topic, at one byte per second. */
@@ -109,19 +109,20 @@ class TenantLimitsTest {
                 cluster.broker(1).clientAddress().port(), who.name(), RpcAuthorizationMatrixTest.SECRET);
     }
 
-    private static Channel as(TestUser who) {
+    private static Channel channelAs(TestUser who) {
         return ClientInterceptors.intercept(
                 channel, MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
     }
 
     /** Sends one message on a stream and returns the first response. */
     private static <Q, A> A firstResponse(TestUser who, MethodDescriptor<Q, A> method, Q request) {
-        return ClientCalls.blockingServerStreamingCall(as(who), method, CallOptions.DEFAULT, request)
+        return ClientCalls.blockingServerStreamingCall(channelAs(who), method, CallOptions.DEFAULT, request)
                 .next();
     }
 
     private static String pullFirst(RemotingSocket client, String topic) throws IOException {
-        return client.call(PULL, Map.of("consumerGroup", "g", "topic", topic, "queueId", "0", "queueOffset", "0"), "")
+        return client.call(
+                        PULL_CODE, Map.of("consumerGroup", "g", "topic", topic, "queueId", "0", "queueOffset", "0"), "")
                 .body()
                 .toStringUtf8();
     }
@@ -132,7 +133,7 @@ class TenantLimitsTest {
         try (RemotingSocket client = connect(TestUser.WITHOUT_RIGHTS)) {
             for (Map<String, String> fields :
                     List.of(sendFields("orders", "sysFlag", "1"), sendFields("orders", "batch", "true"))) {
-                Received rejection = client.call(SEND, fields, "malformed");
+                Received rejection = client.call(SEND_CODE, fields, "malformed");
 
                 assertThat(rejection.code()).isEqualTo(NO_PERMISSION);
                 assertThat(rejection.remark()).contains("lacks the permission to publish");
@@ -144,24 +145,24 @@ class TenantLimitsTest {
     void replyNeedsTheAddressFromItsRequestAndIsChargedLikeASend() throws Exception {
         try (RemotingSocket requester = connect(TestUser.SUPERUSER);
                 RemotingSocket replier = connect(THROTTLED)) {
-            requester.call(HEARTBEAT, Map.of(), "{\"clientID\":\"host@7\"}");
+            requester.call(HEARTBEAT_CODE, Map.of(), "{\"clientID\":\"host@7\"}");
             String request = properties(Map.of("REPLY_TO_CLIENT", "host@7", "CORRELATION_ID", "c1"));
-            requester.call(SEND, sendFields("questions", "properties", request), "why");
+            requester.call(SEND_CODE, sendFields("questions", "properties", request), "why");
             Matcher address = Pattern.compile("REPLY_TO_CLIENT\1([^\2]+)").matcher(pullFirst(requester, "questions"));
             assertThat(address.find()).isTrue();
             Map<String, String> reply = Map.of("properties", request.replace("host@7", address.group(1)));
             Map<String, String> forged =
                     Map.of("properties", request.replace("host@7", "argosy-user=SUPERUSER;host@7"));
 
-            assertThat(replier.call(REPLY, forged, "forged").code()).isEqualTo(NO_PERMISSION);
-            replier.send(REPLY, reply, ByteString.copyFromUtf8("because"));
-            assertThat(requester.next().body().toStringUtf8()).isEqualTo("because");
+            assertThat(replier.call(REPLY_CODE, forged, "forged").code()).isEqualTo(NO_PERMISSION);
+            replier.send(REPLY_CODE, reply, ByteString.copyFromUtf8("because"));
+            assertThat(requester.nextFrame().body().toStringUtf8()).isEqualTo("because");
 
             assertThat(List.of(
-                            replier.call(REPLY, reply, "again"),
-                            replier.call(SEND, sendFields("questions", "sysFlag", "1"), "not unpacked")))
+                            replier.call(REPLY_CODE, reply, "again"),
+                            replier.call(SEND_CODE, sendFields("questions", "sysFlag", "1"), "not unpacked")))
                     .allSatisfy(rejection -> {
-                        assertThat(rejection.code()).isEqualTo(BUSY);
+                        assertThat(rejection.code()).isEqualTo(SYSTEM_BUSY);
                         assertThat(rejection.remark()).contains("quota bytes-in");
                     });
         }
@@ -170,14 +171,14 @@ class TenantLimitsTest {
     @Test
     void remotingSendToAQueueThatDoesNotExistIsRejected() throws Exception {
         try (RemotingSocket client = connect(TestUser.SUPERUSER)) {
-            assertThat(client.call(SEND, sendFields("eight", "queueId", "7"), "last")
+            assertThat(client.call(SEND_CODE, sendFields("eight", "queueId", "7"), "last")
                             .fields())
                     .containsEntry("queueId", "7");
 
             assertThat(List.of(
-                            client.call(SEND, sendFields("eight", "queueId", "8"), "beyond"),
+                            client.call(SEND_CODE, sendFields("eight", "queueId", "8"), "beyond"),
                             client.call(
-                                    SEND,
+                                    SEND_CODE,
                                     sendFields("eight", "queueId", "100", "batch", "true"),
                                     RemotingSocket.batchOf(2))))
                     .allSatisfy(rejection -> {
@@ -194,10 +195,10 @@ class TenantLimitsTest {
             sent.put("p" + i, "x".repeat(140));
         }
         try (RemotingSocket client = connect(TestUser.SUPERUSER)) {
-            assertThat(client.call(SEND, sendFields("wide", "properties", properties(sent)), "body")
+            assertThat(client.call(SEND_CODE, sendFields("wide", "properties", properties(sent)), "body")
                             .remark())
                     .isEmpty();
-            assertThat(client.call(SEND, sendFields("wide", "properties", "TAGS\1 \2"), "body")
+            assertThat(client.call(SEND_CODE, sendFields("wide", "properties", "TAGS\1 \2"), "body")
                             .remark())
                     .isEmpty();
 
@@ -207,7 +208,7 @@ class TenantLimitsTest {
             pull.getGroupBuilder().setName("g");
             pull.getMessageQueueBuilder().getTopicBuilder().setName("wide");
             List<PullMessageResponse> responses = new ArrayList<>();
-            MessagingServiceGrpc.newBlockingStub(as(TestUser.SUPERUSER))
+            MessagingServiceGrpc.newBlockingStub(channelAs(TestUser.SUPERUSER))
                     .pullMessage(pull.build())
                     .forEachRemaining(responses::add);
             assertThat(responses)
@@ -221,20 +222,20 @@ class TenantLimitsTest {
                     });
 
             for (String rejected : List.of("TAGS\1a\33b\2", "large\1" + "é".repeat(16_000))) {
-                assertThat(client.call(SEND, sendFields("wide", "properties", rejected), "body")
+                assertThat(client.call(SEND_CODE, sendFields("wide", "properties", rejected), "body")
                                 .code())
-                        .isEqualTo(ILLEGAL);
+                        .isEqualTo(MESSAGE_ILLEGAL);
             }
         }
     }
 
     @Test
-    void grpcSendIsLimitedInMessages() {
+    void messageCountPerGrpcSendIsLimited() {
         SendMessageRequest request = SendMessageRequest.newBuilder()
                 .addAllMessages(Collections.nCopies(200_000, Message.getDefaultInstance()))
                 .build();
 
-        assertThat(MessagingServiceGrpc.newBlockingStub(as(TestUser.WITHOUT_RIGHTS))
+        assertThat(MessagingServiceGrpc.newBlockingStub(channelAs(TestUser.WITHOUT_RIGHTS))
                         .sendMessage(request)
                         .getStatus()
                         .getMessage())
@@ -242,7 +243,7 @@ class TenantLimitsTest {
     }
 
     @Test
-    void callsAndStreamsAreLimitedInFields() {
+    void protobufFieldCountIsLimitedInCallsAndStreams() {
         int tooMany = ProtobufFieldLimit.FIELDS_MAX + 1;
         AckMessageRequest ack = AckMessageRequest.newBuilder()
                 .addAllEntries(Collections.nCopies(tooMany, AckMessageEntry.getDefaultInstance()))
@@ -262,14 +263,14 @@ class TenantLimitsTest {
                         .build())
                 .build();
 
-        assertThat(MessagingServiceGrpc.newBlockingStub(as(TestUser.WITHOUT_RIGHTS))
+        assertThat(MessagingServiceGrpc.newBlockingStub(channelAs(TestUser.WITHOUT_RIGHTS))
                         .ackMessage(ack)
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.PAYLOAD_TOO_LARGE);
         assertThatThrownBy(() -> firstResponse(
                         TestUser.WITHOUT_RIGHTS, MessagingServiceGrpc.getTelemetryMethod(), telemetry.build()))
-                .hasMessageContaining(ProtobufFieldLimit.EXCEEDED);
+                .hasMessageContaining(ProtobufFieldLimit.LIMIT_EXCEEDED_TEXT);
         assertThatThrownBy(() -> firstResponse(TestUser.WITHOUT_RIGHTS, BulkGrpc.getFetchMethod(), fetch))
                 .isInstanceOf(StatusRuntimeException.class);
     }
@@ -286,7 +287,7 @@ class TenantLimitsTest {
         Message.Builder message = Message.newBuilder().setBody(ByteString.copyFrom(new byte[bodyBytes]));
         message.getTopicBuilder().setName("gzip");
         message.getSystemPropertiesBuilder().setMessageId("id" + bodyBytes);
-        return MessagingServiceGrpc.newBlockingStub(as(who))
+        return MessagingServiceGrpc.newBlockingStub(channelAs(who))
                 .withCompression("gzip")
                 .sendMessage(
                         SendMessageRequest.newBuilder().addMessages(message).build())
@@ -299,13 +300,13 @@ class TenantLimitsTest {
     void retryCopyOfAMessageAtThePropertyLimitIsAccepted() throws Exception {
         String copy = properties(Map.of("large", "x".repeat(31 << 10)));
         try (RemotingSocket client = connect(TestUser.SUPERUSER)) {
-            assertThat(client.call(SEND, sendFields("wide", "properties", copy), "body")
+            assertThat(client.call(SEND_CODE, sendFields("wide", "properties", copy), "body")
                             .code())
-                    .isEqualTo(ILLEGAL);
+                    .isEqualTo(MESSAGE_ILLEGAL);
             for (String attempts : List.of("1", "3")) {
                 Map<String, String> fields = sendFields(
                         "%RETRY%g", "properties", copy, "reconsumeTimes", attempts, "maxReconsumeTimes", "2");
-                assertThat(client.call(SEND, fields, "body").code()).isZero();
+                assertThat(client.call(SEND_CODE, fields, "body").code()).isZero();
             }
         }
     }

@@ -76,7 +76,7 @@ final class TenantNamesTest {
     /** A user of bank that sends to a topic of shop. */
     private static final TestUser BANK_PRODUCER = TestUser.WRITER;
 
-    private static final Pattern OF_BANK = Pattern.compile("bank[%\\w-]*|(?<!client-of-)" + BANK_PRODUCER);
+    private static final Pattern OTHER_TENANT_NAMES = Pattern.compile("bank[%\\w-]*|(?<!client-of-)" + BANK_PRODUCER);
 
     /** Matches the responses to requests that were not executed, because they are malformed or not permitted. */
     private static final Predicate<String> NOT_EXECUTED = Pattern.compile(
@@ -165,9 +165,9 @@ final class TenantNamesTest {
     }
 
     @Test
-    void noCallNamesAnotherTeam() throws Exception {
+    void noResponseLeaksNamesOfAnotherTenant() throws Exception {
         // A topic stays visible with any permission on it, or in the namespace of the consumer group.
-        assertReached(
+        assertResponsesContain(
                 sweep(server.broker.clientAddress(), TestUser.READER, call -> call.endsWith("/DescribeGroup")),
                 "bank%payments",
                 "shop%orders");
@@ -175,7 +175,7 @@ final class TenantNamesTest {
         List<Exchange> exchanges = sweepAll();
 
         assertThat(leaks(exchanges)).isEmpty();
-        assertReached(
+        assertResponsesContain(
                 exchanges,
                 "the reserve pool",
                 "quota topics",
@@ -205,7 +205,7 @@ final class TenantNamesTest {
 
     @Test
     @LongRun
-    void noCallNamesTheConsumerGroupThatFillsAReserve() throws Exception {
+    void noResponseLeaksTheConsumerGroupThatFillsReservedSpace() throws Exception {
         assertOk(server.admin()
                 .seekGroup(SeekGroupRequest.newBuilder()
                         .setGroup("shop%app")
@@ -221,12 +221,12 @@ final class TenantNamesTest {
         List<Exchange> exchanges = sweepAll();
 
         assertThat(leaks(exchanges)).isEmpty();
-        assertReached(exchanges, "fill its reserve");
+        assertResponsesContain(exchanges, "fill its reserve");
     }
 
     @Test
     @LongRun
-    void noCallNamesTheTopicThatBlocksTheLog() throws Exception {
+    void noResponseLeaksTheTopicThatBlocksLogTrimming() throws Exception {
         for (int i = 0; i < 80; i++) {
             assertThat(sendLarge("bank%payments").code()).isZero();
         }
@@ -242,7 +242,7 @@ final class TenantNamesTest {
         List<Exchange> exchanges = sweepAll();
 
         assertThat(leaks(exchanges)).isEmpty();
-        assertReached(exchanges, "block the trim");
+        assertResponsesContain(exchanges, "block the trim");
     }
 
     private void assertReplicaNamesBankOnlyToOperators() throws Exception {
@@ -254,7 +254,7 @@ final class TenantNamesTest {
         List<Exchange> described =
                 sweep(server.broker.clientAddress(), SHOP_OPERATOR, call -> call.endsWith("/DescribeReplica"));
         assertThat(leaks(described)).isEmpty();
-        assertReached(described, "full_topics");
+        assertResponsesContain(described, "full_topics");
     }
 
     /** Makes the reads first and the deletions last, so that most calls find the prepared state. */
@@ -281,7 +281,8 @@ final class TenantNamesTest {
     /** Returns the names of bank that a response has and its request does not have, by call. */
     private static Map<String, Set<String>> leaks(List<Exchange> exchanges) {
         Map<String, Set<String>> leaks = new TreeMap<>();
-        exchanges.forEach(exchange -> OF_BANK.matcher(exchange.response())
+        exchanges.forEach(exchange -> OTHER_TENANT_NAMES
+                .matcher(exchange.response())
                 .results()
                 .map(MatchResult::group)
                 .filter(name -> !exchange.request().contains(name))
@@ -290,7 +291,7 @@ final class TenantNamesTest {
         return leaks;
     }
 
-    private static void assertReached(List<Exchange> exchanges, String... texts) {
+    private static void assertResponsesContain(List<Exchange> exchanges, String... texts) {
         assertThat(texts)
                 .as("texts that some response must have")
                 .allMatch(text -> exchanges.stream()
@@ -343,12 +344,12 @@ final class TenantNamesTest {
         assertOk(created.getStatus());
         int id = created.getTopic().getTopicId();
         String offsetId = await().until(
-                        () -> root.call(RemotingSocket.SEND, RemotingSocket.sendFields(topic), "first"),
+                        () -> root.call(RemotingSocket.SEND_CODE, RemotingSocket.sendFields(topic), "first"),
                         sent -> sent.code() == 0)
                 .fields()
                 .getOrDefault("msgId", "");
         assertThat(root.call(
-                                RemotingSocket.SEND,
+                                RemotingSocket.SEND_CODE,
                                 RemotingSocket.sendFields(
                                         topic, "properties", RemotingSocket.properties(Map.of("DELAY", "18"))),
                                 "delayed")
@@ -421,7 +422,7 @@ final class TenantNamesTest {
                 {"clientID":"%s","consumerDataSet":[{"groupName":"%s",
                 "subscriptionDataSet":[{"topic":"%s","subString":"*"}]}]}""".formatted(clientId, group, topic);
         assertThat(connect(user)
-                        .call(RemotingSocket.HEARTBEAT, Map.of(), heartbeat)
+                        .call(RemotingSocket.HEARTBEAT_CODE, Map.of(), heartbeat)
                         .code())
                 .isZero();
     }
@@ -442,7 +443,7 @@ final class TenantNamesTest {
     }
 
     private RemotingSocket.Received sendLarge(String topic) throws IOException {
-        return root.call(RemotingSocket.SEND, RemotingSocket.sendFields(topic), "x".repeat(256 << 10));
+        return root.call(RemotingSocket.SEND_CODE, RemotingSocket.sendFields(topic), "x".repeat(256 << 10));
     }
 
     private void sendUntil(String topic, String error) {

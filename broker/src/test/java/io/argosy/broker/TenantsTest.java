@@ -74,7 +74,7 @@ class TenantsTest {
         cluster.close();
     }
 
-    private static void isolate(String... namespaces) throws Exception {
+    private static void isolateNamespaces(String... namespaces) throws Exception {
         table.replace(ClusterSettings.newBuilder()
                 .addAllNamespaces(List.of(namespaces))
                 .build());
@@ -85,7 +85,7 @@ class TenantsTest {
         private final String namespace;
         private final ClientConfiguration configuration;
         private final Queue<String> received = new ConcurrentLinkedQueue<>();
-        private final List<Closeable> running = new ArrayList<>();
+        private final List<Closeable> openClients = new ArrayList<>();
 
         Tenant(String namespace) {
             this.namespace = namespace;
@@ -125,10 +125,10 @@ class TenantsTest {
         /** A program that sends all kinds of messages, and one that reads them. */
         private void run() throws ClientException {
             PushConsumer consumer = pushConsumer();
-            running.add(consumer);
+            openClients.add(consumer);
             assertThat(consumer.getConsumerGroup()).isEqualTo("billing");
             Producer producer = producer();
-            running.add(producer);
+            openClients.add(producer);
             producer.send(message("orders", "half").build(), producer.beginTransaction());
             producer.send(message("orders", "an order").build());
             producer.send(message("orders", "a bad order").build());
@@ -154,10 +154,10 @@ class TenantsTest {
 
         @Override
         public void close() throws IOException {
-            for (Closeable client : running) {
+            for (Closeable client : openClients) {
                 client.close();
             }
-            running.clear();
+            openClients.clear();
         }
     }
 
@@ -185,8 +185,8 @@ class TenantsTest {
     }
 
     @Test
-    void tenantsWithTheSameNamesSeeNothingOfEachOther() throws Exception {
-        isolate("shop", "stock");
+    void tenantsWithIdenticalResourceNamesAreIsolated() throws Exception {
+        isolateNamespaces("shop", "stock");
         try (Tenant shop = new Tenant("shop");
                 Tenant stock = new Tenant("stock")) {
             List<Tenant> tenants = List.of(shop, stock);
@@ -194,7 +194,7 @@ class TenantsTest {
                 createGroup(tenant.namespace + "%billing");
                 tenant.run();
             }
-            cluster.advanceTime(Duration.ofMillis(TransactionCheckScheduler.FIRST_MILLIS));
+            cluster.advanceTime(Duration.ofMillis(TransactionCheckScheduler.FIRST_CHECK_MILLIS));
             for (Tenant tenant : tenants) {
                 await().until(() -> tenant.received.size() >= 7);
                 String of = " of " + tenant.namespace;
@@ -264,7 +264,7 @@ class TenantsTest {
 
     @Test
     void argosyAndRocketMqClientsShareANamespace() throws Exception {
-        isolate("ours");
+        isolateNamespaces("ours");
         try (ArgosyClient ours = cluster.clientBuilder().namespace("ours").build();
                 ArgosyClient all = cluster.client()) {
             for (ArgosyClient client : List.of(ours, all)) {
@@ -284,7 +284,7 @@ class TenantsTest {
 
     @Test
     void batchedTransactionsReachAllConsumerTypesOfTheNamespace() throws Exception {
-        isolate("payers");
+        isolateNamespaces("payers");
 
         List<String> sent = new ArrayList<>();
         List<String> pulled = new ArrayList<>();
@@ -301,7 +301,7 @@ class TenantsTest {
                             .thenCompose(Transaction::commitAsync));
                 }
                 ends.forEach(CompletableFuture::join);
-                return !inLog(Command.Kind.RELEASE_COMPACT).isEmpty();
+                return !logPayloads(Command.Kind.RELEASE_COMPACT).isEmpty();
             });
             consumer.assignTopic("bills");
             await().pollInSameThread().until(() -> {
@@ -312,13 +312,13 @@ class TenantsTest {
 
         assertThat(pulled).containsExactlyInAnyOrderElementsOf(sent);
         assertThat(describe(new Tenant("payers").receive("billing", "bills"))).matches("paid \\d+ in bills");
-        assertThat(inLog(Command.Kind.HOLD_COMPACT))
+        assertThat(logPayloads(Command.Kind.HOLD_COMPACT))
                 .as("what a checker would be told")
                 .extracting(payload -> StorePendingBatch.decode(payload).topic())
                 .containsOnly("bills");
     }
 
-    private static List<ByteBuffer> inLog(Command.Kind kind) {
+    private static List<ByteBuffer> logPayloads(Command.Kind kind) {
         RaftNode node = cluster.broker(cluster.awaitLeader()).node();
         return LongStream.rangeClosed(1, node.status().commitIndex())
                 .mapToObj(index -> node.log().readBlocking(index, 1).get(0).detached())
@@ -339,14 +339,14 @@ class TenantsTest {
     }
 
     @Test
-    void clientsThatRunFollowTheirTopicToItsNewName() throws Exception {
+    void runningClientsSwitchToTheRenamedTopic() throws Exception {
         Tenant late = new Tenant("late");
         try (Producer producer = late.producer();
                 SimpleConsumer consumer = late.simpleConsumer("readers", "events")) {
             producer.send(late.message("events", "before").build());
             assertThat(describe(next(consumer))).isEqualTo("before of late in events");
 
-            isolate("late");
+            isolateNamespaces("late");
 
             producer.send(late.message("events", "after").build());
             assertThat(describe(next(consumer))).isEqualTo("after of late in events");

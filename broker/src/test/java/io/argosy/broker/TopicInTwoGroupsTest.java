@@ -43,14 +43,14 @@ final class TopicInTwoGroupsTest {
     /** Through each address. */
     private static final int MESSAGES = LongRun.ENABLED ? 3_300 : 300;
 
-    private static final int RECALLED = 20;
+    private static final int RECALL_COUNT = 20;
     private static final int TRANSACTIONS = 40;
 
     @TempDir
     private static Path directory;
 
     private static LocalCluster cluster;
-    private static Broker other;
+    private static Broker secondGroupBroker;
     private static List<HostPort> admins = List.of();
     private final ClientServiceProvider provider = ClientServiceProvider.loadService();
 
@@ -58,7 +58,7 @@ final class TopicInTwoGroupsTest {
     static void start() throws Exception {
         cluster = LocalCluster.start(directory, 1);
         ReplicaAddresses addresses = LocalCluster.freeAddresses();
-        other = cluster.startGroup("g2", addresses);
+        secondGroupBroker = cluster.startGroup("g2", addresses);
         admins = List.of(cluster.config(1).listen().admin(), addresses.admin());
         for (HostPort admin : admins) {
             await().atMost(TIMEOUT)
@@ -87,7 +87,7 @@ final class TopicInTwoGroupsTest {
         return List.of(
                 cluster.endpoints(),
                 cluster.broker(1).clientAddress().toString(),
-                other.clientAddress().toString());
+                secondGroupBroker.clientAddress().toString());
     }
 
     @AfterAll
@@ -98,7 +98,7 @@ final class TopicInTwoGroupsTest {
     }
 
     @Test
-    void nothingIsLostDoubledOrAcknowledgedUnread() throws Exception {
+    void noMessageIsLostDuplicatedOrAckedWithoutDelivery() throws Exception {
         List<String> accessPoints = accessPoints();
         Set<String> expected = new TreeSet<>();
         for (String accessPoint : accessPoints) {
@@ -125,7 +125,7 @@ final class TopicInTwoGroupsTest {
 
     /** It asks one broker group after the other: else what comes to the second one meanwhile would be passed over. */
     @Test
-    void simpleConsumerThatStartsAtTheEndStartsInAllBrokerGroupsBeforeItReceives() throws Exception {
+    void latestStartPositionIsSetInAllBrokerGroupsBeforeTheFirstReceive() throws Exception {
         ConfigureGroupRequest latest = ConfigureGroupRequest.newBuilder()
                 .setName("latest")
                 .setCreate(true)
@@ -178,7 +178,7 @@ final class TopicInTwoGroupsTest {
 
     /** The client asks any of the topic's brokers. */
     private void recall(Producer producer) throws Exception {
-        for (int i = 0; i < RECALLED; i++) {
+        for (int i = 0; i < RECALL_COUNT; i++) {
             SendReceipt waiting = producer.send(provider.newMessageBuilder()
                     .setTopic(TOPIC)
                     .setBody("recalled".getBytes(UTF_8))

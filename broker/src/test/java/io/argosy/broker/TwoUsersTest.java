@@ -101,7 +101,7 @@ class TwoUsersTest {
     private static final String WORKER = "worker@1";
 
     /** It has a message, too, and leaves at the end. */
-    private static final String LEAVING = "leaving@1";
+    private static final String CLOSING_CLIENT = "leaving@1";
 
     /** It is asked about a transaction. */
     private static final String PRODUCER = "producer@1";
@@ -133,7 +133,7 @@ class TwoUsersTest {
         UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings.Builder settings = ClusterSettings.newBuilder()
                 .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(cipher.wrappedWith(ClusterSecret.load(cluster.secretFile), random))
+                .addAllLockedKeys(cipher.wrapKey(ClusterSecret.load(cluster.secretFile), random))
                 .addUsers(User.newBuilder()
                         .setName("admin")
                         .setSuperuser(true)
@@ -197,11 +197,11 @@ class TwoUsersTest {
         return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
 
-    private MessagingServiceGrpc.MessagingServiceBlockingStub calls(String clientId) throws GeneralSecurityException {
-        return calls(SHOP, clientId);
+    private MessagingServiceGrpc.MessagingServiceBlockingStub stub(String clientId) throws GeneralSecurityException {
+        return stub(SHOP, clientId);
     }
 
-    private MessagingServiceGrpc.MessagingServiceBlockingStub calls(String user, String clientId)
+    private MessagingServiceGrpc.MessagingServiceBlockingStub stub(String user, String clientId)
             throws GeneralSecurityException {
         return MessagingServiceGrpc.newBlockingStub(broker)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(user, clientId)))
@@ -269,7 +269,7 @@ class TwoUsersTest {
     }
 
     private void send(String user, String body, String id, MessageType type) throws GeneralSecurityException {
-        assertThat(calls(user, "sender@1")
+        assertThat(stub(user, "sender@1")
                         .sendMessage(sendRequest(textMessage(
                                         propertiesWithId(id)
                                                 .setMessageType(type)
@@ -283,7 +283,7 @@ class TwoUsersTest {
 
     /** The next message, for as long as the client lives. */
     private String receive(String clientId) throws GeneralSecurityException {
-        Iterator<ReceiveMessageResponse> responses = calls(clientId)
+        Iterator<ReceiveMessageResponse> responses = stub(clientId)
                 .receiveMessage(ReceiveMessageRequest.newBuilder()
                         .setGroup(GROUP)
                         .setMessageQueue(QUEUE.toBuilder().setId(-1))
@@ -303,18 +303,18 @@ class TwoUsersTest {
     }
 
     @Test
-    void userWithAnotherUsersClientIdsCannotReadOrDisturb() throws Exception {
+    void spoofedClientIdsCannotReadOrDisruptAnotherUsersTraffic() throws Exception {
         send("first", MessageType.NORMAL);
         send("second", MessageType.NORMAL);
         List<TelemetrySession> ofShop = List.of(
                 TelemetrySession.openSession(broker, SHOP, WORKER, consumerSettings()),
-                TelemetrySession.openSession(broker, SHOP, LEAVING, consumerSettings()),
+                TelemetrySession.openSession(broker, SHOP, CLOSING_CLIENT, consumerSettings()),
                 TelemetrySession.openSession(broker, SHOP, PRODUCER, producerSettings(TOPIC)));
         List<TelemetrySession> ofPartner = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             ofPartner.add(TelemetrySession.openSession(broker, PARTNER, "partner@" + i, producerSettings(TOPIC)));
         }
-        List<String> held = List.of(receive(WORKER), receive(LEAVING));
+        List<String> held = List.of(receive(WORKER), receive(CLOSING_CLIENT));
         assertThat(held).containsExactlyInAnyOrder("first", "second");
         send("half", MessageType.TRANSACTION);
 
@@ -326,7 +326,7 @@ class TwoUsersTest {
         assertThat(unexpectedResponses()).isEmpty();
 
         // The question comes, and to the shop.
-        cluster.advanceTime(Duration.ofMillis(TransactionCheckScheduler.FIRST_MILLIS));
+        cluster.advanceTime(Duration.ofMillis(TransactionCheckScheduler.FIRST_CHECK_MILLIS));
         await().until(ofShop.get(2)::receivedCheck);
         assertThat(ofNeighbour.receivedCheck()).isFalse();
         assertThat(ofPartner)
@@ -340,9 +340,9 @@ class TwoUsersTest {
                         .getClientsList())
                 .filteredOn(client -> client.getEnd() == ClientEnd.CLIENT_END_NONE)
                 .extracting(ClientInfo::getClientId)
-                .contains(WORKER, LEAVING);
+                .contains(WORKER, CLOSING_CLIENT);
         // What a client that leaves had comes again. So would that of the other one, if it had been said to leave.
-        assertThat(calls(LEAVING)
+        assertThat(stub(CLOSING_CLIENT)
                         .notifyClientTermination(NotifyClientTerminationRequest.newBuilder()
                                 .setGroup(GROUP)
                                 .build())
@@ -357,7 +357,8 @@ class TwoUsersTest {
     void secondUserOnTheSameTopicCannotSuppressMessages() throws Exception {
         send(PARTNER, "of partner", "id-of-next", MessageType.NORMAL);
         send(SHOP, "of shop", "id-of-next", MessageType.NORMAL);
-        assertThat(List.of(receive(WORKER), receive(LEAVING))).containsExactlyInAnyOrder("of partner", "of shop");
+        assertThat(List.of(receive(WORKER), receive(CLOSING_CLIENT)))
+                .containsExactlyInAnyOrder("of partner", "of shop");
 
         assertThat(produce(SHOP, 7, 1)).isEqualTo("LET IN");
         assertThat(produce(PARTNER, 7, Long.MAX_VALUE)).isEqualTo("FORBIDDEN");
@@ -371,7 +372,7 @@ class TwoUsersTest {
         send("first", MessageType.NORMAL);
         Resource readers = GROUP.toBuilder().setName("readers").build();
         List<Message> received = new ArrayList<>();
-        Iterator<ReceiveMessageResponse> responses = calls(READER, "reader@1")
+        Iterator<ReceiveMessageResponse> responses = stub(READER, "reader@1")
                 .receiveMessage(ReceiveMessageRequest.newBuilder()
                         .setGroup(readers)
                         .setMessageQueue(QUEUE.toBuilder().setId(-1))
@@ -390,7 +391,7 @@ class TwoUsersTest {
         }
         assertThat(received).hasSize(1);
         SystemProperties message = received.get(0).getSystemProperties();
-        assertThat(calls(READER, "reader@1")
+        assertThat(stub(READER, "reader@1")
                         .forwardMessageToDeadLetterQueue(ForwardMessageToDeadLetterQueueRequest.newBuilder()
                                 .setGroup(readers)
                                 .setTopic(TOPIC)
@@ -444,7 +445,7 @@ class TwoUsersTest {
                     wrong.add("no row for " + name);
                     continue;
                 }
-                boolean isForAll = row.needs() == RpcAuthorizationMatrixTest.Requirement.NOTHING;
+                boolean isForAll = row.requirement() == RpcAuthorizationMatrixTest.Requirement.NOTHING;
                 boolean isBrokers = service.equals(CallsGrpc.getServiceDescriptor())
                         || service.equals(BulkGrpc.getServiceDescriptor());
                 for (String clientId : List.of(WORKER, PRODUCER)) {

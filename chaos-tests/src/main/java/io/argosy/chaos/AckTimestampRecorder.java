@@ -29,14 +29,14 @@ public final class AckTimestampRecorder {
     }
 
     public synchronized long countSince(long fromNanos) {
-        return Arrays.stream(nanos, firstNear(fromNanos), count)
+        return Arrays.stream(nanos, searchStartIndex(fromNanos), count)
                 .filter(at -> at - fromNanos > 0)
                 .count();
     }
 
     /** Returns the longest gap between consecutive acknowledgements that ends in (from, to], or 0 if there is none. */
     public synchronized long longestGapNanos(long fromNanos, long toNanos) {
-        long[] sorted = Arrays.copyOfRange(nanos, firstNear(fromNanos), count);
+        long[] sorted = Arrays.copyOfRange(nanos, searchStartIndex(fromNanos), count);
         Arrays.sort(sorted);
         long longest = 0;
         for (int i = 1; i < sorted.length; i++) {
@@ -52,7 +52,7 @@ public final class AckTimestampRecorder {
      * Returns the array index from which to search for timestamps after {@code fromNanos}. All timestamps before that
      * index are at or before {@code fromNanos}.
      */
-    private int firstNear(long fromNanos) {
+    private int searchStartIndex(long fromNanos) {
         int first = count;
         for (int earlier = 0; first > 0 && earlier < REORDER_MAX; first--) {
             earlier = nanos[first - 1] - fromNanos <= 0 ? earlier + 1 : 0;

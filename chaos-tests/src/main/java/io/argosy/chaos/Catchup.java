@@ -33,13 +33,13 @@ import picocli.CommandLine.Option;
 public final class Catchup implements Callable<Integer> {
 
     private static final int REPLICAS = 3;
-    private static final String FILL = "fill";
-    private static final String LOAD = "load";
+    private static final String FILL_TOPIC = "fill";
+    private static final String LOAD_TOPIC = "load";
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(5);
-    private static final Duration SETTLE = Duration.ofSeconds(2);
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(2);
 
     /** The fraction of the log's maximum size at which retention starts to delete the oldest segments. */
-    private static final double TRIM_SHARE = 0.75;
+    private static final double TRIM_THRESHOLD = 0.75;
 
     private static final int SEGMENT_MIB_MAX = 256;
 
@@ -73,10 +73,10 @@ public final class Catchup implements Callable<Integer> {
     private boolean trimmed;
 
     private final AckTimestampRecorder acknowledgements = new AckTimestampRecorder();
-    private final Set<Integer> acknowledged = new ConcurrentSkipListSet<>();
+    private final Set<Integer> ackedNumbers = new ConcurrentSkipListSet<>();
     private final Set<String> failures = new ConcurrentSkipListSet<>();
     private final AtomicInteger failed = new AtomicInteger();
-    private int sent;
+    private int sentCount;
     private long startedNanos;
 
     public static void main(String[] args) {
@@ -87,7 +87,7 @@ public final class Catchup implements Callable<Integer> {
     public Integer call() throws Exception {
         Map<String, String> settings = new HashMap<>(Map.of("ARGOSY_TOPIC_QUEUES", "1"));
         if (trimmed) {
-            settings.put("ARGOSY_RAFT_MAX_BYTES", (int) (logMib / TRIM_SHARE) + "MiB");
+            settings.put("ARGOSY_RAFT_MAX_BYTES", (int) (logMib / TRIM_THRESHOLD) + "MiB");
             // Retention deletes only whole segments. Keep segments small, or the log would fill up before one can be
             // deleted.
             settings.put("ARGOSY_RAFT_SEGMENT_SIZE", Math.max(1, Math.min(SEGMENT_MIB_MAX, logMib / 32)) + "MiB");
@@ -100,7 +100,7 @@ public final class Catchup implements Callable<Integer> {
                             .endpoints(cluster.endpoints())
                             .build();
                     Producer producer = client.producer().build()) {
-                fill(cluster, producer);
+                fillLog(cluster, producer);
                 ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
                 try {
                     var unused = pace.scheduleAtFixedRate(
@@ -117,7 +117,7 @@ public final class Catchup implements Callable<Integer> {
         return good ? 0 : 1;
     }
 
-    private void fill(ProcessCluster cluster, Producer producer) throws Exception {
+    private void fillLog(ProcessCluster cluster, Producer producer) throws Exception {
         byte[] body = "x".repeat(bodyBytes).getBytes(StandardCharsets.UTF_8);
         int leader = cluster.leader().orElseThrow();
         long wantedBytes = (long) logMib << 20;
@@ -126,7 +126,7 @@ public final class Catchup implements Callable<Integer> {
         List<CompletableFuture<?>> inFlight = new ArrayList<>();
         while (bytes < wantedBytes || (trimmed && !cluster.log(leader).contains("trimmed the log"))) {
             for (int i = 0; i < 256; i++) {
-                inFlight.add(producer.sendAsync(Message.of(FILL, body)));
+                inFlight.add(producer.sendAsync(Message.of(FILL_TOPIC, body)));
                 bytes += bodyBytes;
             }
             CompletableFuture.allOf(inFlight.toArray(CompletableFuture[]::new)).join();
@@ -141,13 +141,13 @@ public final class Catchup implements Callable<Integer> {
     }
 
     private void send(Producer producer) {
-        int number = sent++;
+        int number = sentCount++;
         var unused = producer.sendAsync(
-                        Message.of(LOAD, Integer.toString(number).getBytes(StandardCharsets.UTF_8)))
+                        Message.of(LOAD_TOPIC, Integer.toString(number).getBytes(StandardCharsets.UTF_8)))
                 .whenComplete((receipt, failure) -> {
                     if (failure == null) {
                         acknowledgements.record(System.nanoTime());
-                        acknowledged.add(number);
+                        ackedNumbers.add(number);
                     } else {
                         failed.incrementAndGet();
                         failures.add(String.valueOf(failure.getMessage()));
@@ -156,9 +156,9 @@ public final class Catchup implements Callable<Integer> {
     }
 
     private void replaceReplicas(ProcessCluster cluster) throws Exception {
-        step(cluster, "load without faults", () -> PollingWaiter.pause(SETTLE.toMillis()));
+        runStep(cluster, "load without faults", () -> PollingWaiter.pause(SETTLE_TIME.toMillis()));
         int wiped = cluster.leader().orElseThrow() % REPLICAS + 1;
-        step(cluster, "replica " + wiped + " is killed, wiped and restarted as a non-member", () -> {
+        runStep(cluster, "replica " + wiped + " is killed, wiped and restarted as a non-member", () -> {
             cluster.kill(wiped);
             cluster.wipe(wiped);
             cluster.restart(wiped);
@@ -166,21 +166,21 @@ public final class Catchup implements Callable<Integer> {
                 throw new IllegalStateException("replica " + wiped + " does not report that it is not a member");
             }
         });
-        step(cluster, "replica 4 replaces it", () -> cluster.replace(wiped, 4));
-        step(cluster, "it becomes the leader, which requires a complete log", () -> transfer(cluster, 4));
-        step(cluster, "replica 5 is added", () -> cluster.add(5));
-        step(cluster, "replica 6 is added", () -> cluster.add(6));
+        runStep(cluster, "replica 4 replaces it", () -> cluster.replace(wiped, 4));
+        runStep(cluster, "it becomes the leader, which requires a complete log", () -> transferLeadership(cluster, 4));
+        runStep(cluster, "replica 5 is added", () -> cluster.add(5));
+        runStep(cluster, "replica 6 is added", () -> cluster.add(6));
         int leader = wiped % REPLICAS + 1;
-        step(cluster, "replica " + leader + " is the leader again", () -> transfer(cluster, leader));
-        step(cluster, "the leader, replica " + leader + ", is removed", () -> removeReplica(cluster, leader));
+        runStep(cluster, "replica " + leader + " is the leader again", () -> transferLeadership(cluster, leader));
+        runStep(cluster, "the leader, replica " + leader + ", is removed", () -> removeReplica(cluster, leader));
         int last = leader % REPLICAS + 1;
-        step(
+        runStep(
                 cluster,
                 "replica " + last + " is removed, the last of the three original replicas",
                 () -> removeReplica(cluster, last));
     }
 
-    private static void transfer(ProcessCluster cluster, int to) {
+    private static void transferLeadership(ProcessCluster cluster, int to) {
         if (cluster.leader().orElse(0) != to) {
             cluster.runCli("raft", "transfer", "--to", Integer.toString(to));
         }
@@ -196,7 +196,7 @@ public final class Catchup implements Callable<Integer> {
      * Runs one step of the test and prints the replicas' catch-up progress meanwhile. Afterwards, prints the longest
      * pause in acknowledged sends and the number of failed sends.
      */
-    private void step(ProcessCluster cluster, String what, Runnable step) throws Exception {
+    private void runStep(ProcessCluster cluster, String what, Runnable step) throws Exception {
         print("%s", what);
         long startNanos = System.nanoTime();
         CompletableFuture<Void> running = CompletableFuture.runAsync(step);
@@ -205,7 +205,7 @@ public final class Catchup implements Callable<Integer> {
                 running.get(REPORT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
                 break;
             } catch (TimeoutException e) {
-                cluster.argosyResult("cluster", "status")
+                cluster.cliResult("cluster", "status")
                         .output()
                         .lines()
                         .filter(line -> line.startsWith("!!"))
@@ -213,7 +213,7 @@ public final class Catchup implements Callable<Integer> {
             }
         }
         long doneNanos = System.nanoTime();
-        TimeUnit.NANOSECONDS.sleep(SETTLE.toNanos());
+        TimeUnit.NANOSECONDS.sleep(SETTLE_TIME.toNanos());
         print(
                 "    took %,.1f s; longest write gap %,d ms; %,d sends failed so far",
                 (doneNanos - startNanos) / 1e9,
@@ -225,21 +225,21 @@ public final class Catchup implements Callable<Integer> {
         TreeSet<Integer> stored = new TreeSet<>();
         try (var reader =
                 new RawGrpcClient(cluster.replicaAddress(cluster.leader().orElseThrow()), "catchup-reader")) {
-            reader.readQueue(LOAD, 0)
+            reader.readQueue(LOAD_TOPIC, 0)
                     .forEach(message ->
                             stored.add(Integer.valueOf(message.getBody().toString(StandardCharsets.UTF_8))));
         }
         int from = stored.isEmpty() ? 0 : stored.first();
         // Messages that retention deleted during the test do not count as lost.
         int judgedFrom = from == 0 ? 0 : from + ORDER_SLACK;
-        long lost = acknowledged.stream()
+        long lost = ackedNumbers.stream()
                 .filter(number -> number >= judgedFrom && !stored.contains(number))
                 .count();
         print(
                 "sent %,d, acknowledged %,d, failed %,d, lost %,d of those from %,d on",
-                sent, acknowledged.size(), failed.get(), lost, judgedFrom);
+                sentCount, ackedNumbers.size(), failed.get(), lost, judgedFrom);
         failures.forEach(failure -> print("    failed: %s", failure));
-        return failed.get() == 0 && lost == 0 && !acknowledged.isEmpty();
+        return failed.get() == 0 && lost == 0 && !ackedNumbers.isEmpty();
     }
 
     private void print(String format, Object... arguments) {

@@ -24,14 +24,16 @@ public final class NodeJsScriptRunner {
      * Node.js and npm are installed.
      */
     public static boolean canRun(Path home) {
-        return Files.isDirectory(scripts(home)) && succeeds("node", "--version") && succeeds("npm", "--version");
+        return Files.isDirectory(scripts(home))
+                && commandSucceeds("node", "--version")
+                && commandSucceeds("npm", "--version");
     }
 
     private static Path scripts(Path home) {
         return home.resolve("chaos-tests/src/main/node").toAbsolutePath();
     }
 
-    private static boolean succeeds(String... command) {
+    private static boolean commandSucceeds(String... command) {
         try {
             return new ProcessBuilder(command).start().waitFor() == 0;
         } catch (IOException notInstalled) {
@@ -46,7 +48,7 @@ public final class NodeJsScriptRunner {
      * Returns a script runner, or empty if Node.js is unavailable or {@code scripts/setup-tests.sh} has not installed
      * the RocketMQ Node.js client.
      */
-    public static Optional<NodeJsScriptRunner> installed(Path home) {
+    public static Optional<NodeJsScriptRunner> findInstalled(Path home) {
         Path project = home.resolve("target/tools/node-client").toAbsolutePath();
         return Files.exists(project.resolve("installed")) && canRun(home)
                 ? Optional.of(new NodeJsScriptRunner(scripts(home), project))
@@ -55,8 +57,8 @@ public final class NodeJsScriptRunner {
 
     /** Installs the RocketMQ Node.js client, unless it is already up to date, and returns a script runner. */
     public static NodeJsScriptRunner install(Path home) {
-        succeeds(home.resolve("scripts/setup-tests.sh").toString(), "node-client");
-        return installed(home)
+        commandSucceeds(home.resolve("scripts/setup-tests.sh").toString(), "node-client");
+        return findInstalled(home)
                 .orElseThrow(() -> new IllegalStateException("npm cannot install the RocketMQ Node.js client; see "
                         + home.resolve("target/tools/node-client.log")));
     }

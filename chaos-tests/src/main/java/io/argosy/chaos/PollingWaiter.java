@@ -8,7 +8,7 @@ import java.util.concurrent.locks.LockSupport;
 /** Polls a condition until it holds or a timeout expires. */
 public final class PollingWaiter {
 
-    private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final long POLL_MILLIS = 50;
 
     private PollingWaiter() {}
@@ -19,8 +19,8 @@ public final class PollingWaiter {
      * @throws IllegalStateException if the condition does not hold within 90 seconds
      */
     public static void await(String what, Callable<Boolean> condition) {
-        if (!waitUntil(LIMIT, condition)) {
-            throw new IllegalStateException("waited " + LIMIT.toSeconds() + " s without success: " + what);
+        if (!waitUntil(TIMEOUT, condition)) {
+            throw new IllegalStateException("waited " + TIMEOUT.toSeconds() + " s without success: " + what);
         }
     }
 

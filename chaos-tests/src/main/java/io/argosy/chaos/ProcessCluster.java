@@ -41,10 +41,11 @@ public class ProcessCluster implements AutoCloseable {
 
     private static final long SCRIPT_SECONDS_MAX = 120;
 
-    private static final Pattern COMMITTED =
+    private static final Pattern COMMIT_INDEX_METRIC =
             Pattern.compile("^argosy_raft_commit_index(?:\\{[^}]*\\})? (\\S+)$", Pattern.MULTILINE);
 
-    private static final Pattern TERM = Pattern.compile("^argosy_raft_term(?:\\{[^}]*\\})? (\\S+)$", Pattern.MULTILINE);
+    private static final Pattern TERM_METRIC =
+            Pattern.compile("^argosy_raft_term(?:\\{[^}]*\\})? (\\S+)$", Pattern.MULTILINE);
 
     private static final Pattern LEADER_METRIC =
             Pattern.compile("^argosy_raft_leader(\\{[^}]*\\})? 1(\\.0)?$", Pattern.MULTILINE);
@@ -86,8 +87,8 @@ public class ProcessCluster implements AutoCloseable {
         return new ProcessCluster(home, directory.resolve(name), replicaPort(nodes), nodes, environment);
     }
 
-    /** Returns the scripts directory: {@code scripts} in a checkout, {@code bin} in a distribution. */
-    private Path scripts() {
+    /** Returns the scripts directory: {@code scriptsDirectory} in a checkout, {@code bin} in a distribution. */
+    private Path scriptsDirectory() {
         Path inSources = home.resolve("scripts");
         return Files.isDirectory(inSources) ? inSources : home.resolve("bin");
     }
@@ -118,65 +119,65 @@ public class ProcessCluster implements AutoCloseable {
     }
 
     public void start() {
-        script("start", "--nodes", Integer.toString(nodes));
+        runScript("start", "--nodes", Integer.toString(nodes));
     }
 
     public void stop() {
-        script("stop");
+        runScript("stop");
     }
 
     /** Deletes the data of a stopped cluster. */
     public void wipe() {
-        script("wipe");
+        runScript("wipe");
     }
 
     /** Deletes the data of a stopped replica. */
     public void wipe(int replica) {
-        script("wipe", Integer.toString(replica));
+        runScript("wipe", Integer.toString(replica));
     }
 
     /** Starts a new replica and makes it a voter of the Raft group. */
     public void add(int replica) {
-        script("add", Integer.toString(replica));
+        runScript("add", Integer.toString(replica));
     }
 
     /** Removes a replica from the Raft group and stops it. */
     public void remove(int replica) {
-        script("remove", Integer.toString(replica));
+        runScript("remove", Integer.toString(replica));
     }
 
     /** Replaces a replica, which may be down, with a new replica. */
     public void replace(int replica, int with) {
-        script("replace", Integer.toString(replica), Integer.toString(with));
+        runScript("replace", Integer.toString(replica), Integer.toString(with));
     }
 
     /** Kills a replica with SIGKILL. */
     public void kill(int replica) {
-        script("kill", Integer.toString(replica));
+        runScript("kill", Integer.toString(replica));
     }
 
     /** Kills all name servers with SIGKILL. */
     public void killNameServers() {
-        script("kill", "namesrv");
+        runScript("kill", "namesrv");
     }
 
     /** Suspends a replica with SIGSTOP. */
     public void pause(int replica) {
-        script("pause", Integer.toString(replica));
+        runScript("pause", Integer.toString(replica));
     }
 
     /** Resumes a suspended replica with SIGCONT. */
     public void resume(int replica) {
-        script("resume", Integer.toString(replica));
+        runScript("resume", Integer.toString(replica));
     }
 
     /** Starts a replica, stopping it first if it is running, and waits until it is ready. */
     public void restart(int replica) {
-        script("restart", Integer.toString(replica));
+        runScript("restart", Integer.toString(replica));
     }
 
     public void restartNameServers() {
-        script("restart", "namesrv");
+        runScript("restart", "namesrv");
     }
 
     /** Returns the ID of the current leader, or empty if there is no leader. */
@@ -190,15 +191,15 @@ public class ProcessCluster implements AutoCloseable {
      * started.
      */
     public boolean isReady(int replica) {
-        return isOk(replica, "/readyz");
+        return returnsHttpOk(replica, "/readyz");
     }
 
     /** Returns whether a replica responds to the liveness probe. */
     public boolean isAlive(int replica) {
-        return isOk(replica, "/livez");
+        return returnsHttpOk(replica, "/livez");
     }
 
-    private boolean isOk(int replica, String path) {
+    private boolean returnsHttpOk(int replica, String path) {
         return httpGet(replica, path).map(HttpResponse::statusCode).orElse(0) == 200;
     }
 
@@ -212,12 +213,12 @@ public class ProcessCluster implements AutoCloseable {
 
     /** Returns a replica's commit index, or 0 if the replica does not respond. */
     public long commitIndex(int replica) {
-        return number(replica, COMMITTED);
+        return number(replica, COMMIT_INDEX_METRIC);
     }
 
     /** Returns a replica's current term, or 0 if the replica does not respond. */
     public long term(int replica) {
-        return number(replica, TERM);
+        return number(replica, TERM_METRIC);
     }
 
     private long number(int replica, Pattern metric) {
@@ -255,7 +256,7 @@ public class ProcessCluster implements AutoCloseable {
         CommandLine line = ArgosyMain.commandLineFor(arguments);
         ResolvedSubcommand called = ResolvedSubcommand.of(line, List.of(arguments));
         boolean needsTimeout =
-                called.talksToCluster() && Arrays.stream(arguments).noneMatch(each -> each.startsWith("--timeout"));
+                called.connectsToCluster() && Arrays.stream(arguments).noneMatch(each -> each.startsWith("--timeout"));
         String[] words = needsTimeout
                 ? called.withOptions(List.of("--timeout=" + REQUEST_TIMEOUT.toSeconds() + "s"))
                 : arguments;
@@ -281,7 +282,7 @@ public class ProcessCluster implements AutoCloseable {
     }
 
     /** Runs a CLI command in this process, because a new JVM for each command costs seconds. */
-    public ScriptResult argosyResult(String... arguments) {
+    public ScriptResult cliResult(String... arguments) {
         return execute(ArgosyMain.commandLineFor(arguments), arguments);
     }
 
@@ -291,7 +292,7 @@ public class ProcessCluster implements AutoCloseable {
                 List.of("--endpoints=" + endpoints(), "--secret-file=" + directory.resolve("cluster.secret"));
         StringWriter output = new StringWriter();
         PrintWriter both = new PrintWriter(output, true);
-        String[] words = called.talksToCluster() ? called.withOptions(where) : arguments;
+        String[] words = called.connectsToCluster() ? called.withOptions(where) : arguments;
         int exitCode = CompletableFuture.supplyAsync(
                         () -> line.setOut(both).setErr(both).execute(words),
                         task -> DaemonThreads.named("argosy-command")
@@ -320,14 +321,14 @@ public class ProcessCluster implements AutoCloseable {
     }
 
     /** Runs {@code cluster.sh} with the given arguments and returns its output. */
-    public String script(String... arguments) {
+    public String runScript(String... arguments) {
         return requireSuccess("cluster.sh", arguments, scriptResult(arguments));
     }
 
-    /** Like {@link #script}, but does not throw on a nonzero exit code. */
+    /** Like {@link #runScript}, but does not throw on a nonzero exit code. */
     public ScriptResult scriptResult(String... arguments) {
         List<String> command = new ArrayList<>();
-        command.add(scripts().resolve("cluster.sh").toString());
+        command.add(scriptsDirectory().resolve("cluster.sh").toString());
         command.addAll(Arrays.asList(arguments));
         command.addAll(List.of("--dir", directory.toString()));
         if (basePort != 0) {

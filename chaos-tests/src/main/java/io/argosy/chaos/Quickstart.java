@@ -51,7 +51,7 @@ public final class Quickstart implements Callable<Integer> {
     @Option(names = "--messages", defaultValue = "10000")
     private int messages;
 
-    private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
+    private final Set<String> ackedMessages = ConcurrentHashMap.newKeySet();
     private final AtomicInteger failed = new AtomicInteger();
     private final AtomicInteger completedSends = new AtomicInteger();
     private final AckTimestampRecorder acks = new AckTimestampRecorder();
@@ -101,7 +101,7 @@ public final class Quickstart implements Callable<Integer> {
 
         Set<String> received = receive(client, run);
         long lost =
-                acknowledged.stream().filter(body -> !received.contains(body)).count();
+                ackedMessages.stream().filter(body -> !received.contains(body)).count();
 
         System.out.println();
         print("  leader before / after the kill     replica %d / replica %d", leaderBefore, leaderAfter);
@@ -109,7 +109,7 @@ public final class Quickstart implements Callable<Integer> {
                 "  longest gap in acknowledgements    %,d ms",
                 TimeUnit.NANOSECONDS.toMillis(acks.longestGapNanos(killNanos, sentNanos)));
         print("  sent                               %,d", messages);
-        print("  acknowledged                       %,d", acknowledged.size());
+        print("  acknowledged                       %,d", ackedMessages.size());
         print("  failed                             %,d", failed.get());
         print("  received                           %,d", received.size());
         print("  received more than once            %,d", duplicates);
@@ -124,7 +124,7 @@ public final class Quickstart implements Callable<Integer> {
             try {
                 producer.send(RocketMqClientFactory.message(TOPIC, body));
                 acks.record(System.nanoTime());
-                acknowledged.add(body);
+                ackedMessages.add(body);
             } catch (ClientException | RuntimeException e) {
                 failed.incrementAndGet();
                 print("    send failed: %s", e);
@@ -153,7 +153,7 @@ public final class Quickstart implements Callable<Integer> {
         long deadline = System.nanoTime() + RECEIVE_WAIT_MAX.toNanos();
         try (SimpleConsumer consumer = client.simpleConsumer("quickstart-" + run, TOPIC, Duration.ofSeconds(5))) {
             int shown = 0;
-            while (!received.containsAll(acknowledged) && System.nanoTime() - deadline < 0) {
+            while (!received.containsAll(ackedMessages) && System.nanoTime() - deadline < 0) {
                 List<CompletableFuture<Void>> confirmed = new ArrayList<>();
                 for (MessageView view : consumer.receive(32, Duration.ofSeconds(30))) {
                     String body = StandardCharsets.UTF_8.decode(view.getBody()).toString();
@@ -166,7 +166,7 @@ public final class Quickstart implements Callable<Integer> {
                 confirmed.forEach(CompletableFuture::join);
                 if (received.size() / 2500 > shown) {
                     shown = received.size() / 2500;
-                    print("    received %,d of %,d", received.size(), acknowledged.size());
+                    print("    received %,d of %,d", received.size(), ackedMessages.size());
                 }
             }
         }

@@ -36,7 +36,7 @@ public final class ReplicaAdminConnections implements AutoCloseable {
     }
 
     /** Returns an admin stub for the replica. The stub has a deadline, so use it for one request only. */
-    public AdminBlockingStub of(ProcessCluster cluster, int replica) {
+    public AdminBlockingStub stubOf(ProcessCluster cluster, int replica) {
         return AdminGrpc.newBlockingStub(connect(cluster, replica)).withDeadlineAfter(TIMEOUT.toSeconds(), SECONDS);
     }
 

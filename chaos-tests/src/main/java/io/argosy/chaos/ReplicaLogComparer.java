@@ -15,21 +15,21 @@ import java.util.stream.Stream;
 /** Compares the logs of all replicas of a stopped cluster, entry by entry. */
 public final class ReplicaLogComparer {
 
-    public static final String EQUAL = "equal logs";
+    public static final String EQUAL_LOGS = "equal logs";
 
     private ReplicaLogComparer() {}
 
     /** The term and checksum of every entry in one replica's log, in 8 bytes per entry. */
     private static final class LogDigest {
-        private long first = -1;
+        private long firstIndex = -1;
         private int count;
         private long[] entries = new long[1024];
 
         private void add(LogEntry entry) {
-            if (first < 0) {
-                first = entry.index();
+            if (firstIndex < 0) {
+                firstIndex = entry.index();
             }
-            int at = (int) (entry.index() - first);
+            int at = (int) (entry.index() - firstIndex);
             if (at >= entries.length) {
                 entries = Arrays.copyOf(entries, 2 * at);
             }
@@ -38,63 +38,64 @@ public final class ReplicaLogComparer {
         }
 
         private void truncate(long fromIndex) {
-            count = (int) Math.max(0, Math.min(count, fromIndex - first));
+            count = (int) Math.max(0, Math.min(count, fromIndex - firstIndex));
         }
 
-        private long last() {
-            return first + count - 1;
+        private long lastIndex() {
+            return firstIndex + count - 1;
         }
 
-        private long at(long index) {
-            return entries[(int) (index - first)];
+        private long digestAt(long index) {
+            return entries[(int) (index - firstIndex)];
         }
 
         private String text(long index) {
-            long entry = at(index);
+            long entry = digestAt(index);
             return String.format(Locale.ROOT, "term %d, crc %08x", entry >>> 32, (int) entry);
         }
     }
 
     /**
-     * Compares the Raft logs of the replicas with which the cluster was created. Returns {@link #EQUAL} followed by the
+     * Compares the Raft logs of the replicas with which the cluster was created. Returns {@link #EQUAL_LOGS} followed by the
      * compared index range, or a description of the first difference.
      */
-    static String of(ProcessCluster cluster) {
-        return of(cluster, IntStream.rangeClosed(1, cluster.nodes()).boxed().toList(), 0);
+    static String compare(ProcessCluster cluster) {
+        return compare(
+                cluster, IntStream.rangeClosed(1, cluster.nodes()).boxed().toList(), 0);
     }
 
     /**
      * Compares the Raft logs of the given replicas, and checks that each log reaches the index {@code committed}.
-     * Returns a text that starts with {@link #EQUAL}, or a description of the first problem.
+     * Returns a text that starts with {@link #EQUAL_LOGS}, or a description of the first problem.
      */
-    public static String of(ProcessCluster cluster, List<Integer> replicas, long committed) {
+    public static String compare(ProcessCluster cluster, List<Integer> replicas, long committed) {
         List<LogDigest> logs =
                 replicas.stream().map(replica -> read(cluster, replica)).toList();
         for (int i = 0; i < logs.size(); i++) {
-            if (logs.get(i).last() < committed) {
+            if (logs.get(i).lastIndex() < committed) {
                 return "INCOMPLETE: replica " + replicas.get(i) + " ends at index "
-                        + logs.get(i).last() + ", and " + committed + " was committed";
+                        + logs.get(i).lastIndex() + ", and " + committed + " was committed";
             }
         }
-        long end = logs.stream().mapToLong(LogDigest::last).min().orElseThrow();
+        long end = logs.stream().mapToLong(LogDigest::lastIndex).min().orElseThrow();
         // Each replica trims its log independently, so the logs can start at different indexes.
-        long begin = logs.stream().mapToLong(log -> log.first).max().orElseThrow();
+        long begin = logs.stream().mapToLong(log -> log.firstIndex).max().orElseThrow();
         for (long index = begin; index <= end; index++) {
             for (int i = 1; i < logs.size(); i++) {
-                if (logs.get(i).at(index) != logs.get(0).at(index)) {
+                if (logs.get(i).digestAt(index) != logs.get(0).digestAt(index)) {
                     return "DIFFERENT at index " + index + ": replica " + replicas.get(0) + " holds "
                             + logs.get(0).text(index) + ", replica " + replicas.get(i) + " holds "
                             + logs.get(i).text(index);
                 }
             }
         }
-        return EQUAL + " on " + logs.size() + " replicas, " + Math.max(0, end - begin + 1) + " entries up to index "
-                + end;
+        return EQUAL_LOGS + " on " + logs.size() + " replicas, " + Math.max(0, end - begin + 1)
+                + " entries up to index " + end;
     }
 
     /** Returns the last log index of a stopped replica. */
     static long lastIndex(ProcessCluster cluster, int replica) {
-        return read(cluster, replica).last();
+        return read(cluster, replica).lastIndex();
     }
 
     private static LogDigest read(ProcessCluster cluster, int replica) {

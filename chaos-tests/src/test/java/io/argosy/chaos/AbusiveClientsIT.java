@@ -1,7 +1,7 @@
 package io.argosy.chaos;
 
-import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT;
-import static io.argosy.server.remoting.RemotingSocket.SEND;
+import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT_CODE;
+import static io.argosy.server.remoting.RemotingSocket.SEND_CODE;
 import static io.argosy.server.remoting.RemotingSocket.sendFields;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -72,11 +72,11 @@ class AbusiveClientsIT {
 
     private static final int UNKNOWN_REQUEST = 9999;
 
-    private static final int DONE = 0;
-    private static final int BUSY = 2;
-    private static final int UNSUPPORTED = 3;
-    private static final int ILLEGAL = 13;
-    private static final int UNAVAILABLE = 14;
+    private static final int SUCCESS_CODE = 0;
+    private static final int BUSY_CODE = 2;
+    private static final int UNSUPPORTED_CODE = 3;
+    private static final int ILLEGAL_MESSAGE_CODE = 13;
+    private static final int UNAVAILABLE_CODE = 14;
     private static final int NO_PERMISSION = 16;
 
     @AutoClose
@@ -87,7 +87,7 @@ class AbusiveClientsIT {
 
     private int leader;
     private final AtomicInteger stalledStreams = new AtomicInteger();
-    private final List<AutoCloseable> open = new ArrayList<>();
+    private final List<AutoCloseable> closeables = new ArrayList<>();
 
     @BeforeAll
     static void startCluster() throws IOException {
@@ -119,13 +119,14 @@ class AbusiveClientsIT {
                         .accessKey("shop", shopSecret)
                         .build();
                 Producer producer = client.producer().build()) {
-            Send byRemoting = bytes -> remoting.call(SEND, sendFields("shop"), ByteString.copyFrom(new byte[bytes]))
-                    .code();
+            Send byRemoting =
+                    bytes -> remoting.call(SEND_CODE, sendFields("shop"), ByteString.copyFrom(new byte[bytes]))
+                            .code();
             Send byStream = bytes -> {
                 producer.send(Message.builder("shop", new byte[bytes]).build());
-                return DONE;
+                return SUCCESS_CODE;
             };
-            await().atMost(TIMEOUT).until(() -> byRemoting.of(1) == DONE && byStream.of(1) == DONE);
+            await().atMost(TIMEOUT).until(() -> byRemoting.send(1) == SUCCESS_CODE && byStream.send(1) == SUCCESS_CODE);
             Future<Responses> remotingSends = threads.submit(() -> sendUntil(over, byRemoting));
             Future<Responses> streamSends = threads.submit(() -> sendUntil(over, byStream));
 
@@ -138,7 +139,7 @@ class AbusiveClientsIT {
             sendExpandingFrames();
             try (RemotingSocket consumer = new RemotingSocket(cluster.replicaPort(leader), "shop", shopSecret)) {
                 String heartbeat = "{\"clientID\":\"shop\",\"producerDataSet\":[{\"groupName\":\"p\"}]}";
-                assertThat(consumer.call(HEARTBEAT, Map.of(), heartbeat).remark())
+                assertThat(consumer.call(HEARTBEAT_CODE, Map.of(), heartbeat).remark())
                         .isEmpty();
             }
             long acceptedBytes = unreadRequests.get();
@@ -148,15 +149,15 @@ class AbusiveClientsIT {
             System.out.println(
                     "FIGURE a remoting client that never reads was cut off after " + acceptedBytes + " body bytes");
             assertThat(remotingSends.get().print("remoting sends of the other user"))
-                    .containsOnlyKeys(DONE);
+                    .containsOnlyKeys(SUCCESS_CODE);
             assertThat(streamSends.get().print("Java client sends of the other user"))
-                    .containsOnlyKeys(DONE);
+                    .containsOnlyKeys(SUCCESS_CODE);
             assertThat(cluster.isAlive(leader)).isTrue();
             assertThat(cluster.log(leader)).doesNotContain("OutOfMemoryError", "OutOfDirectMemoryError");
         } finally {
             over.set(true);
             threads.shutdownNow();
-            for (AutoCloseable connection : open) {
+            for (AutoCloseable connection : closeables) {
                 connection.close();
             }
         }
@@ -164,14 +165,14 @@ class AbusiveClientsIT {
 
     /** Sends one message of the given size and returns the response code. */
     private interface Send {
-        int of(int bodyBytes) throws Exception;
+        int send(int bodyBytes) throws Exception;
     }
 
     private static Responses sendUntil(AtomicBoolean over, Send send) throws Exception {
         Responses responses = new Responses();
         for (int i = 0; !over.get(); i++) {
             int bodyBytes = i % 50 == 0 ? 200_000 : 100;
-            responses.add(() -> send.of(bodyBytes));
+            responses.add(() -> send.send(bodyBytes));
         }
         return responses;
     }
@@ -185,23 +186,23 @@ class AbusiveClientsIT {
         try (StalledStreams stalled = new StalledStreams(cluster.replicaPort(leader))) {
             stalled.acceptResponses();
             while (!over.get()) {
-                waves.add(() -> openWave(stalled));
+                waves.add(() -> openStalledStreams(stalled));
             }
-            await().atMost(TIMEOUT).until(() -> stalled.ended() == stalledStreams.get());
+            await().atMost(TIMEOUT).until(() -> stalled.endedStreams() == stalledStreams.get());
         }
         waves.print("waves of " + STALLED_STREAMS + " stalled anonymous streams");
         return stalledStreams.get();
     }
 
-    private int openWave(StalledStreams stalled) throws IOException {
+    private int openStalledStreams(StalledStreams stalled) throws IOException {
         int[] announcedBytes = {60_000, 65_533, 4_000_000};
         for (int i = 0; i < STALLED_STREAMS; i++) {
-            stalled.open(
+            stalled.openStalledCall(
                     MessagingServiceGrpc.getSendMessageMethod().getFullMethodName(), Map.of(), announcedBytes[i % 3]);
         }
         int opened = stalledStreams.addAndGet(STALLED_STREAMS);
-        await().atMost(TIMEOUT).until(() -> stalled.ended() >= opened - STALLED_AT_ONCE_MAX);
-        return DONE;
+        await().atMost(TIMEOUT).until(() -> stalled.endedStreams() >= opened - STALLED_AT_ONCE_MAX);
+        return SUCCESS_CODE;
     }
 
     /** Sends anonymous requests and reads no response. Returns the bytes that the broker took before it disconnected. */
@@ -223,24 +224,27 @@ class AbusiveClientsIT {
     private void registerGroupsWithLargeFilters() throws Exception {
         String filter = "x".repeat(FILTER_CHARS);
         Responses responses = new Responses();
-        RemotingSocket connection = tenant();
+        RemotingSocket connection = tenantSocket();
         for (int i = 0; i < GROUPS; i++) {
             RemotingSocket current = connection;
             String heartbeat = "{\"clientID\":\"c\",\"consumerDataSet\":[{\"groupName\":\"tenant-" + i
                     + "\",\"subscriptionDataSet\":[{\"topic\":\"tenant\",\"expressionType\":\"SQL92\",\"subString\":\""
                     + filter + "\"}]}]}";
-            if (responses.add(() -> current.call(HEARTBEAT, Map.of(), heartbeat).code()) == DONE) {
-                connection = tenant();
+            if (responses.add(() ->
+                            current.call(HEARTBEAT_CODE, Map.of(), heartbeat).code())
+                    == SUCCESS_CODE) {
+                connection = tenantSocket();
             }
         }
         Map<Integer, Integer> codes = responses.print("heartbeats of new groups with a filter of 250,000 characters");
-        assertThat(codes).containsOnlyKeys(DONE, BUSY);
-        assertThat(codes.get(DONE)).isLessThan(100);
+        assertThat(codes).containsOnlyKeys(SUCCESS_CODE, BUSY_CODE);
+        assertThat(codes.get(SUCCESS_CODE)).isLessThan(100);
     }
 
     /** Without a share, these responses would take 1.2 GB. */
     private void leaveFetchesUnread() throws Exception {
-        assertThat(tenant().call(SEND, sendFields("tenant"), ByteString.copyFrom(new byte[4 * MIB]))
+        assertThat(tenantSocket()
+                        .call(SEND_CODE, sendFields("tenant"), ByteString.copyFrom(new byte[4 * MIB]))
                         .remark())
                 .isEmpty();
         // A fixed window, because gRPC would otherwise enlarge it until it has buffered whole responses.
@@ -248,7 +252,7 @@ class AbusiveClientsIT {
                 .flowControlWindow(MIB)
                 .usePlaintext()
                 .build();
-        open.add(channel::shutdownNow);
+        closeables.add(channel::shutdownNow);
         for (int i = 0; i < UNREAD_FETCHES; i++) {
             ClientCall<FetchRequest, FetchResponse> call =
                     channel.newCall(BulkGrpc.getFetchMethod(), CallOptions.DEFAULT);
@@ -264,24 +268,24 @@ class AbusiveClientsIT {
     private void sendExpandingFrames() throws Exception {
         ByteString inflating = RemotingSocket.compressedZeros(16 * MIB);
         ByteString batch = RemotingSocket.batchOf(200_000);
-        RemotingSocket tenant = tenant();
+        RemotingSocket tenant = tenantSocket();
 
-        assertThat(repeat(2_000, () -> tenant.call(SEND, sendFields("tenant", "sysFlag", "1"), inflating))
+        assertThat(repeat(2_000, () -> tenant.call(SEND_CODE, sendFields("tenant", "sysFlag", "1"), inflating))
                         .print("frames that inflate to 16 MiB")
                         .keySet())
-                .isSubsetOf(ILLEGAL, UNAVAILABLE);
-        assertThat(repeat(100, () -> tenant.call(SEND, sendFields("tenant", "batch", "true"), batch))
+                .isSubsetOf(ILLEGAL_MESSAGE_CODE, UNAVAILABLE_CODE);
+        assertThat(repeat(100, () -> tenant.call(SEND_CODE, sendFields("tenant", "batch", "true"), batch))
                         .print("batches of 200,000 messages"))
-                .containsOnlyKeys(ILLEGAL);
-        assertThat(repeat(500, () -> tenant.call(SEND, sendFields("shop", "sysFlag", "1"), inflating))
+                .containsOnlyKeys(ILLEGAL_MESSAGE_CODE);
+        assertThat(repeat(500, () -> tenant.call(SEND_CODE, sendFields("shop", "sysFlag", "1"), inflating))
                         .print("frames that inflate, without permission"))
                 .containsOnlyKeys(NO_PERMISSION);
         RemotingSocket nameServer =
                 new RemotingSocket(Integer.parseInt(cluster.endpoints().split(":", -1)[1]), "", "");
-        open.add(nameServer);
-        assertThat(repeat(20, () -> nameServer.call(SEND, sendFields("shop", "batch", "true"), batch))
+        closeables.add(nameServer);
+        assertThat(repeat(20, () -> nameServer.call(SEND_CODE, sendFields("shop", "batch", "true"), batch))
                         .print("anonymous batches of 200,000 messages to the name server"))
-                .containsOnlyKeys(UNSUPPORTED);
+                .containsOnlyKeys(UNSUPPORTED_CODE);
 
         long unreadBytes = metric("argosy_fetch_waiting_bytes");
         System.out.println("FIGURE " + UNREAD_FETCHES + " unread Fetch streams hold " + unreadBytes + " bytes");
@@ -297,10 +301,12 @@ class AbusiveClientsIT {
     }
 
     /** The heartbeat lets the broker charge large frames of the connection to the tenant. */
-    private RemotingSocket tenant() throws IOException {
+    private RemotingSocket tenantSocket() throws IOException {
         RemotingSocket connection = new RemotingSocket(cluster.replicaPort(leader), "tenant", tenantSecret);
-        open.add(connection);
-        assertThat(connection.call(HEARTBEAT, Map.of(), "{\"clientID\":\"c\"}").remark())
+        closeables.add(connection);
+        assertThat(connection
+                        .call(HEARTBEAT_CODE, Map.of(), "{\"clientID\":\"c\"}")
+                        .remark())
                 .isEmpty();
         return connection;
     }
@@ -334,14 +340,14 @@ class AbusiveClientsIT {
     /** The codes and response times of one kind of request. */
     private static final class Responses {
 
-        private final Map<Integer, Integer> codes = new TreeMap<>();
+        private final Map<Integer, Integer> countsByCode = new TreeMap<>();
         private final List<Long> nanos = new ArrayList<>();
 
         int add(Callable<Integer> request) throws Exception {
             long startNanos = System.nanoTime();
             int code = request.call();
             nanos.add(System.nanoTime() - startNanos);
-            codes.merge(code, 1, Integer::sum);
+            countsByCode.merge(code, 1, Integer::sum);
             return code;
         }
 
@@ -352,10 +358,10 @@ class AbusiveClientsIT {
                     Locale.ROOT,
                     "FIGURE %s: responses by code %s, median %.1f ms, maximum %.1f ms%n",
                     subject,
-                    codes,
+                    countsByCode,
                     sorted.get(sorted.size() / 2) / 1e6,
                     sorted.get(sorted.size() - 1) / 1e6);
-            return codes;
+            return countsByCode;
         }
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ArchitectureIT {
 
     /** What each module may know of ours, besides itself. */
-    private static final Map<String, List<String>> ALLOWED = Map.ofEntries(
+    private static final Map<String, List<String>> ALLOWED_DEPENDENCIES = Map.ofEntries(
             Map.entry("archive", List.of()),
             Map.entry("proto", List.of()),
             Map.entry("server", List.of("proto", "wire")),
@@ -50,9 +50,10 @@ class ArchitectureIT {
                 "embedded"
             })
     void moduleHasOnlyAllowedDependencies(String module) {
-        String[] forbidden = ALLOWED.keySet().stream()
+        String[] forbidden = ALLOWED_DEPENDENCIES.keySet().stream()
                 .filter(other -> !other.equals(module))
-                .filter(other -> !ALLOWED.getOrDefault(module, List.of()).contains(other))
+                .filter(other ->
+                        !ALLOWED_DEPENDENCIES.getOrDefault(module, List.of()).contains(other))
                 .map(other -> "io.argosy." + other + "..")
                 .toArray(String[]::new);
 

@@ -63,30 +63,30 @@ class ArgosyClientOrderingIT {
     }
 
     /** Works on groups side by side, and sees whether each comes in order. */
-    private final class Steps {
-        private final Map<String, Integer> done = new ConcurrentHashMap<>();
+    private final class OrderChecker {
+        private final Map<String, Integer> lastStepByGroup = new ConcurrentHashMap<>();
         private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
         /** No thread goes on before all have a group. */
-        private final CountDownLatch allBusy = new CountDownLatch(THREADS);
+        private final CountDownLatch allThreadsBusy = new CountDownLatch(THREADS);
 
-        ConsumeResult on(ReceivedMessage message) throws InterruptedException {
+        ConsumeResult onMessage(ReceivedMessage message) throws InterruptedException {
             String group = message.messageGroup().orElseThrow();
             int number = Integer.parseInt(text(message));
             if (!inFlight.add(group)) {
                 problems.add("two work on " + group + " at once");
             }
             try {
-                allBusy.countDown();
-                allBusy.await();
-                int before = done.getOrDefault(group, 0);
+                allThreadsBusy.countDown();
+                allThreadsBusy.await();
+                int before = lastStepByGroup.getOrDefault(group, 0);
                 if (number > before + 1) {
                     problems.add(group + " has " + number + " after " + before);
                 }
                 if (message.deliveryAttempt() == 1 && number == 5 && group.hashCode() % 10 == 0) {
                     return ConsumeResult.FAILURE;
                 }
-                done.put(group, Math.max(before, number));
+                lastStepByGroup.put(group, Math.max(before, number));
                 return ConsumeResult.SUCCESS;
             } finally {
                 inFlight.remove(group);
@@ -94,19 +94,20 @@ class ArgosyClientOrderingIT {
         }
 
         boolean isComplete() {
-            return done.size() == GROUPS && done.values().stream().allMatch(last -> last == MESSAGES_OF_A_GROUP);
+            return lastStepByGroup.size() == GROUPS
+                    && lastStepByGroup.values().stream().allMatch(last -> last == MESSAGES_OF_A_GROUP);
         }
     }
 
     @Test
     void orderingDelaysAndTransactionsSurviveALeaderKill() {
-        Steps steps = new Steps();
+        OrderChecker steps = new OrderChecker();
         Set<String> received = ConcurrentHashMap.newKeySet();
         Map<String, Instant> due = new ConcurrentHashMap<>();
         client.pushConsumer("our-work")
                 .subscribe("our-steps")
                 .concurrency(THREADS)
-                .listener(steps::on)
+                .listener(steps::onMessage)
                 .build();
         client.pushConsumer("our-others")
                 .subscribe("our-reminders")

@@ -41,7 +41,7 @@ class BitFlipIT {
     private static final String FILLER = "-" + "x".repeat(4000);
 
     /** After the header of a file of the log, and within its first entries. */
-    private static final long FIRST_ENTRIES = 20_000;
+    private static final long BIT_FLIP_POSITION = 20_000;
 
     private static TestCluster cluster;
     private int victim;
@@ -74,7 +74,7 @@ class BitFlipIT {
         }
         try (TestCluster stopped = cluster) {
             stopped.stop();
-            assertThat(ReplicaLogComparer.of(stopped)).startsWith(ReplicaLogComparer.EQUAL);
+            assertThat(ReplicaLogComparer.compare(stopped)).startsWith(ReplicaLogComparer.EQUAL_LOGS);
         }
     }
 
@@ -114,7 +114,7 @@ class BitFlipIT {
             }
 
             // Until it is repaired, or another one leads, a read is refused or ends early.
-            await().ignoreException(StatusRuntimeException.class).until(() -> served() == MESSAGES);
+            await().ignoreException(StatusRuntimeException.class).until(() -> servedMessageCount() == MESSAGES);
             JsonNode scrubbed = scrub();
 
             assertThat(scrubbed.get("damaged").asLong()).isGreaterThanOrEqualTo(before + sealed.size());
@@ -130,7 +130,7 @@ class BitFlipIT {
         Path directory = cluster.replicaDirectory(victim);
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             List<Path> log = files(".log");
-            flipByte(log.get(log.size() - 1), FIRST_ENTRIES);
+            flipByte(log.get(log.size() - 1), BIT_FLIP_POSITION);
             flipByte(state("MANIFEST-\\d+"), 9);
             flipByte(state("CURRENT"), 9);
             flipByte(state("OPTIONS-\\d+"), 9);
@@ -156,7 +156,7 @@ class BitFlipIT {
         Path directory = cluster.replicaDirectory(victim);
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             stopVictim();
-            flipByte(files(".log").get(0), FIRST_ENTRIES);
+            flipByte(files(".log").get(0), BIT_FLIP_POSITION);
             flipByte(files(".index").get(0), 50);
             flipByte(directory.resolve("tailmark"), 9);
             flipByte(directory.resolve("membership"), 9);
@@ -165,7 +165,7 @@ class BitFlipIT {
 
             stopVictim();
             List<Path> log = files(".log");
-            flipByte(log.get(log.size() - 1), FIRST_ENTRIES);
+            flipByte(log.get(log.size() - 1), BIT_FLIP_POSITION);
             flipByte(directory.resolve("hardstate"), 9);
             startVictim();
 
@@ -186,7 +186,7 @@ class BitFlipIT {
     }
 
     @Test
-    void tornLastWriteIsCutAndTheReplicaBoots() throws Exception {
+    void tornLastWriteIsTruncatedOnStartup() throws Exception {
         try (SteadyLoad load = new SteadyLoad(cluster, "load")) {
             cluster.kill(victim);
             List<Path> log = files(".log");
@@ -206,7 +206,7 @@ class BitFlipIT {
             stopVictim();
             startVictim();
             flipByte(state("\\d+\\.sst"), 9);
-            cluster.argosyResult("raft", "scrub", "--replica", Integer.toString(victim), "--rate", "1000");
+            cluster.cliResult("raft", "scrub", "--replica", Integer.toString(victim), "--rate", "1000");
             await().until(this::victimIsDown);
             startVictim();
 
@@ -267,7 +267,7 @@ class BitFlipIT {
     }
 
     private JsonNode scrub() throws IOException {
-        ScriptResult scrub = cluster.argosyResult(
+        ScriptResult scrub = cluster.cliResult(
                 "raft", "scrub", "--replica", Integer.toString(victim), "--rate", "1000", "-o", "json");
         assertThat(scrub.exitCode()).as(scrub.output()).isZero();
         // Progress stands before it, for people.
@@ -276,7 +276,7 @@ class BitFlipIT {
     }
 
     private void stopVictim() {
-        cluster.script("stop", Integer.toString(victim));
+        cluster.runScript("stop", Integer.toString(victim));
     }
 
     private void startVictim() {
@@ -285,7 +285,7 @@ class BitFlipIT {
 
     private void awaitHealthy() {
         await().untilAsserted(() -> {
-            ScriptResult status = cluster.argosyResult("cluster", "status", "--timeout", "60s");
+            ScriptResult status = cluster.cliResult("cluster", "status", "--timeout", "60s");
             assertThat(status.output()).doesNotContain("!!");
             assertThat(status.exitCode()).isZero();
         });
@@ -294,13 +294,13 @@ class BitFlipIT {
     private void victimLeadsAndServesWhatWasSent() {
         // Refused if it leads already.
         ScriptResult transfer =
-                cluster.argosyResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(victim));
+                cluster.cliResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(victim));
         assertThat(cluster.leader()).as(transfer.output()).hasValue(victim);
-        assertThat(served()).isEqualTo(MESSAGES);
+        assertThat(servedMessageCount()).isEqualTo(MESSAGES);
     }
 
     /** How many messages the victim serves, each of which must be as it was sent. */
-    private int served() {
+    private int servedMessageCount() {
         List<String> bodies;
         try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(victim), "reader")) {
             bodies = client.readBodies(TOPIC, 0);

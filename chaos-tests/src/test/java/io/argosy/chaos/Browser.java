@@ -40,7 +40,7 @@ final class Browser implements AutoCloseable {
     private final Queue<String> errors = new ConcurrentLinkedQueue<>();
 
     /** Debian's chromium or another one of its family; empty if there is none. */
-    static Optional<Path> program() {
+    static Optional<Path> findExecutable() {
         return Stream.of("chromium", "chromium-browser", "google-chrome", "chrome")
                 .flatMap(name -> Arrays.stream(
                                 System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))

@@ -54,7 +54,7 @@ class ChaosCommandIT {
         assertThat(result.at("/totals/stored").asLong()).isPositive();
         assertThat(result.at("/totals/delivered").asLong()).isPositive();
         assertThat(result.get("anomalies")).isNotEmpty().allMatch(count -> count.asLong() == 0);
-        assertThat(result.get("logs").asText()).startsWith(ReplicaLogComparer.EQUAL);
+        assertThat(result.get("logs").asText()).startsWith(ReplicaLogComparer.EQUAL_LOGS);
         assertThat(directory.resolve("report.html")).isNotEmptyFile();
         RunDirectoryCleaner.delete(directory);
     }

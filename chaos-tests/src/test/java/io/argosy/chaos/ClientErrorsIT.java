@@ -72,10 +72,10 @@ class ClientErrorsIT {
             new Case("Send without the publish permission", "reader", SECRET, "send", "foreign");
 
     /** They take the one connection of their user at each replica. */
-    private static final List<Producer> holders = new ArrayList<>();
+    private static final List<Producer> connectionHolders = new ArrayList<>();
 
     @BeforeAll
-    static void switchOn(TestCluster shared, @TempDir Path directory) throws Exception {
+    static void enableAccessControl(TestCluster shared, @TempDir Path directory) throws Exception {
         cluster = shared;
         String secret = Files.writeString(directory.resolve("secret"), SECRET).toString();
         cluster.runCli("topic", "create", TOPIC);
@@ -96,7 +96,7 @@ class ClientErrorsIT {
 
     private static void holdConnectionTo(int replica) throws ClientException {
         try {
-            holders.add(TestCluster.grpcClient(cluster.replicaAddress(replica), false, "narrow", SECRET)
+            connectionHolders.add(TestCluster.grpcClient(cluster.replicaAddress(replica), false, "narrow", SECRET)
                     .producer(TOPIC));
         } catch (IllegalStateException heldAlready) {
             // A producer also connects to one address of its route.
@@ -105,9 +105,9 @@ class ClientErrorsIT {
     }
 
     @AfterAll
-    static void switchOff() throws IOException {
+    static void disableAccessControl() throws IOException {
         cluster.runCli("cluster", "access", "off");
-        for (Producer holder : holders) {
+        for (Producer holder : connectionHolders) {
             holder.close();
         }
     }
@@ -127,7 +127,7 @@ class ClientErrorsIT {
     /** Tries the peer, admin and metrics ports of a replica, and the name server's registration and metrics ports. */
     @ParameterizedTest
     @ValueSource(strings = {"plaintext", "tls", "unverified tls"})
-    void argosyClientAtAnotherPortIsToldToUseTheClientPort(String transport) {
+    void wrongPortErrorDirectsTheArgosyClientToTheClientPort(String transport) {
         SoftAssertions softly = new SoftAssertions();
         for (int offset : List.of(11, 12, 13, 1, 2)) {
             String address = "127.0.0.1:" + (cluster.replicaPort(0) + offset);

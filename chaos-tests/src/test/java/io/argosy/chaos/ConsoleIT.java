@@ -40,21 +40,21 @@ class ConsoleIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     /** A name as long as it may be; nothing of it may be lost on a page. */
-    private static final String LONG = "long-" + "x".repeat(118) + "-end";
+    private static final String LONG_NAME = "long-" + "x".repeat(118) + "-end";
 
-    private static final String LONG_GROUP = LONG.substring(7);
+    private static final String LONG_GROUP = LONG_NAME.substring(7);
 
-    private static final String MARKUP = "<img src=x onerror=\"window.pwned=1\">'\"";
+    private static final String XSS_PAYLOAD = "<img src=x onerror=\"window.pwned=1\">'\"";
     private static final String RIGHT_TO_LEFT = "\u202eevil\u202c \u0645\u0631\u062d\u0628\u0627";
 
     /** As a proxy passes it on. */
-    private static final String PATH = "/tools/argosy/";
+    private static final String PROXY_PATH = "/tools/argosy/";
 
     /** Hardly that of the machine, and off by three quarters of an hour. */
     private static final ZoneId ZONE = ZoneId.of("Asia/Kathmandu");
 
     /** Names that are copied as something else, and cells that hide each other or lie outside of their table. */
-    private static final String BADLY_SHOWN = """
+    private static final String LAYOUT_CHECK_SCRIPT = """
             [...[...document.querySelectorAll('main .name')].filter(name => {
               getSelection().selectAllChildren(name);
               return name.offsetWidth && String(getSelection()).trim() !== name.textContent.trim();
@@ -63,12 +63,12 @@ class ConsoleIT {
             """;
 
     /** The text of a page without commands, what they printed, and what users wrote. */
-    private static final String OWN_WORDS = """
+    private static final String UI_TEXT_SCRIPT = """
             (page => { page.querySelectorAll('code, pre, bdi, .name, .pairs dd').forEach(node => node.remove()); return page.textContent; })(
               document.querySelector('main').cloneNode(true)).replace(/argosy [ -~]*/g, '')
             """;
 
-    private static final String ENGLISH = "[A-Za-z]{2,} [a-z]{2,}";
+    private static final String ENGLISH_REGEX = "[A-Za-z]{2,} [a-z]{2,}";
 
     private static TestCluster cluster;
     private static Path directory;
@@ -78,14 +78,14 @@ class ConsoleIT {
 
     @BeforeAll
     static void start(TestCluster shared) throws Exception {
-        Optional<Path> program = Browser.program();
+        Optional<Path> program = Browser.findExecutable();
         assumeTrue(
                 program.isPresent(),
                 "SKIPPED: there is no chromium (Debian: apt-get install chromium), so the console's pages are not tested");
         cluster = shared;
         directory = Path.of(TestCluster.requiredProperty("argosy.work")).resolve("console");
         Files.createDirectories(directory);
-        fill();
+        createTestData();
         ProcessBuilder builder = new ProcessBuilder(
                         Path.of(TestCluster.requiredProperty("argosy.home"), "scripts", "argosy")
                                 .toString(),
@@ -106,7 +106,7 @@ class ConsoleIT {
         address = Optional.ofNullable(said.readLine())
                 .orElseThrow()
                 .replaceFirst(".* (http\\S+)", "$1")
-                .replace("/?", PATH + "?");
+                .replace("/?", PROXY_PATH + "?");
         browser = new Browser(program.orElseThrow(), directory.resolve("browser"));
         browser.setViewport(1280, 900, false);
         browser.setTimeZone(ZONE.getId());
@@ -115,15 +115,15 @@ class ConsoleIT {
     }
 
     /** Something on each page, with names and texts that are hard to show. */
-    private static void fill() throws IOException {
+    private static void createTestData() throws IOException {
         cluster.retryCli(TIMEOUT, "topic", "create", "--queues", "1", "--", "-looks");
-        cluster.runCli("topic", "create", "--queues", "2", LONG);
+        cluster.runCli("topic", "create", "--queues", "2", LONG_NAME);
         cluster.runCli("group", "create", "--attempts", "1", "--", "-reads");
         cluster.runCli("produce", "-m", "first", "--", "-looks");
         cluster.runCli("consume", "--group=-reads", "--count", "1", "--", "-looks");
-        cluster.runCli("produce", "-k", MARKUP, "-m", MARKUP + "\n" + RIGHT_TO_LEFT, "--", "-looks");
+        cluster.runCli("produce", "-k", XSS_PAYLOAD, "-m", XSS_PAYLOAD + "\n" + RIGHT_TO_LEFT, "--", "-looks");
         cluster.runCli("produce", "looks", "-m", "later", "--after", "1h");
-        cluster.runCli("consume", LONG, "--group", LONG_GROUP, "--until-end");
+        cluster.runCli("consume", LONG_NAME, "--group", LONG_GROUP, "--until-end");
         cluster.runCli("dlq", "move", "--", "-reads", "-looks", "0", "1");
     }
 
@@ -144,17 +144,17 @@ class ConsoleIT {
 
     private static List<String> pages() throws IOException {
         JsonNode found = new ObjectMapper()
-                .readTree(cluster.runCli("message", "query", "--key=" + MARKUP, "-o", "json", "--", "-looks"));
+                .readTree(cluster.runCli("message", "query", "--key=" + XSS_PAYLOAD, "-o", "json", "--", "-looks"));
         return List.of(
                 "",
                 "topics",
                 "topics/-looks",
-                "topics/" + LONG,
+                "topics/" + LONG_NAME,
                 "groups",
                 "groups/-reads",
                 "groups/" + LONG_GROUP + "?hours=24",
                 "messages?topic=-looks",
-                "messages?key=" + URLEncoder.encode(MARKUP, StandardCharsets.UTF_8),
+                "messages?key=" + URLEncoder.encode(XSS_PAYLOAD, StandardCharsets.UTF_8),
                 "messages/" + found.at("/items/0/messageId").asText(),
                 "messages/nothing",
                 "dead",
@@ -169,7 +169,7 @@ class ConsoleIT {
     }
 
     /** Shows the page, and returns its text once the cluster's answer is there. */
-    private static String show(String page) throws Exception {
+    private static String openPage(String page) throws Exception {
         browser.evaluate("location.hash = '#/" + page + "'; document.querySelector('main').replaceChildren()");
         browser.await("!!document.querySelector('main .sentence') && !document.querySelector('main [aria-busy]')");
         return browser.evaluate("document.querySelector('main').innerText");
@@ -177,10 +177,10 @@ class ConsoleIT {
 
     @Test
     void overviewAndATopicAreShownWithoutAScriptError() throws Exception {
-        assertThat(show("")).contains("Replicas responding").doesNotContain("undefined", "NaN", "[object");
-        show("topics");
-        browser.await("document.querySelector('main').textContent.includes('" + LONG + "')");
-        show("topics/-looks");
+        assertThat(openPage("")).contains("Replicas responding").doesNotContain("undefined", "NaN", "[object");
+        openPage("topics");
+        browser.await("document.querySelector('main').textContent.includes('" + LONG_NAME + "')");
+        openPage("topics/-looks");
         browser.await("document.querySelector('main').textContent.includes('-reads')");
 
         assertThat(browser.errors()).isEmpty();
@@ -190,7 +190,7 @@ class ConsoleIT {
     @LongRun
     void everyPageShowsItsDataAndEscapesText() throws Exception {
         for (String page : pages()) {
-            String text = show(page);
+            String text = openPage(page);
 
             assertThat(text)
                     .as(page)
@@ -205,29 +205,29 @@ class ConsoleIT {
                 browser.setViewport(width, 900, false);
                 // Nothing is wider than the page, once charts have followed.
                 browser.await("document.documentElement.scrollWidth <= " + width);
-                assertThat(browser.evaluate(BADLY_SHOWN))
+                assertThat(browser.evaluate(LAYOUT_CHECK_SCRIPT))
                         .as(page + " in " + width)
                         .isEmpty();
             }
         }
-        assertThat(show("messages?topic=-looks")).contains("<img src=x");
-        assertThat(show("topics/" + LONG)).contains(LONG);
-        assertThat(show("dead/-reads")).contains("argosy dlq reasons -- -reads");
+        assertThat(openPage("messages?topic=-looks")).contains("<img src=x");
+        assertThat(openPage("topics/" + LONG_NAME)).contains(LONG_NAME);
+        assertThat(openPage("dead/-reads")).contains("argosy dlq reasons -- -reads");
         String later = cluster.cliJson("timer", "list").at("/items/0/messageId").asText();
-        show("timers");
+        openPage("timers");
         assertThat(browser.evaluate("document.querySelector('main td a').hash")).isEqualTo("#/messages/" + later);
-        assertThat(show("messages/" + later)).contains("This message is scheduled for later delivery.");
+        assertThat(openPage("messages/" + later)).contains("This message is scheduled for later delivery.");
         assertThat(browser.errors()).isEmpty();
     }
 
     @Test
     @LongRun
-    void timesAreShownAndTypedInTheZoneOfTheReader() throws Exception {
+    void timesAreShownAndEnteredInTheBrowserTimeZone() throws Exception {
         browser.await("import('./session.js').then(session => session.call('messages?topic=-looks'))"
                 + ".then(answer => !!(window.stored = answer.messages?.[0]?.storedAt))");
         Instant stored = Instant.parse(browser.evaluate("stored"));
         OffsetDateTime there = stored.atZone(ZONE).toOffsetDateTime();
-        assertThat(show("messages?topic=-looks"))
+        assertThat(openPage("messages?topic=-looks"))
                 .contains(there.format(DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT)));
 
         browser.evaluate("document.querySelector('[name=from]').value = document.querySelector('td.num').innerText;"
@@ -243,7 +243,7 @@ class ConsoleIT {
                   .filter(at => Date.parse(parseLocalTime(clock(at, true))) !== at).join()
                   + ['', '1h', '02-30', '25:00', '2026-01-31T12:00:00Z'].filter(text => parseLocalTime(text) !== text).join())
                 """)).as("not read as it was shown").isEmpty();
-        show("timers");
+        openPage("timers");
         browser.await("!!document.querySelector('.column')");
         assertThat(browser.evaluate(
                         "[...document.querySelectorAll('.column')].every(hour => /:00 /.test(hour.textContent))"))
@@ -251,12 +251,12 @@ class ConsoleIT {
     }
 
     /** Shows the page as if the console's answer had these fields, and returns its text. */
-    private static String showWith(String page, String fields) throws Exception {
+    private static String openWithResponse(String page, String fields) throws Exception {
         browser.evaluate("window.asks = fetch; window.fetch = async () => new Response(JSON.stringify("
                 + "{ now: Date.now(), at: Date.now(), marks: {}, " + fields + " })); true");
         try {
             browser.evaluate("history.replaceState(null, '', '#/nowhere')");
-            return show(page);
+            return openPage(page);
         } finally {
             browser.evaluate("window.fetch = asks; true");
         }
@@ -265,7 +265,7 @@ class ConsoleIT {
     @Test
     @LongRun
     void searchReportsOnlyKnownDeliveryStates() throws Exception {
-        String found = showWith("messages?key=k", """
+        String found = openWithResponse("messages?key=k", """
                 user: 'clerk', topic: '', whole: true, messages: [{ outcomes: [] }, { waits: true, parked: true },
                   { outcomes: [{ name: 'billing', state: 'DONE', again: true }] }]
                   .map(m => ({ messageId: '1', topic: 't', storedAt: '2026-01-31T12:00:00Z', ...m }))
@@ -283,9 +283,10 @@ class ConsoleIT {
     @Test
     @LongRun
     void backupPageShowsPeriodsGapsAndErrorsOrHowToEnableTheBackup() throws Exception {
-        assertThat(show("backup")).contains("has no backup", "backup.url", "argosy backup enable --broker-group g1");
+        assertThat(openPage("backup"))
+                .contains("has no backup", "backup.url", "argosy backup enable --broker-group g1");
 
-        String text = showWith("backup", """
+        String text = openWithResponse("backup", """
                 list: { items: [{ brokerGroup: 'g1', state: 'failing', lagMillis: 180000, sizeBytes: 12 << 20, windowMillis: 6048e5,
                   url: 's3://acme/prod', encrypted: true, problem: '<img src=x> timed out', damage: 'chunk 7 is missing',
                   restorableFrom: '2020-01-31T01:00:00Z', archivedUntil: '2020-01-31T04:00:00Z',
@@ -308,17 +309,17 @@ class ConsoleIT {
                         "To start the backup to file:/mnt/backup")
                 .doesNotContain("undefined", "NaN");
         browser.setViewport(390, 900, false);
-        String badlyShown = browser.evaluate(BADLY_SHOWN);
+        String badlyShown = browser.evaluate(LAYOUT_CHECK_SCRIPT);
         browser.setViewport(1280, 900, false);
         assertThat(badlyShown).isEmpty();
     }
 
     @Test
     @LongRun
-    void timesInTheTextsOfUsersStayAsTheyAre() throws Exception {
+    void timestampsInUserContentAreNotConverted() throws Exception {
         String typed = "2026-01-31T12:00:00Z";
 
-        String life = showWith("messages/1", """
+        String life = openWithResponse("messages/1", """
                 life: { messageId: '1', keys: [], properties: {}, outcomes: [], whole: true, bornAt: '2026-02-01T00:00:00Z', events: [
                   { at: '2026-02-01T00:00:00Z', what: 'TAKEN', until: '2026-02-01T00:00:30Z', text: 'by job-%s, until 2026-02-01T00:00:30Z' }] }
                 """.formatted(typed));
@@ -332,8 +333,8 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void chartIsAsWideAsTheTimeThatWasMeasured() throws Exception {
-        String topics = showWith("topics", """
+    void chartTimeAxisSpansTheMeasuredPeriod() throws Exception {
+        String topics = openWithResponse("topics", """
                 all: 2, from: 0, items: [1, 30].map(steps => ({ name: 't', retentionMillis: 1, brokerGroups: [],
                   past: Array.from({ length: 288 }, (none, i) => (i < 288 - steps ? null : 5)) }))
                 """);
@@ -349,7 +350,7 @@ class ConsoleIT {
     @Test
     @LongRun
     void jsonBodiesAreIndentedWithoutChangingAnyToken() throws Exception {
-        showWith("messages/1", """
+        openWithResponse("messages/1", """
                 life: { messageId: '1', keys: [], properties: {}, outcomes: [], events: [], whole: true, bornAt: '2026-02-01T00:00:00Z',
                   body: String.raw`{"id":12345678901234567891,"2":[1.10, {},[ ]],"note":"<img src=x>, \\"{a}\\": \\\\"}` }
                 """);
@@ -378,7 +379,7 @@ class ConsoleIT {
     @Test
     @LongRun
     void timeRangeLimitsTheMessages() throws Exception {
-        show("messages?topic=-looks");
+        openPage("messages?topic=-looks");
 
         browser.evaluate("document.querySelector('[name=until]').value = '2001-02-03 04:05';"
                 + " document.querySelector('main form').requestSubmit()");
@@ -386,17 +387,17 @@ class ConsoleIT {
         browser.await("/--to /.test(document.querySelector('main').innerText)");
         assertThat(browser.evaluate("document.querySelector('main').innerText"))
                 .contains("--to 2001-02-03T04:05:00+05:45", "has no matching messages");
-        assertThat(show("messages?topic=-looks&from=1h&until=2999-01-01")).contains("first");
+        assertThat(openPage("messages?topic=-looks&from=1h&until=2999-01-01")).contains("first");
     }
 
     @Test
     @LongRun
     void liveTailShowsANewMessageWithoutAReload() throws Exception {
-        show("messages?topic=" + LONG);
+        openPage("messages?topic=" + LONG_NAME);
         browser.evaluate("document.querySelector('main .acts a').click()");
         browser.await("!!document.querySelector('[data-live]')");
 
-        runInConsole("'produce', '-m', 'just arrived', '" + LONG + "'");
+        runInConsole("'produce', '-m', 'just arrived', '" + LONG_NAME + "'");
 
         browser.await("document.querySelector('main').innerText.includes('just arrived')");
         browser.evaluate("document.querySelector('main .acts a').click()");
@@ -412,8 +413,8 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void lagChartFollowsTheMeasurementsAndTheRatesSayWhatTheyCount() throws Exception {
-        String text = showWith("groups/g", """
+    void lagChartUpdatesWithNewSamplesAndRatesAreLabelled() throws Exception {
+        String text = openWithResponse("groups/g", """
                 group: { clients: ['c'], attempts: 3 }, members: { c: 7.6 }, reasons: [], stepMillis: 6e4,
                 figures: { state: 'GROWS', lag: 800, taking: 3.9, arriving: 80, clients: 1, topics: [] },
                 past: Array.from({ length: 120 }, (none, i) => (i < 112 ? null : (i - 111) * 100))
@@ -437,24 +438,24 @@ class ConsoleIT {
     void deadLetterHeadlineCountsTheMessagesOfTheTable() throws Exception {
         String deadLetters = "letters: { letters: 412, lookedAt: 412, reasons: [] }, figures: ";
 
-        assertThat(showWith("dead/g", deadLetters + "{ all: 406, deadLetters: 406 }"))
+        assertThat(openWithResponse("dead/g", deadLetters + "{ all: 406, deadLetters: 406 }"))
                 .contains("412 dead-letter messages are pending")
                 .doesNotContain("redriven");
-        assertThat(showWith("dead/h", deadLetters + "{ all: 406, deadLetters: 6 }"))
+        assertThat(openWithResponse("dead/h", deadLetters + "{ all: 406, deadLetters: 6 }"))
                 .containsPattern("\\b12 dead-letter messages are pending");
     }
 
     @Test
     @LongRun
     void listsShowRetriesAndExactRetentionPeriodsAndNoDashForKnownValues() throws Exception {
-        String groups = showWith("groups", """
+        String groups = openWithResponse("groups", """
                 all: 1, from: 0, items: [{ name: 'g', state: 'FAILING', lag: 0, lagSeconds: 0, arriving: 0, taking: 0,
                   clients: 1, deadLetters: 0, pendingRetries: 20 }]
                 """);
         assertThat(groups).contains("Pending retries: 20").doesNotContain("–");
-        assertThat(browser.evaluate(BADLY_SHOWN)).isEmpty();
+        assertThat(browser.evaluate(LAYOUT_CHECK_SCRIPT)).isEmpty();
 
-        String topics = showWith("topics", """
+        String topics = openWithResponse("topics", """
                 all: 2, from: 0, items: [36, 72].map(hours => ({ name: 't', retentionMillis: hours * 36e5, rate: 0,
                   messages: 0, storedBytes: 0, unreadBytes: 0, protected: true, brokerGroups: [], past: [] }))
                 """);
@@ -470,8 +471,8 @@ class ConsoleIT {
         runInConsole("'group', 'seek', '--to-earliest', '" + LONG_GROUP + "', 'redriven-once'");
         cluster.runCli("dlq", "move", LONG_GROUP, "redriven-once", "0", "0");
         cluster.runCli("dlq", "move", LONG_GROUP, "redriven-once", "0", "1");
-        show("messages?topic=redriven-once");
-        assertThat(show(browser.evaluate("document.querySelector('main td a').hash.slice(2)")))
+        openPage("messages?topic=redriven-once");
+        assertThat(openPage(browser.evaluate("document.querySelector('main td a').hash.slice(2)")))
                 .contains("returns", "Moved to the dead-letter queue");
 
         browser.evaluate("document.querySelector('.lives button').click()");
@@ -480,7 +481,7 @@ class ConsoleIT {
         browser.evaluate("document.querySelector('dialog button.main').click()");
         browser.await("!document.querySelector('dialog') && !document.querySelector('.lives button')");
 
-        show("messages?topic=redriven-once");
+        openPage("messages?topic=redriven-once");
         assertThat(browser.evaluate(
                         "[...document.querySelectorAll('main .body')].map(body => body.textContent).join()"))
                 .isEqualTo("returns,returns,stays");
@@ -489,7 +490,7 @@ class ConsoleIT {
     @Test
     @LongRun
     void mobileMenuShowsTheBadgeOfTheWorstIssue() throws Exception {
-        showWith("transactions", """
+        openWithResponse("transactions", """
                 list: {}, marks: { dead: { count: 2, kind: 'late' }, cluster: { count: 1, kind: 'wrong' } }
                 """);
 
@@ -499,11 +500,11 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void deletedTopicComesBackWithAButton() throws Exception {
+    void undeleteButtonRestoresADeletedTopic() throws Exception {
         cluster.retryCli(TIMEOUT, "raft", "features", "--raise");
         cluster.runCli("topic", "create", "mistake");
         cluster.runCli("topic", "delete", "mistake", "--yes");
-        assertThat(show("deleted")).contains("mistake");
+        assertThat(openPage("deleted")).contains("mistake");
 
         browser.evaluate("document.querySelector('main tbody button').click()");
         browser.await("!!document.querySelector('dialog[open]')");
@@ -521,12 +522,12 @@ class ConsoleIT {
         browser.evaluate("import('./components.js').then(ui => ui.setPreference('lang', 'zh'))");
         try {
             for (String page : pages()) {
-                show(page);
-                assertThat(browser.evaluate(OWN_WORDS)).as(page).doesNotContainPattern(ENGLISH);
+                openPage(page);
+                assertThat(browser.evaluate(UI_TEXT_SCRIPT)).as(page).doesNotContainPattern(ENGLISH_REGEX);
             }
             for (String bad : List.of("problem", "lacks", "failed", "refused: true, failed")) {
-                showWith("transactions", "list: {}, " + bad + ": 'the words of a command'");
-                assertThat(browser.evaluate(OWN_WORDS)).as(bad).doesNotContainPattern(ENGLISH);
+                openWithResponse("transactions", "list: {}, " + bad + ": 'the words of a command'");
+                assertThat(browser.evaluate(UI_TEXT_SCRIPT)).as(bad).doesNotContainPattern(ENGLISH_REGEX);
             }
         } finally {
             browser.evaluate("import('./components.js').then(ui => ui.setPreference('lang', 'en'))");
@@ -535,19 +536,19 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void tabKeepsTheTokenToItself() throws Exception {
+    void accessTokenIsPrivateToTheBrowserTab() throws Exception {
         browser.open("about:blank");
         browser.open(address.replaceFirst("\\?.*", "#/topics"));
         browser.await("!!document.querySelector('main table')");
 
         assertThat(browser.evaluate("document.cookie")).isEmpty();
-        assertThat(browser.evaluate("sessionStorage.getItem('argosy.token:" + PATH + "')"))
+        assertThat(browser.evaluate("sessionStorage.getItem('argosy.token:" + PROXY_PATH + "')"))
                 .isEqualTo(address.replaceFirst(".*token=", ""));
     }
 
     @Test
     @LongRun
-    void withAccessControlAUserLogsInAndSeesWhatItMay() throws Exception {
+    void loggedInUserSeesOnlyPermittedResources() throws Exception {
         cluster.retryCli(TIMEOUT, "raft", "features", "--raise");
         String secret =
                 cluster.cliJson("user", "create", "clerk").path("secret").asText();
@@ -560,14 +561,18 @@ class ConsoleIT {
             browser.await("/there is no user 'clerk'/.test(document.querySelector('.refused').textContent)");
             aLateRejectionLocksNothing(secret);
 
-            assertThat(show("topics")).contains("-looks").doesNotContain(LONG);
-            assertThat(show("messages?topic=-looks"))
+            assertThat(openPage("topics")).contains("-looks").doesNotContain(LONG_NAME);
+            assertThat(openPage("messages?topic=-looks"))
                     .contains("not shown: requires permission to subscribe topic:-looks")
                     .doesNotContain("first", "onerror");
-            assertThat(show("groups/-reads")).contains("lacks the permission to describe group:-reads");
-            assertThat(show("topics/-looks")).contains("No consumer group visible to you subscribes to this topic.");
+            assertThat(openPage("groups/-reads")).contains("lacks the permission to describe group:-reads");
+            assertThat(openPage("topics/-looks"))
+                    .contains("No consumer group visible to you subscribes to this topic.");
             for (String page : List.of("", "cluster", "backup", "clients", "dead", "timers", "transactions")) {
-                assertThat(show(page)).as(page).isNotBlank().doesNotContain("undefined", "NaN", "[object", LONG);
+                assertThat(openPage(page))
+                        .as(page)
+                        .isNotBlank()
+                        .doesNotContain("undefined", "NaN", "[object", LONG_NAME);
             }
             assertThat(browser.evaluate("document.cookie")).isEmpty();
 
@@ -578,7 +583,7 @@ class ConsoleIT {
             cluster.runCli("cluster", "access", "off");
             cluster.runCli("user", "delete", "clerk", "--yes");
         }
-        await().atMost(TIMEOUT).until(ConsoleIT::takesItsToken);
+        await().atMost(TIMEOUT).until(ConsoleIT::acceptsToken);
         browser.open(address);
         browser.await("!!document.querySelector('nav ul')");
     }
@@ -617,7 +622,7 @@ class ConsoleIT {
     private static void anotherTabLogsInAgain(String secret) throws Exception {
         browser.evaluate("window.other = open('#/clients'); true");
         browser.await("!!other.document.querySelector('#guest button')");
-        show("messages?topic=-looks");
+        openPage("messages?topic=-looks");
 
         browser.evaluate("other.document.querySelector('#guest button').click()");
         browser.await("!!other.document.querySelector('input[type=password]')");
@@ -625,7 +630,7 @@ class ConsoleIT {
         browser.await(
                 "!!other.document.querySelector('#guest button') && !other.document.querySelector('[aria-busy]')");
 
-        assertThat(show("topics")).contains("-looks");
+        assertThat(openPage("topics")).contains("-looks");
         browser.evaluate("other.location.hash = '#/topics'");
         browser.await("!!other.document.querySelector('main table')");
         browser.evaluate("other.close()");
@@ -637,7 +642,7 @@ class ConsoleIT {
                 + ".querySelector('form').requestSubmit()");
     }
 
-    private static boolean takesItsToken() throws IOException, InterruptedException {
+    private static boolean acceptsToken() throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create(address.replaceFirst("\\?.*", "api/overview")))
                 .header("X-Argosy-Console", address.replaceFirst(".*token=", ""))
                 .build();
@@ -649,16 +654,16 @@ class ConsoleIT {
 
     @Test
     @LongRun
-    void pagesStayWhileTheLeaderIsKilledAndTellWhoLeadsNext() throws Exception {
+    void pagesSurviveALeaderKillAndShowTheNewLeader() throws Exception {
         int killed = cluster.awaitLeader();
-        show("cluster");
+        openPage("cluster");
         browser.await("/leader: replica " + killed + "/.test(document.querySelector('main').innerText)");
 
         cluster.kill(killed);
         for (String page : pages()) {
-            assertThat(show(page)).as(page).isNotBlank().doesNotContain("undefined", "NaN", "[object");
+            assertThat(openPage(page)).as(page).isNotBlank().doesNotContain("undefined", "NaN", "[object");
         }
-        show("cluster");
+        openPage("cluster");
         browser.await("/leader: replica \\d/.test(document.querySelector('main').innerText)" + " && !/leader: replica "
                 + killed + "/.test(document.querySelector('main').innerText)");
         cluster.restart(killed);
@@ -669,7 +674,7 @@ class ConsoleIT {
     @Test
     @LongRun
     void userRedrivesADeadLetterAndSeesTheCommand() throws Exception {
-        String text = show("dead/-reads");
+        String text = openPage("dead/-reads");
         assertThat(text).contains("moved by an operator");
 
         browser.evaluate("document.querySelector('main button.main').click()");

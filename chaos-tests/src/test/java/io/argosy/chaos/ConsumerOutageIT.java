@@ -34,46 +34,46 @@ class ConsumerOutageIT {
     private static final int MESSAGES = 200;
 
     /** With this between its 17 attempts, a message would be a dead letter within three minutes. */
-    private static final Duration RETRY = Duration.ofSeconds(10);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
-    private static final int TRIALS = 12;
+    private static final int PROBE_DELIVERIES = 12;
 
     private static final class Application {
         final String group;
         final List<Long> failedNanos = new CopyOnWriteArrayList<>();
-        final Set<String> done = ConcurrentHashMap.newKeySet();
+        final Set<String> processedMessages = ConcurrentHashMap.newKeySet();
 
         Application(String group) {
             this.group = group;
         }
 
         /** Its last messages came 10 s apart. The first of them may have been slow. */
-        boolean getsOnlyTrials() {
+        boolean receivesOnlyProbes() {
             int count = failedNanos.size();
-            return count > TRIALS
-                    && failedNanos.get(count - 1) - failedNanos.get(count - 1 - TRIALS)
-                            > Duration.ofSeconds(10L * TRIALS - 5).toNanos();
+            return count > PROBE_DELIVERIES
+                    && failedNanos.get(count - 1) - failedNanos.get(count - 1 - PROBE_DELIVERIES)
+                            > Duration.ofSeconds(10L * PROBE_DELIVERIES - 5).toNanos();
         }
     }
 
     /** Two consumer groups of one language, with a topic of their own. */
-    private static final class Shop {
+    private static final class ConsumerPair {
         final TestCluster cluster;
         final String topic;
         final Application pushApplication;
         final Application simpleApplication;
-        final List<Application> both;
+        final List<Application> applications;
 
         /** The database is away until this file is there. */
-        final Path repaired;
+        final Path recoveryMarker;
 
-        Shop(TestCluster cluster, String language, Path directory) throws Exception {
+        ConsumerPair(TestCluster cluster, String language, Path directory) throws Exception {
             this.cluster = cluster;
             this.topic = "invoices-" + language;
             this.pushApplication = new Application(topic + "-pushed");
             this.simpleApplication = new Application(topic + "-asking");
-            this.both = List.of(pushApplication, simpleApplication);
-            this.repaired = directory.resolve("repaired");
+            this.applications = List.of(pushApplication, simpleApplication);
+            this.recoveryMarker = directory.resolve("repaired");
             try (Producer producer =
                     TestCluster.grpcClient(cluster.endpoints(), true).producer(topic)) {
                 for (int i = 0; i < MESSAGES; i++) {
@@ -81,15 +81,21 @@ class ConsumerOutageIT {
                 }
             }
             cluster.runCli(
-                    "group", "create", pushApplication.group, "--delays", RETRY.toSeconds() + "s", "--timeout", "1m");
+                    "group",
+                    "create",
+                    pushApplication.group,
+                    "--delays",
+                    RETRY_DELAY.toSeconds() + "s",
+                    "--timeout",
+                    "1m");
         }
 
         boolean tryProcess(Application application, MessageView view) {
-            if (!Files.exists(repaired)) {
+            if (!Files.exists(recoveryMarker)) {
                 application.failedNanos.add(System.nanoTime());
                 return false;
             }
-            application.done.add(UTF_8.decode(view.getBody()).toString());
+            application.processedMessages.add(UTF_8.decode(view.getBody()).toString());
             return true;
         }
 
@@ -100,26 +106,27 @@ class ConsumerOutageIT {
             if (words.length == 1) {
                 application.failedNanos.add(System.nanoTime());
             } else {
-                application.done.add(words[1]);
+                application.processedMessages.add(words[1]);
             }
         }
 
         /** @param workUntil lets the consumers work until a condition holds */
         void waitsWhoeverLeadsAndMakesNoDeadLetter(Consumer<Callable<Boolean>> workUntil) throws IOException {
-            workUntil.accept(() -> both.stream().allMatch(Application::getsOnlyTrials));
+            workUntil.accept(() -> applications.stream().allMatch(Application::receivesOnlyProbes));
             int killed = cluster.awaitLeader();
             cluster.kill(killed);
-            both.forEach(application -> application.failedNanos.clear());
+            applications.forEach(application -> application.failedNanos.clear());
             cluster.restart(killed);
-            workUntil.accept(() -> both.stream().allMatch(Application::getsOnlyTrials));
-            assertThat(cluster.argosyResult("group", "explain", pushApplication.group)
+            workUntil.accept(() -> applications.stream().allMatch(Application::receivesOnlyProbes));
+            assertThat(cluster.cliResult("group", "explain", pushApplication.group)
                             .output())
                     .contains("All deliveries from " + topic + " have failed since");
 
-            Files.createFile(repaired);
+            Files.createFile(recoveryMarker);
 
             long began = System.nanoTime();
-            workUntil.accept(() -> both.stream().allMatch(application -> application.done.size() == MESSAGES));
+            workUntil.accept(() ->
+                    applications.stream().allMatch(application -> application.processedMessages.size() == MESSAGES));
             System.out.println("all done " + Duration.ofNanos(System.nanoTime() - began) + " after the repair");
             assertThat(cluster.cliJson("dlq", "list").get("items").toString())
                     .doesNotContain(pushApplication.group, simpleApplication.group);
@@ -128,7 +135,7 @@ class ConsumerOutageIT {
 
     @Test
     void javaClientSurvivesAConsumerOutage(TestCluster cluster, @TempDir Path directory) throws Exception {
-        Shop shop = new Shop(cluster, "java", directory);
+        ConsumerPair shop = new ConsumerPair(cluster, "java", directory);
         RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         PushConsumer push = client.pushConsumer(
                 shop.pushApplication.group,
@@ -140,7 +147,7 @@ class ConsumerOutageIT {
             shop.waitsWhoeverLeadsAndMakesNoDeadLetter(until -> await().atMost(TIMEOUT)
                     .ignoreExceptionsInstanceOf(ClientException.class)
                     .until(() -> {
-                        for (MessageView view : simple.receive(32, RETRY)) {
+                        for (MessageView view : simple.receive(32, RETRY_DELAY)) {
                             if (shop.tryProcess(shop.simpleApplication, view)) {
                                 simple.ack(view);
                             }
@@ -153,15 +160,15 @@ class ConsumerOutageIT {
     @Test
     void pythonClientSurvivesAConsumerOutage(TestCluster cluster, @TempDir Path directory) throws Exception {
         PythonClient python = PythonClient.find();
-        Shop shop = new Shop(cluster, "python", directory);
+        ConsumerPair shop = new ConsumerPair(cluster, "python", directory);
         Process consumers = python.start(
                 "database.py",
                 cluster.endpoints(),
                 shop.topic,
                 shop.pushApplication.group,
                 shop.simpleApplication.group,
-                Long.toString(RETRY.toSeconds()),
-                shop.repaired.toString());
+                Long.toString(RETRY_DELAY.toSeconds()),
+                shop.recoveryMarker.toString());
         try {
             new Thread(() -> consumers.inputReader(UTF_8).lines().forEach(shop::onOutput), "python").start();
             shop.waitsWhoeverLeadsAndMakesNoDeadLetter(

@@ -40,7 +40,7 @@ class DeadLettersIT {
         cluster.retryCli(TIMEOUT, "group", "create", "payers", "--attempts", "3", "--delays", "1s");
     }
 
-    private static boolean isBad(String body) {
+    private static boolean shouldFail(String body) {
         return body.endsWith("0");
     }
 
@@ -58,12 +58,12 @@ class DeadLettersIT {
         PushConsumer consumer = client.pushConsumer("payers", "pays", view -> {
             String body = StandardCharsets.UTF_8.decode(view.getBody()).toString();
             tried.merge(body, 1, Integer::sum);
-            return isBad(body) ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
+            return shouldFail(body) ? ConsumeResult.FAILURE : ConsumeResult.SUCCESS;
         });
         try {
             await().atMost(TIMEOUT)
                     .until(() -> tried.entrySet().stream()
-                            .anyMatch(entry -> isBad(entry.getKey()) && entry.getValue() == 2));
+                            .anyMatch(entry -> shouldFail(entry.getKey()) && entry.getValue() == 2));
             cluster.killAndRestartLeader();
             await().atMost(TIMEOUT).until(() -> deadLetters().size() >= MESSAGES / 10);
 
@@ -71,8 +71,8 @@ class DeadLettersIT {
             assertThat(deadLetters())
                     .hasSize(MESSAGES / 10)
                     .doesNotHaveDuplicates()
-                    .allMatch(DeadLettersIT::isBad);
-            assertThat(readByConsumer(client)).containsExactlyInAnyOrderElementsOf(deadLetters());
+                    .allMatch(DeadLettersIT::shouldFail);
+            assertThat(consumeDeadLetters(client)).containsExactlyInAnyOrderElementsOf(deadLetters());
 
             // Back to the beginning, with the consumer running: the good ones come again, and the bad ones fail again.
             tried.clear();
@@ -96,7 +96,7 @@ class DeadLettersIT {
     }
 
     /** They lie in a topic like others. */
-    private static List<String> readByConsumer(RocketMqClientFactory client) throws Exception {
+    private static List<String> consumeDeadLetters(RocketMqClientFactory client) throws Exception {
         List<String> bodies = new ArrayList<>();
         try (SimpleConsumer consumer = client.simpleConsumer("auditors", "%DLQ%payers", Duration.ofSeconds(2))) {
             await().atMost(TIMEOUT)

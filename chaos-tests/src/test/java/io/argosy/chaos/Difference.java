@@ -11,11 +11,11 @@ import java.util.stream.Stream;
  * One entry of {@code differences.txt}, which describes its own format.
  *
  * @param fault whether the difference is a known fault; otherwise it is intended
- * @param english the cells of its table row: situation, RocketMQ's behavior, Argosy's behavior
- * @param chinese the same cells in Chinese
+ * @param englishCells the cells of its table row: situation, RocketMQ's behavior, Argosy's behavior
+ * @param chineseCells the same cells in Chinese
  * @param lines Argosy's observations; one that starts with a client version applies only to that version
  */
-record Difference(boolean fault, List<String> english, List<String> chinese, List<String> lines) {
+record Difference(boolean fault, List<String> englishCells, List<String> chineseCells, List<String> lines) {
 
     static List<Difference> all() throws IOException {
         String text = Files.readAllLines(Observations.DIRECTORY.resolve("differences.txt")).stream()

@@ -29,7 +29,7 @@ class DiskFullIT {
     private static final int BODY_BYTES = 64 << 10;
 
     /** The unread messages of this topic may not be deleted, so the log cannot be trimmed beyond them. */
-    private static final String BLOCKING = "blocks-the-trim";
+    private static final String BLOCKING_TOPIC = "blocks-the-trim";
 
     /** 10 MiB. With the second backlog, this exceeds the 16 MiB that the broker saves for {@code refuse} topics. */
     private static final int BLOCKING_MESSAGES = 160;
@@ -46,20 +46,20 @@ class DiskFullIT {
     }
 
     @Test
-    void fullLogRejectsMessagesWhileConsumersContinueAndTakesThemAgainWhenThereIsRoom() {
-        cluster.runCli("topic", "create", BLOCKING, "--queues", "1");
+    void fullLogRejectsSendsButServesConsumersUntilSpaceIsFreed() {
+        cluster.runCli("topic", "create", BLOCKING_TOPIC, "--queues", "1");
         List<String> blocking =
                 IntStream.range(0, BLOCKING_MESSAGES).mapToObj(i -> "B" + i).toList();
         List<String> acknowledged = new ArrayList<>();
         try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "full-sender")) {
             // Only the messages that a consumer group has yet to read block the trim.
-            assertThat(send(client, BLOCKING, "first").getCode()).isEqualTo(Code.OK);
-            assertThat(consumeUpTo(BLOCKING, "first")).containsExactly("first");
+            assertThat(send(client, BLOCKING_TOPIC, "first").getCode()).isEqualTo(Code.OK);
+            assertThat(consumeUpTo(BLOCKING_TOPIC, "first")).containsExactly("first");
             blocking.forEach(
-                    id -> assertThat(send(client, BLOCKING, id).getCode()).isEqualTo(Code.OK));
+                    id -> assertThat(send(client, BLOCKING_TOPIC, id).getCode()).isEqualTo(Code.OK));
 
             // A refuse topic would have rejected these sends at its share, so the policy is set afterwards.
-            cluster.runCli("topic", "alter", BLOCKING, "--when-full", "refuse");
+            cluster.runCli("topic", "alter", BLOCKING_TOPIC, "--when-full", "refuse");
             fill(client, "turns-the-log-over", 400);
             fill(client, "second-backlog", SECOND_BACKLOG_MESSAGES);
             cluster.runCli("topic", "alter", "second-backlog", "--when-full", "refuse");
@@ -72,11 +72,11 @@ class DiskFullIT {
             await().untilAsserted(
                             () -> assertThat(send(client, TOPIC, "rejected").getMessage())
                                     .contains("log full", "raft.maxBytes", "--when-full refuse")
-                                    .doesNotContain(BLOCKING));
+                                    .doesNotContain(BLOCKING_TOPIC));
             assertThat(ids(client)).isEqualTo(acknowledged);
-            assertThat(consumeUpTo(TOPIC, last(acknowledged))).isEqualTo(acknowledged);
+            assertThat(consumeUpTo(TOPIC, lastId(acknowledged))).isEqualTo(acknowledged);
 
-            assertThat(consumeUpTo(BLOCKING, last(blocking))).isEqualTo(blocking);
+            assertThat(consumeUpTo(BLOCKING_TOPIC, lastId(blocking))).isEqualTo(blocking);
             await().until(() -> send(client, TOPIC, "after").getCode() == Code.OK);
         }
     }
@@ -88,7 +88,7 @@ class DiskFullIT {
         }
     }
 
-    private static String last(List<String> ids) {
+    private static String lastId(List<String> ids) {
         return ids.get(ids.size() - 1);
     }
 
@@ -122,7 +122,7 @@ class DiskFullIT {
                 SimpleConsumer consumer = client.simpleConsumer(topic + "-readers")
                         .subscribe(topic)
                         .build()) {
-            while (ids.isEmpty() || !last(ids).equals(lastId)) {
+            while (ids.isEmpty() || !lastId(ids).equals(lastId)) {
                 List<ReceivedMessage> messages = consumer.receive(32, Duration.ofSeconds(60));
                 assertThat(messages).as("messages behind " + ids).isNotEmpty();
                 consumer.ack(messages);

@@ -50,7 +50,7 @@ class DiskRecoveryIT {
         long committed = await().until(() -> cluster.commitIndex(leader), index -> index > 0);
         await().until(() -> cluster.commitIndex(corrupt) >= committed);
 
-        cluster.script("stop", Integer.toString(corrupt));
+        cluster.runScript("stop", Integer.toString(corrupt));
         flipBitIn(BODIES.get(10), cluster.replicaDirectory(corrupt));
         cluster.restart(corrupt);
         assertServesAllMessagesAsLeader(cluster, corrupt);
@@ -61,8 +61,8 @@ class DiskRecoveryIT {
         assertServesAllMessagesAsLeader(cluster, REPLACEMENT);
 
         cluster.stop();
-        assertThat(ReplicaLogComparer.of(cluster, List.of(leader, corrupt, REPLACEMENT), committed))
-                .startsWith(ReplicaLogComparer.EQUAL);
+        assertThat(ReplicaLogComparer.compare(cluster, List.of(leader, corrupt, REPLACEMENT), committed))
+                .startsWith(ReplicaLogComparer.EQUAL_LOGS);
     }
 
     private static void flipBitIn(String body, Path replicaDirectory) throws IOException {
@@ -80,7 +80,7 @@ class DiskRecoveryIT {
     private static void assertServesAllMessagesAsLeader(TestCluster cluster, int replica) {
         // The transfer is rejected while the replica still fetches log entries.
         await().untilAsserted(() -> {
-            String output = cluster.argosyResult("raft", "transfer", "--to", Integer.toString(replica))
+            String output = cluster.cliResult("raft", "transfer", "--to", Integer.toString(replica))
                     .output();
             assertThat(cluster.isLeader(replica)).as("%s", output).isTrue();
         });

@@ -20,7 +20,7 @@ class FlinkSinkIT {
     private static final Duration HALF_INTERVAL = Duration.ofSeconds(30);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    private final List<String> written = new ArrayList<>();
+    private final List<String> writtenRecords = new ArrayList<>();
 
     @Test
     void noRecordIsLostInACheckpointIntervalOf60SecondsWithAFailover(TestCluster cluster) {
@@ -38,9 +38,9 @@ class FlinkSinkIT {
 
             sink.request("done", "checkpoint");
 
-            await().untilAsserted(
-                            () -> assertThat(words(reader, "got", 2)).containsExactlyInAnyOrderElementsOf(written));
-            assertThat(words(sink, "checked", 1)).allMatch(body -> body.startsWith("control"));
+            await().untilAsserted(() ->
+                    assertThat(outputFields(reader, "got", 2)).containsExactlyInAnyOrderElementsOf(writtenRecords));
+            assertThat(outputFields(sink, "checked", 1)).allMatch(body -> body.startsWith("control"));
         }
     }
 
@@ -49,15 +49,15 @@ class FlinkSinkIT {
         long endNanos = System.nanoTime() + HALF_INTERVAL.toNanos();
         sink.request("done", "unprotected", TOPIC, control);
         await().atMost(HALF_INTERVAL.plus(TIMEOUT)).pollInSameThread().until(() -> {
-            String body = "record " + written.size();
+            String body = "record " + writtenRecords.size();
             sink.request("done", "write", TOPIC, body);
-            written.add(body);
+            writtenRecords.add(body);
             return System.nanoTime() - endNanos >= 0
                     && !sink.lines("checked", control).isEmpty();
         });
     }
 
-    private static List<String> words(RemotingClientProcess client, String first, int at) {
-        return client.lines(first).stream().map(line -> line.words().get(at)).toList();
+    private static List<String> outputFields(RemotingClientProcess client, String first, int at) {
+        return client.lines(first).stream().map(line -> line.fields().get(at)).toList();
     }
 }

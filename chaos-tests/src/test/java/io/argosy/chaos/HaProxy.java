@@ -21,14 +21,14 @@ final class HaProxy implements AutoCloseable {
         this.process = process;
     }
 
-    private static Path unpacked() {
+    private static Path installPath() {
         return Path.of(TestCluster.requiredProperty("argosy.home"), "target/tools/haproxy");
     }
 
     /** Returns the program, or skips the test if it is missing. */
-    static Path program() {
+    static Path requireExecutable() {
         Optional<Path> found = Stream.concat(
-                        Stream.of(unpacked().resolve("usr/sbin")),
+                        Stream.of(installPath().resolve("usr/sbin")),
                         Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                                 .map(Path::of))
                 .map(directory -> directory.resolve("haproxy"))
@@ -42,11 +42,12 @@ final class HaProxy implements AutoCloseable {
     static HaProxy start(String configuration, int port, Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("haproxy.cfg"), configuration);
         Path log = directory.resolve("haproxy.log");
-        ProcessBuilder builder = new ProcessBuilder(program().toString(), "-db", "-n", "500", "-f", file.toString())
+        ProcessBuilder builder = new ProcessBuilder(
+                        requireExecutable().toString(), "-db", "-n", "500", "-f", file.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
-        if (program().startsWith(unpacked())) {
-            try (Stream<Path> directories = Files.list(unpacked().resolve("usr/lib"))) {
+        if (requireExecutable().startsWith(installPath())) {
+            try (Stream<Path> directories = Files.list(installPath().resolve("usr/lib"))) {
                 builder.environment()
                         .put("LD_LIBRARY_PATH", directories.map(Path::toString).collect(Collectors.joining(":")));
             }

@@ -29,7 +29,7 @@ final class HostListCluster implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     /** The key of the name server among the processes, whose other keys are the brokers' slots. */
-    static final int NAME_SERVER = 0;
+    static final int NAME_SERVER_SLOT = 0;
 
     private final Path home = Path.of(Objects.requireNonNull(System.getProperty("argosy.home")));
     private final PortBlockReservation ports = PortBlockReservation.take(1);
@@ -87,7 +87,7 @@ final class HostListCluster implements AutoCloseable {
         for (int slot : slots) {
             List<String> command =
                     new ArrayList<>(List.of(home.resolve("scripts/argosy").toString()));
-            command.addAll(slot == NAME_SERVER ? nameServerArguments() : brokerArguments(slot));
+            command.addAll(slot == NAME_SERVER_SLOT ? nameServerArguments() : brokerArguments(slot));
             command.addAll(List.of("--client.host=127.0.0.1", "--ops.host=127.0.0.1"));
             ProcessBuilder builder = new ProcessBuilder(command)
                     .redirectErrorStream(true)

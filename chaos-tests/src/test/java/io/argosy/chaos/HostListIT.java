@@ -1,6 +1,6 @@
 package io.argosy.chaos;
 
-import static io.argosy.chaos.HostListCluster.NAME_SERVER;
+import static io.argosy.chaos.HostListCluster.NAME_SERVER_SLOT;
 import static io.argosy.chaos.HostListCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -29,11 +29,11 @@ class HostListIT {
     private static final String TOPIC = "orders";
 
     /** The log messages of a joining replica, one for each step of a replacement. */
-    private static final List<String> STEPS =
+    private static final List<String> JOIN_LOG_MESSAGES =
             List.of("restarting as replica", "agreed to add", "agreed to remove", "agreed to make");
 
     /** How long a test watches for a broker group that must not appear. Brokers look at least every two seconds. */
-    private static final Duration OBSERVATION = Duration.ofSeconds(5);
+    private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(5);
 
     @TempDir
     Path directory;
@@ -41,11 +41,11 @@ class HostListIT {
     /** Each broker is up and waiting before the next process starts. 0 is the name server. */
     @ParameterizedTest
     @CsvSource({"0,1,2,3", "1,3,2,0", "2,0,1,3", "2,3,0,1", "3,1,0,2", "3,2,1,0"})
-    void identicalFilesFormOneGroupInAnyStartOrder(int first, int second, int third, int last) {
+    void identicalConfigFilesFormOneGroupInAnyStartOrder(int first, int second, int third, int last) {
         try (HostListCluster cluster = new HostListCluster(directory)) {
             for (int slot : List.of(first, second, third)) {
                 cluster.start(slot);
-                if (slot != NAME_SERVER) {
+                if (slot != NAME_SERVER_SLOT) {
                     cluster.awaitReadiness("waiting for", slot);
                 }
             }
@@ -60,14 +60,14 @@ class HostListIT {
     @Test
     void everyDiskIsReplacedUnderLoadAlthoughTheJoiningReplicaIsKilledAtEachStep() throws Exception {
         try (HostListCluster cluster = new HostListCluster(directory)) {
-            cluster.start(NAME_SERVER, 1, 2, 3);
+            cluster.start(NAME_SERVER_SLOT, 1, 2, 3);
             cluster.awaitReady(1, 2, 3);
             awaitVoters(cluster, 1, 2, 3);
             List<String> acknowledged;
             try (SteadyLoad load = new SteadyLoad(cluster.endpoints(), TOPIC)) {
                 for (int slot = 1; slot <= 3; slot++) {
                     cluster.wipe(slot);
-                    for (String step : STEPS) {
+                    for (String step : JOIN_LOG_MESSAGES) {
                         runUntil(cluster, slot, step);
                         cluster.kill(slot);
                         load.awaitProgress();
@@ -88,20 +88,20 @@ class HostListIT {
             }
 
             awaitVoters(cluster, 12, 13, 31);
-            assertThat(stored(cluster)).containsExactlyInAnyOrderElementsOf(acknowledged);
+            assertThat(storedMessages(cluster)).containsExactlyInAnyOrderElementsOf(acknowledged);
             System.out.println("acknowledged and read back: " + acknowledged.size());
         }
     }
 
     @Test
-    void replacementOfATrimmedLogIsReadyOnlyOnceItHasAllRetainedMessages() throws Exception {
+    void replacementReplicaIsReadyOnlyOnceItHasAllRetainedMessages() throws Exception {
         try (HostListCluster cluster = new HostListCluster(directory);
                 ArgosyClient client = TestCluster.client(cluster.endpoints()).build()) {
             Files.writeString(
                     cluster.brokerFile(),
                     "raft.maxBytes: 32MiB\nraft.catchupBytesPerSecond: 2MiB\n",
                     StandardOpenOption.APPEND);
-            cluster.start(NAME_SERVER, 1, 2, 3);
+            cluster.start(NAME_SERVER_SLOT, 1, 2, 3);
             cluster.awaitReady(1, 2, 3);
             awaitVoters(cluster, 1, 2, 3);
             try (Producer producer = client.producer().deliveryTimeout(TIMEOUT).build()) {
@@ -127,7 +127,7 @@ class HostListIT {
     @Test
     void lossOfTwoOrAllDisksCreatesNoNewGroup() throws Exception {
         try (HostListCluster cluster = new HostListCluster(directory)) {
-            cluster.start(NAME_SERVER, 1, 2, 3);
+            cluster.start(NAME_SERVER_SLOT, 1, 2, 3);
             cluster.awaitReady(1, 2, 3);
             awaitVoters(cluster, 1, 2, 3);
             cluster.runCli("produce", TOPIC, "--queue", "0", "-m", "kept");
@@ -138,7 +138,7 @@ class HostListIT {
 
             cluster.wipe(1, 2);
             cluster.start(1, 2);
-            assertStays(cluster, "the broker group has no leader", 1, 2);
+            assertStaysUnready(cluster, "the broker group has no leader", 1, 2);
             assertThat(cluster.readiness(3)).contains("no leader is known");
 
             cluster.kill(1, 2, 3);
@@ -153,23 +153,23 @@ class HostListIT {
             cluster.start(1, 2, 3);
             cluster.awaitReady(1, 2, 3);
             awaitVoters(cluster, 3, 11, 12);
-            assertThat(stored(cluster)).containsExactly("kept");
+            assertThat(storedMessages(cluster)).containsExactly("kept");
 
             // Within the hour, the name server remembers the group.
             cluster.wipe(1, 2, 3);
             cluster.start(1, 2, 3);
-            assertStays(cluster, "broker group g1 has existed before", 1, 2, 3);
+            assertStaysUnready(cluster, "broker group g1 has existed before", 1, 2, 3);
 
             // After the hour, nothing but the time tells this from a first start.
             cluster.wipe(1, 2, 3);
-            cluster.kill(NAME_SERVER);
+            cluster.kill(NAME_SERVER_SLOT);
             Instant earlier = Instant.now().minus(Duration.ofMinutes(61));
             Files.writeString(
                     cluster.brokerFile(),
                     Files.readString(cluster.brokerFile())
                             .replaceFirst("bootstrap.at: .*", "bootstrap.at: " + earlier));
-            cluster.start(NAME_SERVER, 1, 2, 3);
-            assertStays(cluster, "has passed", 1, 2, 3);
+            cluster.start(NAME_SERVER_SLOT, 1, 2, 3);
+            assertStaysUnready(cluster, "has passed", 1, 2, 3);
 
             var command =
                     Pattern.compile("argosy (raft bootstrap --admin \\S+)").matcher(cluster.readiness(2));
@@ -184,7 +184,7 @@ class HostListIT {
         try (HostListCluster cluster = new HostListCluster(directory)) {
             String backup = "file:" + Files.createDirectory(directory.resolve("backup"));
             Files.writeString(cluster.brokerFile(), "backup.url: " + backup + "\n", StandardOpenOption.APPEND);
-            cluster.start(NAME_SERVER, 1, 2, 3);
+            cluster.start(NAME_SERVER_SLOT, 1, 2, 3);
             cluster.awaitReady(1, 2, 3);
             awaitVoters(cluster, 1, 2, 3);
             cluster.runCli("backup", "enable");
@@ -207,7 +207,7 @@ class HostListIT {
             cluster.start(1);
             cluster.awaitReady(1);
             awaitVoters(cluster, 2, 3, 11);
-            assertThat(stored(cluster)).containsExactly("kept");
+            assertThat(storedMessages(cluster)).containsExactly("kept");
         }
     }
 
@@ -220,9 +220,9 @@ class HostListIT {
                         || cluster.readiness(slot).startsWith("ready"));
     }
 
-    private static void assertStays(HostListCluster cluster, String reason, int... slots) {
+    private static void assertStaysUnready(HostListCluster cluster, String reason, int... slots) {
         cluster.awaitReadiness(reason, slots);
-        await().during(OBSERVATION).atMost(TIMEOUT).untilAsserted(() -> {
+        await().during(OBSERVATION_PERIOD).atMost(TIMEOUT).untilAsserted(() -> {
             for (int slot : slots) {
                 assertThat(cluster.readiness(slot)).contains(reason);
             }
@@ -245,7 +245,7 @@ class HostListIT {
                 });
     }
 
-    private static List<String> stored(HostListCluster cluster) throws Exception {
+    private static List<String> storedMessages(HostListCluster cluster) throws Exception {
         try (RawGrpcClient client = new RawGrpcClient(cluster.address(1), "reader")) {
             return client.readBodies(TOPIC, 0);
         }

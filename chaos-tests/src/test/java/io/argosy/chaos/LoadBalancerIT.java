@@ -60,7 +60,7 @@ class LoadBalancerIT {
     private static final String BALANCER_SOURCE = "127.0.0.2";
 
     private static final String BALANCER_SOURCE_HEX = "0200007F";
-    private static final String ESTABLISHED = "01";
+    private static final String TCP_ESTABLISHED = "01";
 
     /** One successful operation of a client: the body that it sent or received, and when. */
     private record Progress(String body, long nanos) {}
@@ -69,7 +69,7 @@ class LoadBalancerIT {
     private final Map<String, Queue<Progress>> progress = new ConcurrentHashMap<>();
 
     private final Queue<String> failures = new ConcurrentLinkedQueue<>();
-    private final Deque<AutoCloseable> running = new ArrayDeque<>();
+    private final Deque<AutoCloseable> closeables = new ArrayDeque<>();
     private final ScheduledExecutorService senders = Executors.newScheduledThreadPool(3);
     private final ScheduledExecutorService receivers = Executors.newScheduledThreadPool(2);
 
@@ -84,9 +84,9 @@ class LoadBalancerIT {
     }
 
     private void closeRunning() throws Exception {
-        if (!running.isEmpty()) {
+        if (!closeables.isEmpty()) {
             try {
-                running.pop().close();
+                closeables.pop().close();
             } finally {
                 closeRunning();
             }
@@ -94,22 +94,22 @@ class LoadBalancerIT {
     }
 
     private <T extends AutoCloseable> T started(T resource) {
-        running.push(resource);
+        closeables.push(resource);
         return resource;
     }
 
     @Test
     void clientsPauseAtMostFiveSecondsWithLeastConnections() throws Exception {
-        killLeaders("balance leastconn", LoadBalancerIT::hostsKeys);
+        killLeaders("balance leastconn", LoadBalancerIT::hostListConfig);
     }
 
     @Test
     void clientsPauseAtMostFiveSecondsWithSourceAffinity() throws Exception {
-        killLeaders("balance source\n    hash-type consistent", LoadBalancerIT::replicasKeys);
+        killLeaders("balance source\n    hash-type consistent", LoadBalancerIT::perReplicaConfig);
     }
 
     private void killLeaders(String algorithm, AddressKeys keys) throws Exception {
-        HaProxy.program();
+        HaProxy.requireExecutable();
         int port = started(PortBlockReservation.take(1)).ports().namesrv();
         String address = "127.0.0.1:" + port;
         TestCluster cluster = started(TestCluster.start(
@@ -136,7 +136,7 @@ class LoadBalancerIT {
             // Clients collect on a replica that is never killed, so make that replica the leader for every other kill.
             int busiest = busiestReplica(cluster);
             if (kill % 2 == 0 && !cluster.isLeader(busiest)) {
-                await().until(() -> cluster.argosyResult("raft", "transfer", "--to", Integer.toString(busiest))
+                await().until(() -> cluster.cliResult("raft", "transfer", "--to", Integer.toString(busiest))
                                         .exitCode()
                                 == 0
                         || cluster.isLeader(busiest));
@@ -170,16 +170,16 @@ class LoadBalancerIT {
 
     /** One of the two documented ways to configure a shared address. */
     private interface AddressKeys {
-        List<String> of(TestCluster cluster, int replica, String address);
+        List<String> configLines(TestCluster cluster, int replica, String address);
     }
 
-    private static List<String> hostsKeys(TestCluster cluster, int replica, String address) {
+    private static List<String> hostListConfig(TestCluster cluster, int replica, String address) {
         String hosts =
                 IntStream.rangeClosed(1, 3).mapToObj(cluster::replicaAddress).collect(Collectors.joining(", "));
         return List.of("hosts: [" + hosts + "]", "self: " + replica, "advertisedClientAddress: " + address);
     }
 
-    private static List<String> replicasKeys(TestCluster cluster, int replica, String address) {
+    private static List<String> perReplicaConfig(TestCluster cluster, int replica, String address) {
         int port = cluster.replicaPort(replica);
         List<String> keys = new ArrayList<>(List.of(
                 "replica: " + replica,
@@ -199,7 +199,7 @@ class LoadBalancerIT {
         try {
             Files.createDirectories(cluster.directory());
             for (int id = 1; id <= 3; id++) {
-                List<String> lines = new ArrayList<>(keys.of(cluster, id, address));
+                List<String> lines = new ArrayList<>(keys.configLines(cluster, id, address));
                 lines.add("dataDir: " + cluster.replicaDirectory(id));
                 lines.add("secretFile: " + cluster.directory().resolve("cluster.secret"));
                 lines.add("namesrv: 127.0.0.1:" + (cluster.replicaPort(0) + 1));
@@ -235,7 +235,7 @@ class LoadBalancerIT {
         for (Path table : List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"))) {
             for (String row : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
                 String[] columns = row.strip().split("\\s+", -1);
-                if (columns[3].equals(ESTABLISHED) && columns[1].endsWith(port)) {
+                if (columns[3].equals(TCP_ESTABLISHED) && columns[1].endsWith(port)) {
                     int colon = columns[2].indexOf(':');
                     sources.add(columns[2].substring(colon - BALANCER_SOURCE_HEX.length(), colon));
                 }
@@ -375,7 +375,7 @@ class LoadBalancerIT {
                 all.put(
                         "remoting 5.3.3 " + group + " consumer#" + id,
                         progressOf(received.stream()
-                                .filter(line -> line.words().get(4).equals(id))
+                                .filter(line -> line.fields().get(4).equals(id))
                                 .toList()));
             }
         }
@@ -388,7 +388,7 @@ class LoadBalancerIT {
 
     private static List<Progress> progressOf(List<Line> lines) {
         return lines.stream()
-                .map(line -> new Progress(line.words().get(2), line.nanos()))
+                .map(line -> new Progress(line.fields().get(2), line.nanos()))
                 .toList();
     }
 

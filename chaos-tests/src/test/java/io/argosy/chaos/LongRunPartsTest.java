@@ -21,8 +21,8 @@ class LongRunPartsTest {
     @Test
     void everyTestClassIsInExactlyOnePart() throws Exception {
         List<String> assigned = new ArrayList<>();
-        for (String part : script("verify.sh --list-parts").lines().toList()) {
-            script("verify.sh --list-parts --part " + part).lines().forEach(assigned::add);
+        for (String part : runScript("verify.sh --list-parts").lines().toList()) {
+            runScript("verify.sh --list-parts --part " + part).lines().forEach(assigned::add);
         }
 
         List<String> existing = testClasses();
@@ -45,7 +45,8 @@ class LongRunPartsTest {
                 .flatMap(method -> Stream.of(method.getAnnotationsByType(ValueSource.class)))
                 .flatMap(source -> Stream.of(source.strings()));
 
-        assertThat(tested).containsExactlyInAnyOrderElementsOf(matches("(?m)^ +(S\\d+)  ", script("chaos.sh --help")));
+        assertThat(tested)
+                .containsExactlyInAnyOrderElementsOf(matches("(?m)^ +(S\\d+)  ", runScript("chaos.sh --help")));
     }
 
     @Test
@@ -92,7 +93,7 @@ class LongRunPartsTest {
                 .toList();
     }
 
-    private static String script(String command) throws IOException, InterruptedException {
+    private static String runScript(String command) throws IOException, InterruptedException {
         Process process = new ProcessBuilder("bash", "-c", "../scripts/" + command).start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         String errors = new String(process.getErrorStream().readAllBytes(), UTF_8);

@@ -39,11 +39,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class LostResponsesIT {
 
     private static final String TOPIC = "lost-responses";
-    private static final Duration BOUND = Duration.ofSeconds(30);
+    private static final Duration REDELIVERY_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration TOLERANCE = Duration.ofSeconds(15);
 
     @Test
-    void discardedResponseIsRedeliveredWithinTheBoundOnEveryRoute(TestCluster cluster) throws Exception {
+    void messagesOfADroppedResponseAreRedeliveredInTimeOnEveryRoute(TestCluster cluster) throws Exception {
         cluster.runCli("topic", "create", TOPIC, "--queues", "1");
         try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 Producer producer = client.producer().build()) {
@@ -57,11 +57,11 @@ class LostResponsesIT {
         List<Callable<Void>> consumers = new ArrayList<>();
         routes.forEach((route, address) -> {
             String timed = "lost-timed-" + route;
-            cluster.runCli("group", "create", timed, "--ack-timeout", BOUND.toSeconds() + "s");
+            cluster.runCli("group", "create", timed, "--ack-timeout", REDELIVERY_TIMEOUT.toSeconds() + "s");
             consumers.add(() -> discardAndAwaitRedelivery(address, request(timed)));
             // This consumer group keeps the default timeout, so only the short lease can bring the message back.
-            consumers.add(() ->
-                    discardAndAwaitRedelivery(address, LeaseRenewalTerms.announce(request("lost-renewing-" + route))));
+            consumers.add(() -> discardAndAwaitRedelivery(
+                    address, LeaseRenewalTerms.setRenewalFlag(request("lost-renewing-" + route))));
         });
 
         ExecutorService threads = Executors.newFixedThreadPool(consumers.size());
@@ -92,13 +92,13 @@ class LostResponsesIT {
             long discardedNanos = System.nanoTime();
 
             List<String> redelivered = await(request.getGroup().getName())
-                    .atMost(BOUND.plus(TOLERANCE))
+                    .atMost(REDELIVERY_TIMEOUT.plus(TOLERANCE))
                     .until(() -> receive(channel, request), ids -> !ids.isEmpty());
 
             Duration waited = Duration.ofNanos(System.nanoTime() - discardedNanos);
             System.out.println(request.getGroup().getName() + ": redelivered after " + waited.toMillis() + " ms");
             assertThat(redelivered).isEqualTo(discarded);
-            assertThat(waited).isGreaterThan(BOUND.minus(TOLERANCE));
+            assertThat(waited).isGreaterThan(REDELIVERY_TIMEOUT.minus(TOLERANCE));
             return null;
         } finally {
             channel.shutdownNow();

@@ -49,14 +49,14 @@ final class MatrixConsumers implements AutoCloseable {
     }
 
     private interface Poll {
-        void once() throws ClientException;
+        void pollOnce() throws ClientException;
     }
 
     private final TestCluster cluster;
     private final ArgosyClient client;
     private final String remotingVersion;
     private final Path home;
-    private final Map<String, List<String>> received = new ConcurrentHashMap<>();
+    private final Map<String, List<String>> bodiesByGroup = new ConcurrentHashMap<>();
 
     /** By role; each process starts on first use. */
     private final Map<String, RemotingClientProcess> processes = new ConcurrentHashMap<>();
@@ -82,13 +82,14 @@ final class MatrixConsumers implements AutoCloseable {
         List<String> bodies = new ArrayList<>(bodies(group));
         RemotingClientProcess remoting = processes.get("consumers");
         if (remoting != null) {
-            remoting.lines("got", group).forEach(line -> bodies.add(line.words().get(2)));
+            remoting.lines("got", group)
+                    .forEach(line -> bodies.add(line.fields().get(2)));
         }
         return bodies;
     }
 
     private List<String> bodies(String group) {
-        return received.computeIfAbsent(group, first -> new CopyOnWriteArrayList<>());
+        return bodiesByGroup.computeIfAbsent(group, first -> new CopyOnWriteArrayList<>());
     }
 
     AutoCloseable start(Kind kind, String group, String topic) throws ClientException {
@@ -153,7 +154,7 @@ final class MatrixConsumers implements AutoCloseable {
                         .forever()
                         .until(() -> {
                             try {
-                                poll.once();
+                                poll.pollOnce();
                             } catch (ClientException | ArgosyException e) {
                                 log.debug(
                                         "polling failed, as it does while the group is paused or the topic deleted", e);
@@ -197,7 +198,7 @@ final class MatrixConsumers implements AutoCloseable {
                 .dontCatchUncaughtExceptions()
                 .until(() -> process.lines("done", id), lines -> !lines.isEmpty())
                 .get(0)
-                .words()
+                .fields()
                 .get(2);
     }
 

@@ -40,7 +40,7 @@ class MembershipIT {
     }
 
     @Test
-    void everyReplicaIsExchangedWhileSendsContinue() throws Exception {
+    void everyReplicaIsReplacedWhileSendsContinue() throws Exception {
         fillUntilTrimmed();
         int wiped = cluster.awaitLeader() % 3 + 1;
         int founder = wiped % 3 + 1;
@@ -79,15 +79,15 @@ class MembershipIT {
             awaitHealthy();
         }
 
-        List<String> stored = stored(cluster.awaitLeader());
+        List<String> stored = storedMessages(cluster.awaitLeader());
         assertThat(stored).doesNotHaveDuplicates();
-        assertThat(missing(acknowledged, stored)).isEmpty();
+        assertThat(missingMessages(acknowledged, stored)).isEmpty();
         ScriptResult founderAgain = cluster.scriptResult("restart", Integer.toString(lastFounder));
         assertThat(founderAgain.exitCode()).isNotZero();
         assertThat(founderAgain.output()).contains("takes the number of a replica");
         startAgainWithOneThatWasRemovedByHand(founder);
         cluster.stop();
-        assertThat(ReplicaLogComparer.of(cluster, List.of(4, 5, 6), 0)).startsWith(ReplicaLogComparer.EQUAL);
+        assertThat(ReplicaLogComparer.compare(cluster, List.of(4, 5, 6), 0)).startsWith(ReplicaLogComparer.EQUAL_LOGS);
     }
 
     private String newestId(String topic) {
@@ -100,7 +100,7 @@ class MembershipIT {
         cluster.runCli("raft", "remove", "--timeout", "60s", "--replica", Integer.toString(leader));
         assertRejected("ids cannot be reused", "add", leader, "--peer", peer(leader));
         await().until(() -> cluster.log(leader).contains("no longer registered with name server"));
-        await().until(() -> !cluster.argosyResult("cluster", "status", "--timeout", "60s")
+        await().until(() -> !cluster.cliResult("cluster", "status", "--timeout", "60s")
                 .output()
                 .contains("g1/" + leader));
     }
@@ -125,14 +125,14 @@ class MembershipIT {
 
         cluster.remove(removed);
         cluster.stop();
-        cluster.script("start");
+        cluster.runScript("start");
     }
 
     private void assertRejected(String reason, String command, int replica, String... more) {
         List<String> arguments = new ArrayList<>();
         arguments.addAll(List.of("raft", command, "--timeout", "60s", "--replica", Integer.toString(replica)));
         arguments.addAll(List.of(more));
-        ScriptResult result = cluster.argosyResult(arguments.toArray(String[]::new));
+        ScriptResult result = cluster.cliResult(arguments.toArray(String[]::new));
         assertThat(result.exitCode()).isNotZero();
         assertThat(result.output()).contains(reason);
     }
@@ -142,7 +142,7 @@ class MembershipIT {
     }
 
     private void awaitHealthy() {
-        await().untilAsserted(() -> assertThat(cluster.argosyResult("cluster", "status", "--timeout", "60s")
+        await().untilAsserted(() -> assertThat(cluster.cliResult("cluster", "status", "--timeout", "60s")
                         .output())
                 .doesNotContain("!!"));
     }
@@ -162,20 +162,20 @@ class MembershipIT {
                 CompletableFuture.allOf(sends.toArray(CompletableFuture[]::new)).join();
             }
         }
-        await().until(() -> cluster.argosyResult("cluster", "status", "--timeout", "60s", "-o", "json")
+        await().until(() -> cluster.cliResult("cluster", "status", "--timeout", "60s", "-o", "json")
                 .output()
                 .lines()
                 .filter(line -> line.contains("\"firstIndex\""))
                 .noneMatch(line -> line.matches(".*\"firstIndex\" *: *1,.*")));
     }
 
-    private static Set<String> missing(List<String> acknowledged, List<String> stored) {
+    private static Set<String> missingMessages(List<String> acknowledged, List<String> stored) {
         Set<String> missing = new TreeSet<>(acknowledged);
         missing.removeAll(Set.copyOf(stored));
         return missing;
     }
 
-    private List<String> stored(int replica) {
+    private List<String> storedMessages(int replica) {
         try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(replica), "reader")) {
             return client.readBodies(TOPIC, 0);
         }

@@ -39,7 +39,7 @@ class MessageHistoryIT {
         cluster.retryCli(TIMEOUT, "group", "create", "shippers", "--attempts", "2", "--delays", "1s");
     }
 
-    private static JsonNode explained(String topic, String key) throws IOException {
+    private static JsonNode messageHistory(String topic, String key) throws IOException {
         String id = cluster.cliJson("message", "query", topic, "--key", key)
                 .at("/items/0/messageId")
                 .asText();
@@ -67,14 +67,14 @@ class MessageHistoryIT {
             await().atMost(TIMEOUT).until(() -> !attempts.isEmpty());
             cluster.killAndRestartLeader();
             await().atMost(TIMEOUT)
-                    .until(() -> cluster.argosyResult("dlq", "show", "shippers", "-o", "json")
+                    .until(() -> cluster.cliResult("dlq", "show", "shippers", "-o", "json")
                             .output()
                             .contains("to Bremen"));
             cluster.killAndRestartLeader();
             works.set(true);
             cluster.runCli("dlq", "redrive", "shippers");
             await().atMost(TIMEOUT)
-                    .until(() -> explained("parcels", "parcel-1")
+                    .until(() -> messageHistory("parcels", "parcel-1")
                             .path("groups")
                             .findValuesAsText("state")
                             .contains("DONE"));
@@ -82,7 +82,7 @@ class MessageHistoryIT {
             consumer.close();
         }
 
-        JsonNode life = explained("parcels", "parcel-1");
+        JsonNode life = messageHistory("parcels", "parcel-1");
         assertThat(life.path("whole").asBoolean()).isTrue();
         assertThat(life.path("events").findValuesAsText("what"))
                 .containsSubsequence(
@@ -116,7 +116,7 @@ class MessageHistoryIT {
                 cluster.killAndRestartLeader();
                 if (key.equals("kept")) {
                     transaction.commit();
-                    assertThat(explained("fees", key).path("events").findValuesAsText("what"))
+                    assertThat(messageHistory("fees", key).path("events").findValuesAsText("what"))
                             .containsExactly("WAITS_FOR_COMMIT", "COMMITTED");
                 } else {
                     String id = cluster.cliJson("message", "query", "fees", "--key", key)

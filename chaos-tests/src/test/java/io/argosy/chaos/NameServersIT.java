@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class NameServersIT {
 
     /** Brokers register once a second. */
-    private static final Duration HEARTBEATS = Duration.ofSeconds(5);
+    private static final Duration REGISTRATION_WAIT = Duration.ofSeconds(5);
 
     private static TestCluster cluster;
 
@@ -26,7 +26,7 @@ class NameServersIT {
     }
 
     @Test
-    void runningClientContinuesWithoutNameServersAndAFreshOneHasTheRoutesAgain() throws Exception {
+    void clientSurvivesANameServerOutageAndRoutesAreRebuiltAfterRestart() throws Exception {
         RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         try (Producer producer = client.producer("routes")) {
             producer.send(RocketMqClientFactory.message("routes", "before"));
@@ -50,7 +50,7 @@ class NameServersIT {
     }
 
     @Test
-    void deposedLeaderDoesNotWinTheRouteBack() {
+    void staleLeaderCannotOverwriteTheRoute() {
         try (ArgosyClient client = TestCluster.client(cluster.endpoints()).build()) {
             Group before = await().ignoreExceptions()
                     .until(() -> group(client), group -> group.leaderId().isPresent());
@@ -65,11 +65,13 @@ class NameServersIT {
             cluster.resume(deposed);
 
             // It says what it thinks as soon as it runs again, and once per heartbeat later.
-            await().during(HEARTBEATS).atMost(HEARTBEATS.plusSeconds(60)).until(() -> {
-                Group now = group(client);
-                return now.term() > after.term()
-                        || (now.term() == after.term() && now.leaderId().equals(after.leaderId()));
-            });
+            await().during(REGISTRATION_WAIT)
+                    .atMost(REGISTRATION_WAIT.plusSeconds(60))
+                    .until(() -> {
+                        Group now = group(client);
+                        return now.term() > after.term()
+                                || (now.term() == after.term() && now.leaderId().equals(after.leaderId()));
+                    });
         }
     }
 

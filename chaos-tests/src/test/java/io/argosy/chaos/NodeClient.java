@@ -34,7 +34,7 @@ final class NodeClient {
     /** Skips the test, visibly, where Node.js is not there. */
     static NodeClient find(String name) throws Exception {
         Optional<NodeJsScriptRunner> scripts =
-                NodeJsScriptRunner.installed(Path.of(TestCluster.requiredProperty("argosy.home")));
+                NodeJsScriptRunner.findInstalled(Path.of(TestCluster.requiredProperty("argosy.home")));
         Assumptions.assumeTrue(
                 scripts.isPresent(), "SKIPPED: needs Node.js and its RocketMQ client; run scripts/setup-tests.sh");
         Path directory = Path.of(TestCluster.requiredProperty("argosy.work")).resolve(name);

@@ -30,7 +30,7 @@ record Observations(Map<String, String> values) {
     }
 
     /** Reads the record of RocketMQ for a client version. */
-    static Observations recorded(String version) throws IOException {
+    static Observations readRecorded(String version) throws IOException {
         return read(recordFile(version));
     }
 
@@ -63,11 +63,11 @@ record Observations(Map<String, String> values) {
         return values.keySet().stream().map(Observations::scenarioOf).collect(Collectors.toSet());
     }
 
-    boolean isLong(String scenario) {
+    boolean isLongRunOnly(String scenario) {
         return values.containsKey(scenario + "/long run only");
     }
 
-    Observations only(Predicate<String> scenarios) {
+    Observations filterScenarios(Predicate<String> scenarios) {
         Map<String, String> kept = new LinkedHashMap<>(values);
         kept.keySet().removeIf(key -> !scenarios.test(scenarioOf(key)));
         return new Observations(kept);

@@ -158,12 +158,12 @@ final class OperatorMatrix implements AutoCloseable {
         private final String name;
 
         /** Of a second topic or consumer group. */
-        private final String other;
+        private final String otherName;
 
         private final List<AutoCloseable> started = new ArrayList<>();
 
         /** How often the consumer had received "a" before the command. */
-        private int timesBefore;
+        private int initialReceiveCount;
 
         Cell(Command command, Kind kind, boolean running) {
             this.command = command;
@@ -171,7 +171,7 @@ final class OperatorMatrix implements AutoCloseable {
             this.running = running;
             name = String.join("-", prefix, command.name(), kind.name(), running ? "running" : "stopped")
                     .toLowerCase(Locale.ROOT);
-            other = name + "-other";
+            otherName = name + "-other";
         }
 
         void run() throws Exception {
@@ -185,16 +185,17 @@ final class OperatorMatrix implements AutoCloseable {
                 case PAUSE -> pause(runCli("group pause " + name + " --for 1h"), () -> runCli("group resume " + name));
                 case MQADMIN_PAUSE -> pause(mqadmin(updateGroup + false), () -> mqadmin(updateGroup + true));
                 case DLQ_MOVE -> moveToDeadLetterQueue();
-                case REDRIVE_TO_ALL_GROUPS -> expectReplay(runCli("dlq redrive " + other));
+                case REDRIVE_TO_ALL_GROUPS -> expectReplay(runCli("dlq redrive " + otherName));
                 case REDRIVE_TO_THIS_GROUP -> expectReplay(runCli("dlq redrive " + name + " --only-this-group"));
                 case REDRIVE_TO_ANOTHER_GROUP -> redriveToAnotherGroup();
                 case FROM_LATEST -> startFromLatest();
                 case RECREATE_TOPIC ->
-                    recreate(
+                    recreateTopic(
                             runCli("topic delete " + name + " --yes"),
                             () -> runCli("topic create " + name + " --queues 1"));
                 case MQADMIN_RECREATE_TOPIC ->
-                    recreate(mqadmin("deleteTopic -c argosy -t " + name), () -> mqadmin(updateTopic + " -r 1 -w 1"));
+                    recreateTopic(
+                            mqadmin("deleteTopic -c argosy -t " + name), () -> mqadmin(updateTopic + " -r 1 -w 1"));
                 case ADD_QUEUE -> addQueue(runCli("topic alter " + name + " --queues 2"));
                 case MQADMIN_ADD_QUEUE -> addQueue(mqadmin(updateTopic + " -r 2 -w 2"));
                 case DELETE_GROUP -> deleteGroup(runCli("group delete " + name + " --yes"));
@@ -210,8 +211,8 @@ final class OperatorMatrix implements AutoCloseable {
             if (command == Command.REDRIVE_TO_THIS_GROUP) {
                 deadLetterFirstMessage(name);
             } else if (command == Command.REDRIVE_TO_ALL_GROUPS || command == Command.REDRIVE_TO_ANOTHER_GROUP) {
-                admin.createGroup(other, new GroupOptions());
-                deadLetterFirstMessage(other);
+                admin.createGroup(otherName, new GroupOptions());
+                deadLetterFirstMessage(otherName);
             }
             start(name, name);
             awaitReceived(name, "b");
@@ -226,12 +227,12 @@ final class OperatorMatrix implements AutoCloseable {
             } else {
                 stop();
             }
-            timesBefore = timesReceived("a");
+            initialReceiveCount = timesReceived("a");
         }
 
         private void deadLetterFirstMessage(String group) {
             admin.seekToBeginning(group, name);
-            succeeded(runCli("dlq move " + group + " " + name + " 0 0"));
+            assertSucceeded(runCli("dlq move " + group + " " + name + " 0 0"));
         }
 
         // ---- commands ----
@@ -239,19 +240,19 @@ final class OperatorMatrix implements AutoCloseable {
         private void expectReplay(ScriptResult result) throws Exception {
             if (isAccepted(result)) {
                 restartIfStopped();
-                eventually("replay", () -> assertThat(timesReceived("a")).isGreaterThan(timesBefore));
+                eventually("replay", () -> assertThat(timesReceived("a")).isGreaterThan(initialReceiveCount));
             }
         }
 
         /** A consumer of the same kind in another group shows that the message could have been delivered. */
         private void pause(ScriptResult result, Step resume) throws Exception {
-            succeeded(result);
+            assertSucceeded(result);
             send(name, "held");
             restartIfStopped();
-            start(other, name);
-            awaitReceived(other, "held");
+            start(otherName, name);
+            awaitReceived(otherName, "held");
             assertThat(consumers.received(name)).doesNotContain("held");
-            succeeded(resume.run());
+            assertSucceeded(resume.run());
             awaitReceived(name, "held");
         }
 
@@ -267,34 +268,34 @@ final class OperatorMatrix implements AutoCloseable {
         }
 
         private void redriveToAnotherGroup() throws Exception {
-            assertThat(succeeded(runCli("dlq redrive " + other + " --only-this-group")))
+            assertThat(assertSucceeded(runCli("dlq redrive " + otherName + " --only-this-group")))
                     .contains("redrove 1 ");
             restartIfStopped();
             awaitMarker(name);
-            assertThat(timesReceived("a")).isEqualTo(timesBefore);
+            assertThat(timesReceived("a")).isEqualTo(initialReceiveCount);
         }
 
         /** The setting applies to the next topic that the group reads. */
         private void startFromLatest() throws Exception {
-            admin.createTopic(other, new TopicOptions().queues(1));
-            send(other, "old");
+            admin.createTopic(otherName, new TopicOptions().queues(1));
+            send(otherName, "old");
             if (isAccepted(runCli("group alter " + name + " --from latest"))) {
                 stop();
-                start(name, other);
+                start(name, otherName);
                 eventually(
                         "start",
                         () -> assertThat(group().queues())
-                                .anyMatch(queue -> queue.queue().topic().equals(other)));
-                awaitMarker(other);
+                                .anyMatch(queue -> queue.queue().topic().equals(otherName)));
+                awaitMarker(otherName);
                 assertThat(consumers.received(name)).doesNotContain("old");
             }
         }
 
         /** The new topic is longer than the deleted one, so the consumer's old offset is valid in it. */
-        private void recreate(ScriptResult deleted, Step create) throws Exception {
-            succeeded(deleted);
+        private void recreateTopic(ScriptResult deleted, Step create) throws Exception {
+            assertSucceeded(deleted);
             admin.alterGroup(name, new GroupOptions().pause(Duration.ofHours(1), "until the new topic is filled"));
-            succeeded(create.run());
+            assertSucceeded(create.run());
             List<String> bodies = List.of("c", "d", "e", "f");
             sendWithNewRoute(0, bodies);
             admin.alterGroup(name, new GroupOptions().resume());
@@ -303,7 +304,7 @@ final class OperatorMatrix implements AutoCloseable {
         }
 
         private void addQueue(ScriptResult result) throws Exception {
-            succeeded(result);
+            assertSucceeded(result);
             sendWithNewRoute(1, List.of("added"));
             restartIfStopped();
             awaitReceived(name, "added");
@@ -321,7 +322,7 @@ final class OperatorMatrix implements AutoCloseable {
         // ---- steps ----
 
         private ScriptResult runCli(String line) {
-            return cluster.argosyResult((line + " --timeout 60s").split(" "));
+            return cluster.cliResult((line + " --timeout 60s").split(" "));
         }
 
         /** The tool prints a stack trace and exits with 0 when the broker rejects a request. */
@@ -330,7 +331,7 @@ final class OperatorMatrix implements AutoCloseable {
             return new ScriptResult(output.contains("Exception") ? 1 : 0, output);
         }
 
-        private String succeeded(ScriptResult result) {
+        private String assertSucceeded(ScriptResult result) {
             assertThat(result.exitCode()).as(result.output()).isZero();
             return result.output();
         }
@@ -338,7 +339,7 @@ final class OperatorMatrix implements AutoCloseable {
         private boolean isAccepted(ScriptResult result) {
             Optional<String> alternative = rejection(command, kind, running);
             if (alternative.isEmpty()) {
-                succeeded(result);
+                assertSucceeded(result);
             } else {
                 assertThat(result.output()).contains(alternative.get());
                 assertThat(result.exitCode()).isNotZero();

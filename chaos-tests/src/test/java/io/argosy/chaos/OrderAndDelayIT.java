@@ -50,7 +50,7 @@ class OrderAndDelayIT {
     private static final int KILLS = Integer.getInteger("argosy.order.kills", 1);
     private static final int MESSAGES_OF_A_GROUP = 8;
     private static final int PRODUCERS = 4;
-    private static final int DELAYED = Integer.getInteger("argosy.delayed", 150);
+    private static final int DELAYED_MESSAGES = Integer.getInteger("argosy.delayed", 150);
     private static final int SENT_AT_ONCE = 500;
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -72,42 +72,43 @@ class OrderAndDelayIT {
     }
 
     /** What the consumers of one consumer group have done. */
-    private final class Work {
+    private final class OrderChecker {
 
         private final String name;
-        private final Map<String, Integer> done = new ConcurrentHashMap<>();
+        private final Map<String, Integer> lastStepByGroup = new ConcurrentHashMap<>();
         private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
-        Work(String name) {
+        OrderChecker(String name) {
             this.name = name;
         }
 
         /** A message may come again: its acknowledgement was lost, or its producer did not hear that it was stored. */
-        void on(MessageView view) {
+        void onMessage(MessageView view) {
             String group = view.getMessageGroup().orElseThrow();
             int number = Integer.parseInt(
                     StandardCharsets.UTF_8.decode(view.getBody()).toString());
             if (!inFlight.add(group)) {
                 problems.add(name + ": two work on " + group + " at once");
             }
-            int before = done.getOrDefault(group, 0);
+            int before = lastStepByGroup.getOrDefault(group, 0);
             if (number > before + 1) {
                 problems.add(name + ": " + group + " has " + number + " after " + before);
             }
-            done.put(group, Math.max(before, number));
+            lastStepByGroup.put(group, Math.max(before, number));
             inFlight.remove(group);
         }
 
         boolean isComplete() {
-            return done.size() == GROUPS && done.values().stream().allMatch(last -> last == MESSAGES_OF_A_GROUP);
+            return lastStepByGroup.size() == GROUPS
+                    && lastStepByGroup.values().stream().allMatch(last -> last == MESSAGES_OF_A_GROUP);
         }
     }
 
     @Test
     void messageGroupsStayInOrderAcrossFailovers() throws Exception {
         RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
-        Work simple = new Work("simple");
-        Work push = new Work("push");
+        OrderChecker simple = new OrderChecker("simple");
+        OrderChecker push = new OrderChecker("push");
         AtomicBoolean over = new AtomicBoolean();
         ExecutorService threads = Executors.newCachedThreadPool();
         List<Future<?>> consumers = new ArrayList<>();
@@ -115,7 +116,7 @@ class OrderAndDelayIT {
             if (view.getDeliveryAttempt() == 1 && view.getMessageId().hashCode() % 50 == 0) {
                 return ConsumeResult.FAILURE;
             }
-            push.on(view);
+            push.onMessage(view);
             return ConsumeResult.SUCCESS;
         });
         try {
@@ -130,7 +131,7 @@ class OrderAndDelayIT {
             }
             for (int round = 1; round <= KILLS; round++) {
                 int least = GROUPS * round / (KILLS + 1);
-                await().atMost(TIMEOUT).until(() -> simple.done.size() >= least);
+                await().atMost(TIMEOUT).until(() -> simple.lastStepByGroup.size() >= least);
                 cluster.killAndRestartLeader();
             }
             for (Future<?> producer : producers) {
@@ -169,11 +170,11 @@ class OrderAndDelayIT {
                 })) {
             assertThat(consumer).isNotNull();
             // All must be sent before the first is due.
-            Instant begin = Instant.now().plusSeconds(5 + DELAYED / 1000);
-            int spreadMillis = 10_000 + DELAYED / 2;
-            for (int first = 0; first < DELAYED; first += SENT_AT_ONCE) {
+            Instant begin = Instant.now().plusSeconds(5 + DELAYED_MESSAGES / 1000);
+            int spreadMillis = 10_000 + DELAYED_MESSAGES / 2;
+            for (int first = 0; first < DELAYED_MESSAGES; first += SENT_AT_ONCE) {
                 Map<String, CompletableFuture<SendReceipt>> sends = new HashMap<>();
-                for (int i = first; i < Math.min(DELAYED, first + SENT_AT_ONCE); i++) {
+                for (int i = first; i < Math.min(DELAYED_MESSAGES, first + SENT_AT_ONCE); i++) {
                     String body = "remind-" + i;
                     due.put(body, begin.plusMillis(random.nextInt(spreadMillis)));
                     sends.put(
@@ -192,7 +193,7 @@ class OrderAndDelayIT {
             await().atMost(TIMEOUT).until(() -> Instant.now().isAfter(begin.plusSeconds(3)));
             cluster.kill(killed);
             cluster.restart(killed);
-            int expected = DELAYED - recalled.size();
+            int expected = DELAYED_MESSAGES - recalled.size();
             await().atMost(TIMEOUT).until(() -> lateMillis.size() >= expected);
         }
         List<Long> late = lateMillis.values().stream().sorted().toList();
@@ -275,7 +276,7 @@ class OrderAndDelayIT {
     }
 
     /** Now and then it forgets the rest of an answer: that comes again, in order. */
-    private static Void consume(RocketMqClientFactory client, Work work, Random random, AtomicBoolean over)
+    private static Void consume(RocketMqClientFactory client, OrderChecker work, Random random, AtomicBoolean over)
             throws Exception {
         try (SimpleConsumer consumer = client.simpleConsumer("simple", "steps", Duration.ofSeconds(2))) {
             while (!over.get()) {
@@ -284,7 +285,7 @@ class OrderAndDelayIT {
                         if (random.nextInt(200) == 0) {
                             break;
                         }
-                        work.on(view);
+                        work.onMessage(view);
                         consumer.ack(view);
                     }
                 } catch (ClientException | RuntimeException e) {

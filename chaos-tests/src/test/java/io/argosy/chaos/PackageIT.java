@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class PackageIT {
 
     private static final Path DIRECTORY = Path.of(System.getProperty("argosy.work"), "package");
-    private static final Path UNPACKED = DIRECTORY.resolve("argosy");
+    private static final Path INSTALL_DIRECTORY = DIRECTORY.resolve("argosy");
     private static final Pattern LINK = Pattern.compile("]\\((?!https?:|#)([^)#\\s]+)");
 
     @BeforeAll
@@ -29,14 +29,14 @@ class PackageIT {
         Host.assumeLinux("scripts/package.sh, which uses GNU tools");
         RunDirectoryCleaner.delete(DIRECTORY);
         Files.createDirectories(DIRECTORY);
-        Ended laidOut = run(
+        ProcessResult laidOut = run(
                 Map.of("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1"),
                 Path.of(System.getProperty("argosy.home"), "scripts", "package.sh")
                         .toString(),
                 "--platforms",
                 "linux-arm64",
                 "--unpacked",
-                UNPACKED.toString());
+                INSTALL_DIRECTORY.toString());
         assertThat(laidOut.code()).as(laidOut.output()).isZero();
     }
 
@@ -46,8 +46,8 @@ class PackageIT {
     }
 
     @Test
-    void archiveHasItsDirectoriesAndOnlyTheWantedNativeLibraries() throws IOException {
-        assertThat(names(UNPACKED))
+    void archiveHasTheExpectedDirectoriesAndNativeLibraries() throws IOException {
+        assertThat(names(INSTALL_DIRECTORY))
                 .containsExactlyInAnyOrder(
                         "ARCHITECTURE.md",
                         "CHANGELOG.md",
@@ -65,7 +65,7 @@ class PackageIT {
                         "lib",
                         "monitoring",
                         "sim");
-        assertThat(names(UNPACKED.resolve("bin")))
+        assertThat(names(INSTALL_DIRECTORY.resolve("bin")))
                 .containsExactlyInAnyOrder(
                         "argosy",
                         "jvm.sh",
@@ -75,9 +75,10 @@ class PackageIT {
                         "lossy.sh",
                         "simulate.sh",
                         "class-archive.sh");
-        assertThat(names(UNPACKED.resolve("conf"))).containsExactlyInAnyOrder("broker-1.yaml", "namesrv.yaml");
-        Path rocks = UNPACKED.resolve("lib")
-                .resolve(names(UNPACKED.resolve("lib")).stream()
+        assertThat(names(INSTALL_DIRECTORY.resolve("conf"))).containsExactlyInAnyOrder("broker-1.yaml", "namesrv.yaml");
+        Path rocks = INSTALL_DIRECTORY
+                .resolve("lib")
+                .resolve(names(INSTALL_DIRECTORY.resolve("lib")).stream()
                         .filter(name -> name.startsWith("rocksdbjni"))
                         .findFirst()
                         .orElseThrow());
@@ -89,9 +90,9 @@ class PackageIT {
     }
 
     @Test
-    void everyLinkOfItsPagesLeadsSomewhere() throws IOException {
+    void packagedDocumentationHasNoBrokenLinks() throws IOException {
         List<Path> pages;
-        try (Stream<Path> files = Files.walk(UNPACKED)) {
+        try (Stream<Path> files = Files.walk(INSTALL_DIRECTORY)) {
             pages = files.filter(file -> file.toString().endsWith(".md")).toList();
         }
         List<String> dead = new ArrayList<>();
@@ -110,12 +111,12 @@ class PackageIT {
 
     @Test
     void cliRunsThroughASymlinkInAnyLocale() throws Exception {
-        Path link = Files.createSymbolicLink(DIRECTORY.resolve("link"), UNPACKED.resolve("bin/argosy"));
+        Path link = Files.createSymbolicLink(DIRECTORY.resolve("link"), INSTALL_DIRECTORY.resolve("bin/argosy"));
         // The words come from a file: what this JVM passes on depends on its own locale.
         Path script = Files.writeString(DIRECTORY.resolve("script"), "exec '" + link + "' topic delete Grüße-订单\n");
 
         for (String locale : List.of("C", "C.UTF-8", "xx_XX.UTF-8")) {
-            Ended rejected = run(Map.of("LC_ALL", locale), "sh", script.toString());
+            ProcessResult rejected = run(Map.of("LC_ALL", locale), "sh", script.toString());
 
             assertThat(rejected.code()).as(rejected.output()).isEqualTo(2);
             assertThat(rejected.output())
@@ -125,7 +126,8 @@ class PackageIT {
 
     @Test
     void packageIncludesTheChaosCommand() throws Exception {
-        Ended help = run(Map.of(), UNPACKED.resolve("bin/argosy").toString(), "chaos", "run", "--help");
+        ProcessResult help =
+                run(Map.of(), INSTALL_DIRECTORY.resolve("bin/argosy").toString(), "chaos", "run", "--help");
 
         assertThat(help.code()).as(help.output()).isZero();
         assertThat(help.output()).startsWith("Usage: argosy chaos run [--scenario S]");
@@ -133,15 +135,17 @@ class PackageIT {
 
     @Test
     void packageRunsASimulatorSeed() throws Exception {
-        Ended seed = run(Map.of(), UNPACKED.resolve("bin/argosy").toString(), "sim", "--seed", "42", "--seconds", "1");
+        ProcessResult seed = run(
+                Map.of(), INSTALL_DIRECTORY.resolve("bin/argosy").toString(), "sim", "--seed", "42", "--seconds", "1");
 
         assertThat(seed.code()).as(seed.output()).isZero();
         assertThat(seed.output()).contains("trace hash", "seed 42 passes");
     }
 
     @Test
-    void packagedBrokerRequiresAUserFromRemoteClients() throws IOException {
-        assertThat(Files.readAllLines(UNPACKED.resolve("conf/broker-1.yaml"))).contains("client.openTo: this-machine");
+    void packagedBrokerRequiresRemoteClientsToAuthenticate() throws IOException {
+        assertThat(Files.readAllLines(INSTALL_DIRECTORY.resolve("conf/broker-1.yaml")))
+                .contains("client.openTo: this-machine");
     }
 
     private static List<String> names(Path directory) throws IOException {
@@ -150,9 +154,9 @@ class PackageIT {
         }
     }
 
-    private record Ended(int code, String output) {}
+    private record ProcessResult(int code, String output) {}
 
-    private static Ended run(Map<String, String> environment, String... command) throws Exception {
+    private static ProcessResult run(Map<String, String> environment, String... command) throws Exception {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().remove("ARGOSY_SECRET_FILE");
         builder.environment().put("ARGOSY_PROFILE", "none");
@@ -160,6 +164,6 @@ class PackageIT {
         builder.environment().putAll(environment);
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        return new Ended(process.waitFor(), output);
+        return new ProcessResult(process.waitFor(), output);
     }
 }

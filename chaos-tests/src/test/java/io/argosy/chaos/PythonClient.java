@@ -41,14 +41,16 @@ final class PythonClient {
     String run(int secondsMax, String script, String... arguments) throws IOException, InterruptedException {
         List<String> command = command(script, arguments);
         boolean done = succeedsInTime(secondsMax, command);
-        String printed = Files.readString(out());
+        String printed = Files.readString(outputFile());
         assertThat(done).as("%s%n%s", command, printed).isTrue();
         return printed;
     }
 
     /** The caller reads what the script prints, and ends it. */
     Process start(String script, String... arguments) throws IOException {
-        return builder(command(script, arguments)).redirectError(out().toFile()).start();
+        return builder(command(script, arguments))
+                .redirectError(outputFile().toFile())
+                .start();
     }
 
     private List<String> command(String script, String... arguments) {
@@ -67,7 +69,7 @@ final class PythonClient {
         return builder;
     }
 
-    private Path out() {
+    private Path outputFile() {
         return directory.resolve("out.log");
     }
 
@@ -77,7 +79,7 @@ final class PythonClient {
         try {
             process = builder(command)
                     .redirectErrorStream(true)
-                    .redirectOutput(out().toFile())
+                    .redirectOutput(outputFile().toFile())
                     .start();
         } catch (IOException notInstalled) {
             return false;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 @LongRun
 class RecoverIT {
 
-    private static final int REJECTED = 4;
+    private static final int EXIT_REJECTED = 4;
     private static final String TOPIC = "recovered";
 
     @AutoClose
@@ -35,20 +35,20 @@ class RecoverIT {
         // The two others may have acknowledged the last ones without replica 1, which goes on with what it has.
         long committed = await().until(() -> cluster.commitIndex(cluster.awaitLeader()), index -> index > 0);
         await().until(() -> cluster.commitIndex(1) >= committed);
-        assertThat(recover().exitCode()).isEqualTo(REJECTED);
+        assertThat(recover().exitCode()).isEqualTo(EXIT_REJECTED);
         assertThat(recover().output()).contains("in use");
         cluster.kill(1);
         assertThat(recover().output()).contains("a server responds");
         cluster.kill(2);
         cluster.kill(3);
         ProcessCluster.ScriptResult unknownHost = recover("--dead", "3=replica-3.invalid:8082");
-        assertThat(unknownHost.exitCode()).as(unknownHost.output()).isEqualTo(REJECTED);
+        assertThat(unknownHost.exitCode()).as(unknownHost.output()).isEqualTo(EXIT_REJECTED);
         assertThat(unknownHost.output()).contains("'replica-3.invalid'").contains("last IP address");
 
         ProcessCluster.ScriptResult dryRun = recover();
         assertThat(dryRun.exitCode()).as(dryRun.output()).isZero();
         assertThat(dryRun.output()).contains("would continue with").contains("Nothing was changed");
-        assertThat(recover("--execute", "--group", "another").exitCode()).isEqualTo(REJECTED);
+        assertThat(recover("--execute", "--group", "another").exitCode()).isEqualTo(EXIT_REJECTED);
         ProcessCluster.ScriptResult done = recover("--execute", "--group", "g1");
         assertThat(done.exitCode()).as(done.output()).isZero();
 
@@ -60,7 +60,7 @@ class RecoverIT {
         cluster.restartWithoutWaiting(3);
         await().untilAsserted(() -> assertThat(cluster.log(2) + cluster.log(3)).contains("recovery epoch 1"));
         acknowledged.addAll(send(150, 200));
-        assertThat(stored()).isEqualTo(acknowledged);
+        assertThat(storedMessages()).isEqualTo(acknowledged);
     }
 
     private ProcessCluster.ScriptResult recover(String... more) {
@@ -74,7 +74,7 @@ class RecoverIT {
                 "--dead",
                 "3=127.0.0.1:" + (cluster.replicaPort(3) + 1)));
         command.addAll(List.of(more));
-        return cluster.argosyResult(command.toArray(String[]::new));
+        return cluster.cliResult(command.toArray(String[]::new));
     }
 
     private List<String> send(int from, int to) {
@@ -92,7 +92,7 @@ class RecoverIT {
         return ids;
     }
 
-    private List<String> stored() {
+    private List<String> storedMessages() {
         try (RawGrpcClient reader = new RawGrpcClient(cluster.replicaAddress(1), "recover-reader")) {
             return reader.readBodies(TOPIC, 0);
         }

@@ -25,13 +25,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @LongRun
 class RemotingApplicationsIT {
 
-    private static final String OLD = "4.9.8";
-    private static final String NEW = "5.3.3";
+    private static final String VERSION_4 = "4.9.8";
+    private static final String VERSION_5 = "5.3.3";
 
     /** As docs/reference/compatibility.md advises. */
-    private static final String POLL = "poll=2000";
+    private static final String POLL_OPTION = "poll=2000";
 
-    private static final String SLOWLY = "pause=50";
+    private static final String PAUSE_OPTION = "pause=50";
     private static final String ORDERS = "spring-orders";
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -41,11 +41,11 @@ class RemotingApplicationsIT {
                 .getAsInt();
     }
 
-    private static Set<String> words(List<Line> lines, int at) {
-        return lines.stream().map(line -> line.words().get(at)).collect(Collectors.toSet());
+    private static Set<String> outputFields(List<Line> lines, int at) {
+        return lines.stream().map(line -> line.fields().get(at)).collect(Collectors.toSet());
     }
 
-    private static void awaitMore(RemotingClientProcess client, String... first) {
+    private static void awaitMoreOutput(RemotingClientProcess client, String... first) {
         int before = client.lines(first).size();
         await().atMost(TIMEOUT).until(() -> client.lines(first).size() >= before + 30);
     }
@@ -61,7 +61,7 @@ class RemotingApplicationsIT {
             await().atMost(TIMEOUT).untilAsserted(() -> {
                 String round = "round " + sent.size();
                 send(one, round, sent);
-                awaitGot(sent, one, two);
+                awaitReceived(sent, one, two);
                 assertThat(queues(one, round)).hasSize(2);
                 assertThat(queues(two, round)).hasSize(2);
             });
@@ -81,7 +81,7 @@ class RemotingApplicationsIT {
                 cluster.restart(leader);
                 send(again, "with all", sent);
 
-                awaitGot(sent, one, two, again);
+                awaitReceived(sent, one, two, again);
             }
         }
     }
@@ -94,17 +94,17 @@ class RemotingApplicationsIT {
         }
     }
 
-    private static void awaitGot(Set<String> sent, RemotingClientProcess... listeners) {
+    private static void awaitReceived(Set<String> sent, RemotingClientProcess... listeners) {
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(
-                                Stream.of(listeners).flatMap(process -> words(process.lines("got"), 1).stream()))
+                                Stream.of(listeners).flatMap(process -> outputFields(process.lines("got"), 1).stream()))
                         .containsAll(sent));
     }
 
     private static Set<String> queues(RemotingClientProcess spring, String round) {
-        return words(
+        return outputFields(
                 spring.lines("got").stream()
-                        .filter(line -> line.words().get(1).startsWith(round + '/'))
+                        .filter(line -> line.fields().get(1).startsWith(round + '/'))
                         .toList(),
                 3);
     }
@@ -147,10 +147,12 @@ class RemotingApplicationsIT {
     void deadLetteringAndTransactionChecksSurviveALeaderKill(TestCluster cluster) {
         cluster.runCli("topic", "create", "kill-poison");
         cluster.runCli("topic", "create", "kill-questions");
-        try (RemotingClientProcess sender = RemotingClientProcess.start(OLD, cluster.endpoints(), POLL, SLOWLY);
-                RemotingClientProcess old = RemotingClientProcess.start(OLD, cluster.endpoints(), POLL, "attempts=1");
+        try (RemotingClientProcess sender =
+                        RemotingClientProcess.start(VERSION_4, cluster.endpoints(), POLL_OPTION, PAUSE_OPTION);
+                RemotingClientProcess old =
+                        RemotingClientProcess.start(VERSION_4, cluster.endpoints(), POLL_OPTION, "attempts=1");
                 RemotingClientProcess young =
-                        RemotingClientProcess.start(NEW, cluster.endpoints(), POLL, "attempts=1")) {
+                        RemotingClientProcess.start(VERSION_5, cluster.endpoints(), POLL_OPTION, "attempts=1")) {
             old.request("consuming", "consume", "kill-poison", "kill-poison");
             young.request("consuming", "consume", "kill-poison", "kill-poison");
             young.request("consuming", "consume", "kill-questions", "kill-questions");
@@ -159,15 +161,15 @@ class RemotingApplicationsIT {
             sender.request("loading", "load", "request", "p", "kill-questions");
             // First attempts, retries and burials are under way.
             await().atMost(TIMEOUT)
-                    .until(() -> cluster.argosyResult("dlq", "show", "kill-poison")
+                    .until(() -> cluster.cliResult("dlq", "show", "kill-poison")
                             .output()
                             .contains("poison-"));
             int leader = leader(cluster);
 
             cluster.kill(leader);
 
-            awaitMore(sender, "acked", "kill-poison");
-            awaitMore(sender, "acked", "kill-questions");
+            awaitMoreOutput(sender, "acked", "kill-poison");
+            awaitMoreOutput(sender, "acked", "kill-questions");
             sender.request("stopped", "stop");
             for (String id : List.of(first.get(2), first.get(6))) {
                 assertThat(sender.request("seen", "view", "p", "kill-poison", id))
@@ -176,22 +178,25 @@ class RemotingApplicationsIT {
             cluster.restart(leader);
             sender.request("consuming", "lite", "kill-letters", "%DLQ%kill-poison");
             await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(words(sender.lines("got", "kill-letters"), 2))
-                            .containsAll(words(sender.lines("acked", "kill-poison"), 2)));
+                    .untilAsserted(() -> assertThat(outputFields(sender.lines("got", "kill-letters"), 2))
+                            .containsAll(outputFields(sender.lines("acked", "kill-poison"), 2)));
             assertThat(sender.lines("refused", "kill-poison")).isEmpty();
-            assertThat(words(sender.lines("acked", "kill-questions"), 2))
+            assertThat(outputFields(sender.lines("acked", "kill-questions"), 2))
                     .allMatch(response -> response.matches("(\\d+): answer to \\1"));
         }
     }
 
     /** With routes every 30 s, as clients come. */
     @Test
-    void noSendFailsWhenAFollowerIsKilledAndBroadcastsFiltersAndDelaysHold(TestCluster cluster) {
+    void sendingBroadcastingFilteringAndDelayedDeliverySurviveAFollowerKill(TestCluster cluster) {
         String topic = "classic-all";
         cluster.runCli("topic", "create", topic, "--queues", "2");
-        try (RemotingClientProcess sender = RemotingClientProcess.start(NEW, cluster.endpoints(), SLOWLY, "tls=true");
-                RemotingClientProcess one = RemotingClientProcess.start(OLD, cluster.endpoints(), "broadcast=true");
-                RemotingClientProcess two = RemotingClientProcess.start(NEW, cluster.endpoints(), "broadcast=true")) {
+        try (RemotingClientProcess sender =
+                        RemotingClientProcess.start(VERSION_5, cluster.endpoints(), PAUSE_OPTION, "tls=true");
+                RemotingClientProcess one =
+                        RemotingClientProcess.start(VERSION_4, cluster.endpoints(), "broadcast=true");
+                RemotingClientProcess two =
+                        RemotingClientProcess.start(VERSION_5, cluster.endpoints(), "broadcast=true")) {
             one.request("consuming", "consume", topic, topic);
             two.request("consuming", "consume", topic, topic);
             sender.request("consuming", "consume", "classic-sql", topic, "sql:size > 5");
@@ -199,12 +204,12 @@ class RemotingApplicationsIT {
             sender.request("loading", "load", "plain", "p", topic);
             for (RemotingClientProcess process : List.of(one, two)) {
                 await().atMost(TIMEOUT)
-                        .until(() -> words(process.lines("got"), 4).size() == 2);
+                        .until(() -> outputFields(process.lines("got"), 4).size() == 2);
             }
             int follower = leader(cluster) % 3 + 1;
 
             cluster.kill(follower);
-            awaitMore(sender, "acked");
+            awaitMoreOutput(sender, "acked");
             cluster.restart(follower);
 
             sender.request("stopped", "stop");
@@ -214,14 +219,14 @@ class RemotingApplicationsIT {
             sender.request("sent", "delayed", "p", topic, "2", "late");
             for (RemotingClientProcess process : List.of(one, two)) {
                 await().atMost(TIMEOUT)
-                        .untilAsserted(
-                                () -> assertThat(words(process.lines("got"), 2)).contains("A", "B", "late"));
+                        .untilAsserted(() -> assertThat(outputFields(process.lines("got"), 2))
+                                .contains("A", "B", "late"));
             }
             assertThat(one.lines("got", topic, "late").get(0).nanos() - sentNanos)
                     .isGreaterThan(Duration.ofSeconds(4).toNanos());
             await().atMost(TIMEOUT)
-                    .untilAsserted(
-                            () -> assertThat(words(sender.lines("got"), 2)).containsExactly("B"));
+                    .untilAsserted(() ->
+                            assertThat(outputFields(sender.lines("got"), 2)).containsExactly("B"));
             assertThat(sender.lines("refused")).isEmpty();
         }
     }
@@ -236,7 +241,7 @@ class RemotingApplicationsIT {
         Tool mqadmin =
                 words -> RemotingClientProcess.mqadmin(cluster.replicaAddress(1), "classic-operator", secret, words);
         cluster.runCli("topic", "create", topic, "--queues", "1");
-        try (RemotingClientProcess client = RemotingClientProcess.start(OLD, cluster.endpoints())) {
+        try (RemotingClientProcess client = RemotingClientProcess.start(VERSION_4, cluster.endpoints())) {
             client.request("sent", "send", "classic-senders", topic, "paid", "k", "one");
             client.request("consuming", "consume", topic, topic, "paid");
             client.await("got");

@@ -43,31 +43,31 @@ final class RemotingClientProcess implements AutoCloseable {
     private final Process process;
     private final Writer commands;
     private final LinkedBlockingDeque<List<String>> responses = new LinkedBlockingDeque<>();
-    private final Queue<Line> all = new ConcurrentLinkedQueue<>();
+    private final Queue<Line> allLines = new ConcurrentLinkedQueue<>();
 
     /** What it said, and when this process heard that. */
-    record Line(List<String> words, long nanos) {}
+    record Line(List<String> fields, long nanos) {}
 
     /** Where the program is that was compiled with the library of a version. */
-    private static final Map<String, Path> PROGRAMS = new ConcurrentHashMap<>();
+    private static final Map<String, Path> CLASSES_BY_VERSION = new ConcurrentHashMap<>();
 
     private RemotingClientProcess(String description, Process process) {
         this.description = description;
         this.process = process;
         this.commands = process.outputWriter(StandardCharsets.UTF_8);
-        Thread reader = new Thread(this::read, "classic client");
+        Thread reader = new Thread(this::readOutput, "classic client");
         reader.setDaemon(true);
         reader.start();
     }
 
     /** @param properties of its JVM, such as {@code tls=true} */
     static RemotingClientProcess start(String version, String servers, String... properties) {
-        return startProgram(program(version), version, servers, properties);
+        return startProgram(mainClass(version), version, servers, properties);
     }
 
     /** @param name of a class in {@code resources/classic} that reads commands as {@code ClassicProgram} does */
     static RemotingClientProcess startProgram(String name, String version, String servers, String... properties) {
-        Path program = PROGRAMS.computeIfAbsent(name + version, key -> compile(name, version));
+        Path program = CLASSES_BY_VERSION.computeIfAbsent(name + version, key -> compile(name, version));
         List<String> command = javaCommand("-Xmx128m", "-cp", program + ":" + libraries(version) + "/*");
         Arrays.stream(properties).forEach(property -> command.add("-D" + property));
         command.add("-Duser.home=" + TestCluster.requiredProperty("argosy.work"));
@@ -150,7 +150,7 @@ final class RemotingClientProcess implements AutoCloseable {
         return Path.of(TestCluster.requiredProperty("argosy.home")).resolve("chaos-tests/src/test/resources/classic");
     }
 
-    private static String program(String version) {
+    private static String mainClass(String version) {
         return switch (version) {
             case SPRING -> "SpringProgram";
             case FLINK_SINK -> "FlinkSinkProgram";
@@ -200,12 +200,12 @@ final class RemotingClientProcess implements AutoCloseable {
         }
     }
 
-    private void read() {
+    private void readOutput() {
         try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 if (line.startsWith("> ")) { // Its library prints, too.
                     List<String> words = List.of(line.substring(2).split("\t", -1));
-                    all.add(new Line(words, System.nanoTime()));
+                    allLines.add(new Line(words, System.nanoTime()));
                     responses.add(words);
                 }
             }
@@ -255,15 +255,15 @@ final class RemotingClientProcess implements AutoCloseable {
     /** All that it has said, with these words first. */
     List<Line> lines(String... first) {
         List<String> begin = List.of(first);
-        return all.stream()
-                .filter(line -> line.words().size() >= begin.size()
-                        && line.words().subList(0, begin.size()).equals(begin))
+        return allLines.stream()
+                .filter(line -> line.fields().size() >= begin.size()
+                        && line.fields().subList(0, begin.size()).equals(begin))
                 .toList();
     }
 
     /** Returns the bodies of all messages that the consumer group has received in this process. */
     List<String> bodies(String group) {
-        return lines("got", group).stream().map(line -> line.words().get(2)).toList();
+        return lines("got", group).stream().map(line -> line.fields().get(2)).toList();
     }
 
     /**

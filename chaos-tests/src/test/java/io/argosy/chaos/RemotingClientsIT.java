@@ -29,8 +29,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @ExtendWith(SharedCluster.class)
 class RemotingClientsIT {
 
-    private static final String OLD = "4.9.8";
-    private static final String NEW = "5.3.3";
+    private static final String VERSION_4 = "4.9.8";
+    private static final String VERSION_5 = "5.3.3";
 
     private static TestCluster cluster;
 
@@ -50,17 +50,17 @@ class RemotingClientsIT {
     @BeforeAll
     static void startClients(TestCluster shared) {
         cluster = shared;
-        v4 = RemotingClientProcess.start(OLD, cluster.endpoints());
-        v5 = RemotingClientProcess.start(NEW, cluster.endpoints());
-        v4AtReplicaWithOneRetry = RemotingClientProcess.start(OLD, cluster.replicaAddress(1), "attempts=1");
-        v5AtReplicaWithTls = RemotingClientProcess.start(NEW, cluster.replicaAddress(2), "tls=true");
+        v4 = RemotingClientProcess.start(VERSION_4, cluster.endpoints());
+        v5 = RemotingClientProcess.start(VERSION_5, cluster.endpoints());
+        v4AtReplicaWithOneRetry = RemotingClientProcess.start(VERSION_4, cluster.replicaAddress(1), "attempts=1");
+        v5AtReplicaWithTls = RemotingClientProcess.start(VERSION_5, cluster.replicaAddress(2), "tls=true");
     }
 
     /** Waits for a consumer group's delivery with this index, and returns its fields. */
-    private static List<String> delivery(RemotingClientProcess client, String group, int index) {
+    private static List<String> awaitDelivery(RemotingClientProcess client, String group, int index) {
         return await().until(() -> client.lines("got", group), lines -> lines.size() > index)
                 .get(index)
-                .words();
+                .fields();
     }
 
     /** Messages of each kind of producer come to each kind of consumer; an object that is sent twice is two messages. */
@@ -94,22 +94,22 @@ class RemotingClientsIT {
         client.request("consuming", "consume", group, "classic-fails");
         v4.request("sent", "send", "p", "classic-fails", "a", "k", "poison");
 
-        assertThat(delivery(client, group, 0)).contains("times=0");
-        assertThat(delivery(client, group, 1)).contains("times=1", "topic=classic-fails");
+        assertThat(awaitDelivery(client, group, 0)).contains("times=0");
+        assertThat(awaitDelivery(client, group, 1)).contains("times=1", "topic=classic-fails");
         await().untilAsserted(() ->
-                assertThat(cluster.argosyResult("dlq", "show", group).output()).contains("number 2", "poison"));
+                assertThat(cluster.cliResult("dlq", "show", group).output()).contains("number 2", "poison"));
     }
 
     /** As a group moves to official clients: these have the topic, and one classic consumer reads what failed before. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void retryOnlyConsumerLeavesTheTopicToGrpcConsumers() {
+    void retryOnlyConsumerDoesNotBlockGrpcConsumersOfTheTopic() {
         String group = "classic-moved";
         String retries = ResourceNames.RETRY_PREFIX + group;
         cluster.runCli("topic", "create", group, "--queues", "1");
         v4.request("consuming", "consume", group, group);
         v4.request("sent", "send", "p", group, "a", "k", "poison");
-        assertThat(delivery(v4, group, 0)).contains("times=0");
+        assertThat(awaitDelivery(v4, group, 0)).contains("times=0");
         await().untilAsserted(() ->
                 assertThat(cluster.runCli("timer", "list", retries)).contains(retries));
         v4.request("left", "leave", group);
@@ -119,27 +119,29 @@ class RemotingClientsIT {
 
         assertThat(cluster.runCli("consume", group, "--group", group, "--count", "1"))
                 .contains("new");
-        assertThat(delivery(v5, group, 0)).contains("poison", "topic=" + group).doesNotContain("times=0");
+        assertThat(awaitDelivery(v5, group, 0))
+                .contains("poison", "topic=" + group)
+                .doesNotContain("times=0");
         assertThat(cluster.runCli("group", "describe", group)).contains(retries);
     }
 
     /** The queues are divided; when one of two consumers ends, the other one reads all. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void consumersShareTheQueuesAndTakeOverThoseOfOneThatIsKilled() {
+    void queuesAreRebalancedWhenAConsumerIsKilled() {
         cluster.runCli("topic", "create", "classic-shared", "--queues", "4");
-        try (RemotingClientProcess killed = RemotingClientProcess.start(NEW, cluster.endpoints())) {
+        try (RemotingClientProcess killed = RemotingClientProcess.start(VERSION_5, cluster.endpoints())) {
             v4.request("consuming", "consume", "classic-shared", "classic-shared");
             killed.request("consuming", "consume", "classic-shared", "classic-shared");
             await().until(() -> {
                 sendToEachQueue("m");
-                return queuesThatDelivered(killed, "m") >= 2;
+                return consumedQueueCount(killed, "m") >= 2;
             });
 
             killed.kill();
             sendToEachQueue("last");
 
-            await().until(() -> queuesThatDelivered(v4, "last") == 4);
+            await().until(() -> consumedQueueCount(v4, "last") == 4);
         }
     }
 
@@ -149,27 +151,27 @@ class RemotingClientsIT {
         }
     }
 
-    private static long queuesThatDelivered(RemotingClientProcess consumer, String body) {
+    private static long consumedQueueCount(RemotingClientProcess consumer, String body) {
         return consumer.lines("got", "classic-shared", body).stream()
-                .map(line -> line.words().get(4))
+                .map(line -> line.fields().get(4))
                 .distinct()
                 .count();
     }
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void anotherProducerOfTheGroupEndsTheTransactionOfOneThatWasKilled() {
+    void killedProducersTransactionIsResolvedByAnotherGroupMember() {
         cluster.runCli("topic", "create", "classic-tx");
-        try (RemotingClientProcess first = RemotingClientProcess.start(OLD, cluster.endpoints())) {
+        try (RemotingClientProcess first = RemotingClientProcess.start(VERSION_4, cluster.endpoints())) {
             v4.request("consuming", "consume", "classic-tx", "classic-tx");
             first.request("sent", "transaction", "tx", "classic-tx", "at once", "COMMIT_MESSAGE");
-            assertThat(delivery(v4, "classic-tx", 0).get(2)).isEqualTo("at once");
+            assertThat(awaitDelivery(v4, "classic-tx", 0).get(2)).isEqualTo("at once");
             v5.request("sent", "transaction", "tx", "classic-tx", "never", "ROLLBACK_MESSAGE");
             first.request("sent", "transaction", "tx", "classic-tx", "later", "UNKNOW");
 
             first.kill();
 
-            assertThat(delivery(v4, "classic-tx", 1).get(2)).isEqualTo("later");
+            assertThat(awaitDelivery(v4, "classic-tx", 1).get(2)).isEqualTo("later");
             await().until(() -> !v5.lines("checked", "later").isEmpty());
         }
     }
@@ -210,7 +212,7 @@ class RemotingClientsIT {
         return message.build();
     }
 
-    private static void sendFull(RemotingClientProcess client, String topic) {
+    private static void sendWithAllFields(RemotingClientProcess client, String topic) {
         List<String> words = new ArrayList<>(
                 List.of("full", "p", topic, "red", "k1 k2", HexFormat.of().formatHex(BODY)));
         PROPERTIES.forEach((name, value) -> words.addAll(List.of(name, value)));
@@ -232,16 +234,16 @@ class RemotingClientsIT {
     /** One group has consumers of one kind after those of the other, and each message is read by one of them. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void messageIsTheSameForAllPairsOfProducersAndConsumersAlsoInOneGroup() throws Exception {
+    void messageIsIdenticalForEveryProducerAndConsumerProtocolEvenInAMixedGroup() throws Exception {
         String topic = "classic-pairs";
         cluster.runCli("topic", "create", topic, "--queues", "1");
         RocketMqClientFactory official = TestCluster.grpcClient(cluster.endpoints(), true);
         try (Producer producer = official.producer(topic)) {
             v4.request("consuming", "consume", topic, topic);
-            sendFull(v5, topic);
+            sendWithAllFields(v5, topic);
             producer.send(grpcMessage(topic));
             for (int i = 0; i < 2; i++) {
-                assertThat(delivery(v4, topic, i))
+                assertThat(awaitDelivery(v4, topic, i))
                         .contains(
                                 "tags=red",
                                 "keys=k1 k2",
@@ -250,7 +252,7 @@ class RemotingClientsIT {
             }
             v4.request("left", "leave", topic);
 
-            sendFull(v5, topic);
+            sendWithAllFields(v5, topic);
             producer.send(grpcMessage(topic));
             try (SimpleConsumer consumer = official.simpleConsumer(topic, topic, Duration.ofSeconds(2))) {
                 List<MessageView> received = receive(consumer, 2);
@@ -264,7 +266,7 @@ class RemotingClientsIT {
 
             v5.request("sent", "send", "p", topic, "a", "k", "for the next one");
             v5.request("consuming", "consume", topic, topic);
-            assertThat(delivery(v5, topic, 0).get(2)).isEqualTo("for the next one");
+            assertThat(awaitDelivery(v5, topic, 0).get(2)).isEqualTo("for the next one");
         }
     }
 

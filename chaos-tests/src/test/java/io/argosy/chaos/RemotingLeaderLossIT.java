@@ -30,9 +30,9 @@ class RemotingLeaderLossIT {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    private static final String PLAIN = "classic-loss";
-    private static final String ORDERED = "classic-loss-ordered";
-    private static final String TRANSACTIONS = "classic-loss-tx";
+    private static final String NORMAL_TOPIC = "classic-loss";
+    private static final String ORDERED_TOPIC = "classic-loss-ordered";
+    private static final String TRANSACTION_TOPIC = "classic-loss-tx";
 
     private record Position(String queue, String offset) {}
 
@@ -42,74 +42,74 @@ class RemotingLeaderLossIT {
                 RemotingClientProcess decider = RemotingClientProcess.start("5.3.3", cluster.endpoints(), SETTINGS);
                 RemotingClientProcess reader = RemotingClientProcess.start("4.9.8", cluster.endpoints(), SETTINGS);
                 RemotingClientProcess puller = RemotingClientProcess.start("5.3.3", cluster.endpoints(), SETTINGS)) {
-            reader.request("consuming", "consume", "loss-push", PLAIN);
-            reader.request("consuming", "orderly", "loss-orderly", ORDERED);
-            reader.request("consuming", "consume", "loss-tx", TRANSACTIONS);
-            puller.request("consuming", "lite", "loss-lite", PLAIN);
-            sender.request("loading", "load", "plain", "p", PLAIN);
-            sender.request("loading", "load", "ordered", "p", ORDERED);
-            decider.request("loading", "load", "transaction", "tx", TRANSACTIONS);
+            reader.request("consuming", "consume", "loss-push", NORMAL_TOPIC);
+            reader.request("consuming", "orderly", "loss-orderly", ORDERED_TOPIC);
+            reader.request("consuming", "consume", "loss-tx", TRANSACTION_TOPIC);
+            puller.request("consuming", "lite", "loss-lite", NORMAL_TOPIC);
+            sender.request("loading", "load", "plain", "p", NORMAL_TOPIC);
+            sender.request("loading", "load", "ordered", "p", ORDERED_TOPIC);
+            decider.request("loading", "load", "transaction", "tx", TRANSACTION_TOPIC);
             for (int kill = 0; kill < KILLS; kill++) {
-                awaitMore(sender, PLAIN);
-                awaitMore(sender, ORDERED);
-                awaitMore(decider, TRANSACTIONS);
+                awaitMoreAcks(sender, NORMAL_TOPIC);
+                awaitMoreAcks(sender, ORDERED_TOPIC);
+                awaitMoreAcks(decider, TRANSACTION_TOPIC);
                 int leader = await().atMost(TIMEOUT)
                         .until(cluster::leader, found -> found.isPresent())
                         .getAsInt();
                 cluster.kill(leader);
-                awaitMore(sender, PLAIN);
-                awaitMore(sender, ORDERED);
-                awaitMore(decider, TRANSACTIONS);
+                awaitMoreAcks(sender, NORMAL_TOPIC);
+                awaitMoreAcks(sender, ORDERED_TOPIC);
+                awaitMoreAcks(decider, TRANSACTION_TOPIC);
                 if (kill + 1 < KILLS) {
-                    awaitAll(reader, "loss-push", acked(sender, PLAIN));
+                    awaitAllReceived(reader, "loss-push", ackedBodies(sender, NORMAL_TOPIC));
                 }
                 cluster.restart(leader);
             }
             sender.request("stopped", "stop");
             decider.request("stopped", "stop");
 
-            awaitAll(reader, "loss-push", acked(sender, PLAIN));
-            awaitAll(puller, "loss-lite", acked(sender, PLAIN));
-            awaitAll(reader, "loss-orderly", acked(sender, ORDERED));
-            Set<String> committed = acked(decider, TRANSACTIONS).stream()
+            awaitAllReceived(reader, "loss-push", ackedBodies(sender, NORMAL_TOPIC));
+            awaitAllReceived(puller, "loss-lite", ackedBodies(sender, NORMAL_TOPIC));
+            awaitAllReceived(reader, "loss-orderly", ackedBodies(sender, ORDERED_TOPIC));
+            Set<String> committed = ackedBodies(decider, TRANSACTION_TOPIC).stream()
                     .filter(body -> !body.startsWith("ROLLBACK"))
                     .collect(Collectors.toSet());
-            awaitAll(reader, "loss-tx", committed);
+            awaitAllReceived(reader, "loss-tx", committed);
 
-            System.out.println("longest pauses in ms: " + pauses(sender, decider, reader, puller));
-            assertThat(sender.lines("refused", PLAIN)).isEmpty();
+            System.out.println("longest pauses in ms: " + longestPauses(sender, decider, reader, puller));
+            assertThat(sender.lines("refused", NORMAL_TOPIC)).isEmpty();
             assertThat(outOfOrderMessages(reader.lines("got", "loss-orderly"))).isEmpty();
-            Map<String, Set<Position>> places = places(reader.lines("got", "loss-tx"));
+            Map<String, Set<Position>> places = positionsByBody(reader.lines("got", "loss-tx"));
             assertThat(places.values()).allMatch(set -> set.size() == 1);
             assertThat(places.keySet()).noneMatch(body -> body.startsWith("ROLLBACK"));
         }
     }
 
-    private static void awaitMore(RemotingClientProcess sender, String topic) {
+    private static void awaitMoreAcks(RemotingClientProcess sender, String topic) {
         int before = sender.lines("acked", topic).size();
         await().atMost(TIMEOUT).until(() -> sender.lines("acked", topic).size() >= before + 100);
     }
 
-    private static Set<String> acked(RemotingClientProcess sender, String topic) {
+    private static Set<String> ackedBodies(RemotingClientProcess sender, String topic) {
         return sender.lines("acked", topic).stream()
-                .map(line -> line.words().get(2))
+                .map(line -> line.fields().get(2))
                 .collect(Collectors.toSet());
     }
 
-    private static void awaitAll(RemotingClientProcess reader, String group, Set<String> bodies) {
+    private static void awaitAllReceived(RemotingClientProcess reader, String group, Set<String> bodies) {
         await().atMost(TIMEOUT).untilAsserted(() -> {
             Set<String> missing = new HashSet<>(bodies);
-            missing.removeAll(places(reader.lines("got", group)).keySet());
+            missing.removeAll(positionsByBody(reader.lines("got", group)).keySet());
             assertThat(missing).as(group).isEmpty();
         });
     }
 
     /** Where each message was: what comes twice from one place was stored once. */
-    private static Map<String, Set<Position>> places(List<Line> got) {
+    private static Map<String, Set<Position>> positionsByBody(List<Line> got) {
         Map<String, Set<Position>> places = new HashMap<>();
         for (Line line : got) {
-            places.computeIfAbsent(line.words().get(2), first -> new HashSet<>())
-                    .add(new Position(line.words().get(4), line.words().get(5)));
+            places.computeIfAbsent(line.fields().get(2), first -> new HashSet<>())
+                    .add(new Position(line.fields().get(4), line.fields().get(5)));
         }
         return places;
     }
@@ -120,7 +120,7 @@ class RemotingLeaderLossIT {
         Map<String, Integer> newest = new HashMap<>();
         Set<String> seen = new HashSet<>();
         for (Line line : got) {
-            String body = line.words().get(2);
+            String body = line.fields().get(2);
             String key = body.substring(0, body.indexOf('-'));
             int number = Integer.parseInt(body.substring(body.indexOf('-') + 1));
             if (seen.add(body) && number < newest.getOrDefault(key, -1)) {
@@ -131,16 +131,16 @@ class RemotingLeaderLossIT {
         return jumps;
     }
 
-    private static Map<String, Long> pauses(
+    private static Map<String, Long> longestPauses(
             RemotingClientProcess sender,
             RemotingClientProcess decider,
             RemotingClientProcess reader,
             RemotingClientProcess puller) {
         Map<String, Long> pauses = new LinkedHashMap<>();
-        pauses.put("send", pause(sender.lines("acked", PLAIN)));
-        pauses.put("send with a selector", pause(sender.lines("acked", ORDERED)));
-        pauses.put("send in a transaction", pause(decider.lines("acked", TRANSACTIONS)));
-        pauses.put("push", pause(reader.lines("got", "loss-push")));
+        pauses.put("send", longestPause(sender.lines("acked", NORMAL_TOPIC)));
+        pauses.put("send with a selector", longestPause(sender.lines("acked", ORDERED_TOPIC)));
+        pauses.put("send in a transaction", longestPause(decider.lines("acked", TRANSACTION_TOPIC)));
+        pauses.put("push", longestPause(reader.lines("got", "loss-push")));
         pauses.put("push from one queue", pauseOfAQueue(reader.lines("got", "loss-push")));
         pauses.put("in order", pauseOfAQueue(reader.lines("got", "loss-orderly")));
         pauses.put("lite pull from one queue", pauseOfAQueue(puller.lines("got", "loss-lite")));
@@ -149,15 +149,15 @@ class RemotingLeaderLossIT {
 
     private static long pauseOfAQueue(List<Line> got) {
         return got.stream()
-                .collect(Collectors.groupingBy(line -> line.words().get(4), TreeMap::new, Collectors.toList()))
+                .collect(Collectors.groupingBy(line -> line.fields().get(4), TreeMap::new, Collectors.toList()))
                 .values()
                 .stream()
-                .mapToLong(RemotingLeaderLossIT::pause)
+                .mapToLong(RemotingLeaderLossIT::longestPause)
                 .max()
                 .orElse(0);
     }
 
-    private static long pause(List<Line> lines) {
+    private static long longestPause(List<Line> lines) {
         long longest = 0;
         for (int i = 1; i < lines.size(); i++) {
             longest = Math.max(longest, lines.get(i).nanos() - lines.get(i - 1).nanos());

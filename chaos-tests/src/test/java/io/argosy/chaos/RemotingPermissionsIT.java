@@ -18,13 +18,13 @@ class RemotingPermissionsIT {
 
     private static TestCluster cluster;
     private static String admin;
-    private static String shop;
+    private static String shopSecret;
 
     @BeforeAll
-    static void switchOn(TestCluster shared) throws IOException {
+    static void enableAccessControl(TestCluster shared) throws IOException {
         cluster = shared;
-        admin = secretOfNew("classic-admin", "--superuser");
-        shop = secretOfNew("classic-shop");
+        admin = createUser("classic-admin", "--superuser");
+        shopSecret = createUser("classic-shop");
         cluster.runCli("acl", "grant", "classic-shop", "publish", "topic:rights*");
         cluster.runCli("acl", "grant", "classic-shop", "subscribe", "topic:rights*");
         cluster.runCli("acl", "grant", "classic-shop", "subscribe", "group:rights-first");
@@ -33,11 +33,11 @@ class RemotingPermissionsIT {
     }
 
     @AfterAll
-    static void switchOff() {
+    static void disableAccessControl() {
         cluster.runCli("cluster", "access", "off");
     }
 
-    private static String secretOfNew(String user, String... more) throws IOException {
+    private static String createUser(String user, String... more) throws IOException {
         List<String> command = new ArrayList<>(List.of("user", "create", user));
         command.addAll(List.of(more));
         return cluster.cliJson(command.toArray(String[]::new)).get("secret").asText();
@@ -45,10 +45,10 @@ class RemotingPermissionsIT {
 
     /** And the group without a right reads everything once it has it. */
     @Test
-    void oneRejectedGroupDoesNotDisturbTheOthersOfItsProcess() {
+    void unauthorizedGroupDoesNotAffectOtherGroupsInTheSameProcess() {
         cluster.runCli("topic", "create", "rights", "--queues", "2");
         try (RemotingClientProcess client = RemotingClientProcess.start(
-                        "4.9.8", cluster.endpoints(), "accessKey=classic-shop", "secretKey=" + shop);
+                        "4.9.8", cluster.endpoints(), "accessKey=classic-shop", "secretKey=" + shopSecret);
                 RemotingClientProcess stranger = RemotingClientProcess.start("5.3.3", cluster.endpoints());
                 RemotingClientProcess liar = RemotingClientProcess.start(
                         "5.3.3", cluster.replicaAddress(1), "accessKey=classic-shop", "secretKey=wrong")) {
@@ -58,7 +58,7 @@ class RemotingPermissionsIT {
             for (int i = 0; i < 4; i++) {
                 client.request("sent", "send", "p", "rights", "a", "k", "m" + i);
             }
-            awaitGot(client, "rights-first", 4);
+            awaitReceived(client, "rights-first", 4);
             for (RemotingClientProcess rejected : List.of(stranger, liar)) {
                 rejected.sendCommand("send", "p", "rights", "a", "k", "refused");
                 assertThat(rejected.await("failed").toString()).contains("No route info of this topic");
@@ -66,11 +66,11 @@ class RemotingPermissionsIT {
 
             cluster.runCli("acl", "grant", "classic-shop", "subscribe", "group:rights-second");
 
-            awaitGot(client, "rights-second", 4);
+            awaitReceived(client, "rights-second", 4);
         }
     }
 
-    private static void awaitGot(RemotingClientProcess client, String group, int count) {
+    private static void awaitReceived(RemotingClientProcess client, String group, int count) {
         await().until(() -> client.lines("got", group).size() == count);
     }
 
@@ -90,7 +90,14 @@ class RemotingPermissionsIT {
     @LongRun
     void operatorsFindMessagesAndChangeTopicsAndGroupsWithMqadmin() {
         assertThat(RemotingClientProcess.mqadmin(
-                        cluster.endpoints(), "classic-shop", shop, "updateTopic", "-c", "argosy", "-t", "not-granted"))
+                        cluster.endpoints(),
+                        "classic-shop",
+                        shopSecret,
+                        "updateTopic",
+                        "-c",
+                        "argosy",
+                        "-t",
+                        "not-granted"))
                 .contains("permission");
         assertThat(mqadmin("updateTopic", "-c", "argosy", "-t", "rights-tools", "-r", "2", "-w", "2"))
                 .contains("success");
@@ -102,10 +109,10 @@ class RemotingPermissionsIT {
         assertThat(cluster.runCli("group", "describe", "rights-first")).contains("4 attempts");
 
         try (RemotingClientProcess client = RemotingClientProcess.start(
-                "4.9.8", cluster.endpoints(), "accessKey=classic-shop", "secretKey=" + shop)) {
+                "4.9.8", cluster.endpoints(), "accessKey=classic-shop", "secretKey=" + shopSecret)) {
             client.request("consuming", "consume", "rights-first", "rights-tools");
             List<String> sent = client.request("sent", "send", "p", "rights-tools", "tag", "order-7", "find me");
-            awaitGot(client, "rights-first", 1);
+            awaitReceived(client, "rights-first", 1);
             String id = sent.get(2);
             for (String either : List.of(id, sent.get(6))) {
                 assertThat(client.request("seen", "view", "p", "rights-tools", either))
@@ -119,10 +126,10 @@ class RemotingPermissionsIT {
             assertThat(mqadmin("resetOffsetByTime", "-g", "rights-first", "-t", "rights-tools", "-s", "0"))
                     .contains("rollback consumer offset");
 
-            awaitGot(client, "rights-first", 2);
+            awaitReceived(client, "rights-first", 2);
 
             cluster.runCli("group", "seek", "rights-first", "rights-tools", "--to-earliest");
-            awaitGot(client, "rights-first", 3);
+            awaitReceived(client, "rights-first", 3);
         }
         mqadmin("updateSubGroup", "-c", "argosy", "-g", "rights-unused", "-s", "false");
         assertThat(cluster.runCli("group", "describe", "rights-unused")).contains("paused until");
@@ -130,7 +137,7 @@ class RemotingPermissionsIT {
                 .contains("success")
                 .doesNotContain("failed");
         assertThat(mqadmin("deleteTopic", "-c", "argosy", "-t", "rights-tools")).contains("success");
-        assertThat(cluster.argosyResult("topic", "describe", "rights-tools").exitCode())
+        assertThat(cluster.cliResult("topic", "describe", "rights-tools").exitCode())
                 .isNotZero();
     }
 }

@@ -49,7 +49,7 @@ class RocketMqJavaClientIT {
     private static final int MESSAGES = LongRun.ENABLED ? 300 : 48;
 
     /** Tests that kill the leader hold this lock exclusively. */
-    private static final String LEADER = "leader";
+    private static final String LEADER_LOCK = "leader";
 
     private static TestCluster cluster;
 
@@ -60,7 +60,7 @@ class RocketMqJavaClientIT {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
+    @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
     void simpleConsumerReceivesWhatWasSentOverTls() throws Exception {
         RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         Set<String> sent = send(client, "simple-tls", MESSAGES);
@@ -71,7 +71,7 @@ class RocketMqJavaClientIT {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
+    @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
     void simpleConsumerReceivesWhatWasSentInPlaintextThroughAnyReplica() throws Exception {
         Set<String> sent = send(TestCluster.grpcClient(cluster.replicaAddress(1), false), "simple-plain", MESSAGES);
 
@@ -83,7 +83,7 @@ class RocketMqJavaClientIT {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
+    @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
     void pushConsumerReceivesEverything() throws Exception {
         RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         Set<String> sent = send(client, "push", MESSAGES);
@@ -122,7 +122,7 @@ class RocketMqJavaClientIT {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
+    @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
     void argosyBatchesArriveAsSingleMessagesWithAnyCompression() throws Exception {
         for (Compression how : Compression.values()) {
             String topic = "batches-" + how;
@@ -150,7 +150,7 @@ class RocketMqJavaClientIT {
     }
 
     @Test
-    @ResourceLock(LEADER)
+    @ResourceLock(LEADER_LOCK)
     void filtersApplyAcrossALeaderKill() throws Exception {
         sendAtomically("filters", Compression.NONE, 2 * MESSAGES);
         RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
@@ -213,7 +213,7 @@ class RocketMqJavaClientIT {
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    @ResourceLock(value = LEADER, mode = ResourceAccessMode.READ)
+    @ResourceLock(value = LEADER_LOCK, mode = ResourceAccessMode.READ)
     void unackedMessageIsRedeliveredWithTheNextAttempt() throws Exception {
         RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         send(client, "redelivery", 1);
@@ -232,8 +232,8 @@ class RocketMqJavaClientIT {
     }
 
     @Test
-    @ResourceLock(LEADER)
-    void everythingAcknowledgedIsReceivedAlthoughTheLeaderIsKilledInTheMiddle() throws Exception {
+    @ResourceLock(LEADER_LOCK)
+    void allAcknowledgedMessagesAreReceivedDespiteALeaderKill() throws Exception {
         RocketMqClientFactory client = TestCluster.grpcClient(cluster.endpoints(), true);
         cluster.runCli("topic", "create", "kill-ordered", "--type", "fifo", "--queues", "1");
         for (String topic : List.of("kill-delayed", "kill-transactions", "kill-remoting")) {
@@ -284,7 +284,7 @@ class RocketMqJavaClientIT {
     }
 
     @Test
-    @ResourceLock(LEADER)
+    @ResourceLock(LEADER_LOCK)
     @LongRun
     void noSendFailsInAFailoverWithTheDefaultRequestTimeout() throws Exception {
         sendAcrossFailover(TestCluster.grpcClientWithDefaultTimeout(cluster.endpoints()), "kill-default", () -> 0);

@@ -42,7 +42,7 @@ class RocketMqNodeClientIT {
     }
 
     @Test
-    void nodeClientSendsAndReceivesWithBothConsumers() throws Exception {
+    void nodeClientSendsAndReceivesWithSimpleAndPushConsumers() throws Exception {
         String printed = node.run(150, "roundtrip.js", cluster.endpoints(), "node-topic", Integer.toString(MESSAGES));
 
         JsonNode result = new ObjectMapper().readTree(printed);
@@ -61,7 +61,7 @@ class RocketMqNodeClientIT {
     /** Both consumers ask for two of three tags, and always fail with some messages, while the leader is killed. */
     @Test
     @LongRun
-    void nodeClientsFiltersFailuresAndSeeksHoldThroughAFailover() throws Exception {
+    void filteringRetriesAndSeekingSurviveAFailover() throws Exception {
         Set<String> wanted = new TreeSet<>();
         for (String group : List.of("node-pushed", "node-simple-2")) {
             cluster.runCli("group", "create", group, "--attempts", "2", "--delays", "1s", "--timeout", "1m");

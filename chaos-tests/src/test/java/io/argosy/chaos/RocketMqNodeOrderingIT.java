@@ -42,7 +42,7 @@ class RocketMqNodeOrderingIT {
         Process producer = node.start("rounds.log", "rounds.js", cluster.endpoints(), Integer.toString(GROUPS));
         // The first message with a message group creates a topic of type FIFO, and a push consumer asks for the type
         // once.
-        await().atMost(TIMEOUT).until(() -> !sent("round ").isEmpty());
+        await().atMost(TIMEOUT).until(() -> !producerOutput("round ").isEmpty());
         for (String kind : List.of("push", "simple")) {
             for (int i = 0; i < 2; i++) {
                 node.start(kind + ".log", "consume.js", kind, cluster.endpoints(), "steps", kind, "*");
@@ -53,30 +53,30 @@ class RocketMqNodeOrderingIT {
             await().atMost(TIMEOUT).until(() -> node.lines(log).size() > 5);
         }
         cluster.killAndRestartLeader();
-        int before = sent("round ").size();
-        await().atMost(TIMEOUT).until(() -> sent("round ").size() >= before + 5);
+        int before = producerOutput("round ").size();
+        await().atMost(TIMEOUT).until(() -> producerOutput("round ").size() >= before + 5);
         producer.getOutputStream().write('\n');
         producer.getOutputStream().flush();
-        await().atMost(TIMEOUT).until(() -> !sent("over").isEmpty());
+        await().atMost(TIMEOUT).until(() -> !producerOutput("over").isEmpty());
 
-        int rounds = sent("round ").size();
+        int rounds = producerOutput("round ").size();
         for (String log : List.of("push.log", "simple.log")) {
             await().atMost(TIMEOUT)
-                    .until(() -> lastSteps(log).values().stream()
+                    .until(() -> lastStepByGroup(log).values().stream()
                                     .filter(last -> last == rounds)
                                     .count()
                             == GROUPS);
         }
-        List<String> expected = sent("expect ");
-        await().atMost(TIMEOUT).until(() -> received().containsAll(expected));
+        List<String> expected = producerOutput("expect ");
+        await().atMost(TIMEOUT).until(() -> receivedBodies().containsAll(expected));
         await().atMost(TIMEOUT).ignoreExceptions().until(() -> cluster.openTransactions() == 0);
-        List<String> received = received();
-        received.removeAll(sent("perhaps "));
+        List<String> received = receivedBodies();
+        received.removeAll(producerOutput("perhaps "));
         assertThat(received).containsExactlyInAnyOrderElementsOf(expected);
     }
 
     /** What the producer printed after that word. */
-    private static List<String> sent(String word) throws IOException {
+    private static List<String> producerOutput(String word) throws IOException {
         return node.lines("rounds.log").stream()
                 .filter(line -> line.startsWith(word))
                 .map(line -> line.substring(word.length()))
@@ -84,7 +84,7 @@ class RocketMqNodeOrderingIT {
     }
 
     /** Of each message group the last number. A message may come again, but none is passed over. */
-    private static Map<String, Integer> lastSteps(String log) throws IOException {
+    private static Map<String, Integer> lastStepByGroup(String log) throws IOException {
         Map<String, Integer> last = new HashMap<>();
         for (String line : node.lines(log)) {
             String[] words = line.split(" ", 4);
@@ -97,7 +97,7 @@ class RocketMqNodeOrderingIT {
     }
 
     /** Reminders and payments; no reminder before its time. */
-    private static List<String> received() throws IOException {
+    private static List<String> receivedBodies() throws IOException {
         List<String> bodies = new ArrayList<>();
         for (String line : node.lines("others.log")) {
             String[] words = line.split(" ", 3);

@@ -26,7 +26,7 @@ class RocketMqSpringStarterIT {
 
     @ParameterizedTest
     @ValueSource(strings = {BOOT_OF_SAMPLE, "4.2.0"})
-    void sampleGetsEachKindOfMessage(String boot, TestCluster cluster) throws Exception {
+    void sampleApplicationReceivesEveryMessageType(String boot, TestCluster cluster) throws Exception {
         copySample(boot);
         run(cluster, "mvn", "-B", "-q", "package");
 

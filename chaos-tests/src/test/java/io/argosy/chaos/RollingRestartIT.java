@@ -60,7 +60,7 @@ class RollingRestartIT {
                 String drain =
                         "raft drain --wait 1m --replica " + replica + (LongRun.ENABLED ? "" : " --route-refresh 2s");
                 assertThat(cluster.runCli(drain.split(" ", -1))).contains("remoting producers", "you can stop it now");
-                cluster.script("stop", Integer.toString(replica));
+                cluster.runScript("stop", Integer.toString(replica));
                 sendToEachBrokerName(rare);
                 awaitProgress(steady, argosy);
                 cluster.restart(replica);

@@ -54,8 +54,7 @@ class ScriptOptionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"quickstart.sh", "cluster.sh start", "chaos.sh", "bench-backup.sh"})
-    void systemWithoutSetsidGetsAnAlternativeBeforeAnythingIsBuilt(String call, @TempDir Path directory)
-            throws Exception {
+    void missingSetsidIsReportedWithAnAlternativeBeforeTheBuild(String call, @TempDir Path directory) throws Exception {
         String script = "ln -s $(command -v bash dirname mkdir gzip) \"$0\" && PATH=$0 ../scripts/" + call
                 + " --dir \"$0/data\"";
         String output = runBash(1, "-c", script, directory.toString());

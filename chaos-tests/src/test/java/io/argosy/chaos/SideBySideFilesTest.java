@@ -22,9 +22,9 @@ class SideBySideFilesTest {
         Set<String> unused = new TreeSet<>();
         Set<String> used = new HashSet<>();
         for (String version : Observations.CLIENT_VERSIONS) {
-            Observations recorded = Observations.recorded(version);
-            unused.addAll(words(recorded.get("api.surface/setters")));
-            used.addAll(used(recorded));
+            Observations recorded = Observations.readRecorded(version);
+            unused.addAll(splitOnSpaces(recorded.get("api.surface/setters")));
+            used.addAll(usedFeatures(recorded));
         }
         unused.removeAll(used);
 
@@ -37,28 +37,28 @@ class SideBySideFilesTest {
     @Test
     void everyMessagePropertyIsUsedByAScenario() throws IOException {
         for (String version : Observations.CLIENT_VERSIONS) {
-            Observations recorded = Observations.recorded(version);
+            Observations recorded = Observations.readRecorded(version);
 
-            assertThat(used(recorded)).containsAll(words(recorded.get("api.surface/properties")));
+            assertThat(usedFeatures(recorded)).containsAll(splitOnSpaces(recorded.get("api.surface/properties")));
         }
     }
 
-    private static Set<String> used(Observations observations) {
+    private static Set<String> usedFeatures(Observations observations) {
         return observations.scenarios().stream()
                 .map(scenario -> scenario + "/uses")
                 .filter(observations.values()::containsKey)
-                .flatMap(key -> words(observations.get(key)).stream())
+                .flatMap(key -> splitOnSpaces(observations.get(key)).stream())
                 .collect(Collectors.toSet());
     }
 
-    private static List<String> words(String text) {
+    private static List<String> splitOnSpaces(String text) {
         return List.of(text.split(" ", -1));
     }
 
     @Test
     void everyListedDifferenceDiffersFromRocketMq() throws IOException {
         for (String version : Observations.CLIENT_VERSIONS) {
-            Observations recorded = Observations.recorded(version);
+            Observations recorded = Observations.readRecorded(version);
 
             assertThat(Difference.observedWith(version).values()).allSatisfy((key, value) -> {
                 assertThat(recorded.scenarios()).as(version).contains(Observations.scenarioOf(key));
@@ -70,7 +70,7 @@ class SideBySideFilesTest {
     @Test
     void noScenarioIsAborted() throws IOException {
         for (String version : Observations.CLIENT_VERSIONS) {
-            Observations all = Observations.recorded(version).overriddenBy(Difference.observedWith(version));
+            Observations all = Observations.readRecorded(version).overriddenBy(Difference.observedWith(version));
 
             assertThat(all.values().keySet()).noneMatch(key -> key.endsWith("/ABORTED"));
         }
@@ -78,16 +78,16 @@ class SideBySideFilesTest {
 
     @Test
     void englishGuideShowsTheDifferences() throws IOException {
-        assertCurrent(
+        assertGuideUpToDate(
                 "guides/migrate-from-rocketmq.md",
-                table("| Situation | RocketMQ | Argosy |", "**Known fault.** ", Difference::english));
+                table("| Situation | RocketMQ | Argosy |", "**Known fault.** ", Difference::englishCells));
     }
 
     @Test
     void chineseGuideShowsTheDifferences() throws IOException {
-        assertCurrent(
+        assertGuideUpToDate(
                 "zh/guides/migrate-from-rocketmq.md",
-                table("| 场景 | RocketMQ | Argosy |", "**已知缺陷。** ", Difference::chinese));
+                table("| 场景 | RocketMQ | Argosy |", "**已知缺陷。** ", Difference::chineseCells));
     }
 
     private static String table(String header, String faultMark, Function<Difference, List<String>> language)
@@ -101,7 +101,7 @@ class SideBySideFilesTest {
         return table.toString();
     }
 
-    private static void assertCurrent(String name, String table) throws IOException {
+    private static void assertGuideUpToDate(String name, String table) throws IOException {
         Path page = Path.of("../docs", name);
         String expected = ConfigDocsGenerator.withSection(Files.readString(page), "differences", table);
         if (Boolean.getBoolean("docs.rewrite")) {

@@ -18,8 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SideBySideIT {
 
     @Test
-    void applicationsObserveWhatTheyObserveOnRocketMqExceptForTheListedDifferences(@TempDir Path directory)
-            throws Exception {
+    void behaviorMatchesRocketMqExceptForTheListedDifferences(@TempDir Path directory) throws Exception {
         CompletableFuture<Throwable> brokerFailure = new CompletableFuture<>();
         Map<String, Observations> observed;
         try (DevCluster cluster = DevCluster.startOnFreePorts(
@@ -41,11 +40,11 @@ class SideBySideIT {
         List<String> deviations = new ArrayList<>();
         for (Map.Entry<String, Observations> run : observed.entrySet()) {
             String version = run.getKey();
-            Observations rocketMq = Observations.recorded(version);
+            Observations rocketMq = Observations.readRecorded(version);
             assertThat(rocketMq.scenarios()).containsAll(SuiteProgram.SMOKE_SCENARIOS);
             Observations expected = rocketMq.overriddenBy(Difference.observedWith(version))
-                    .only(scenario -> scenario.matches(SuiteProgram.SELECTION)
-                            && (LongRun.ENABLED || !rocketMq.isLong(scenario)));
+                    .filterScenarios(scenario -> scenario.matches(SuiteProgram.SCENARIO_REGEX)
+                            && (LongRun.ENABLED || !rocketMq.isLongRunOnly(scenario)));
             run.getValue().deviationsFrom(expected).forEach(each -> deviations.add(version + ' ' + each));
         }
         assertThat(deviations)

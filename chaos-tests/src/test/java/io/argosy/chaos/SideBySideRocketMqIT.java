@@ -50,7 +50,8 @@ class SideBySideRocketMqIT {
             if ("write".equals(System.getProperty("argosy.golden"))) {
                 rewriteRecord(version, run.getValue());
             }
-            Observations recorded = Observations.recorded(version).only(name -> name.matches(SuiteProgram.SELECTION));
+            Observations recorded = Observations.readRecorded(version)
+                    .filterScenarios(name -> name.matches(SuiteProgram.SCENARIO_REGEX));
             run.getValue().deviationsFrom(recorded).forEach(each -> deviations.add(version + ' ' + each));
             run.getValue().lines().stream()
                     .filter(line -> line.contains("/ABORTED: "))
@@ -63,8 +64,8 @@ class SideBySideRocketMqIT {
 
     /** Keeps the observations of the scenarios that were not selected. */
     private static void rewriteRecord(String version, Observations observed) throws IOException {
-        List<String> lines = new ArrayList<>(Observations.recorded(version)
-                .only(name -> !name.matches(SuiteProgram.SELECTION))
+        List<String> lines = new ArrayList<>(Observations.readRecorded(version)
+                .filterScenarios(name -> !name.matches(SuiteProgram.SCENARIO_REGEX))
                 .overriddenBy(observed)
                 .lines());
         lines.sort(Comparator.comparing(Observations::scenarioOf));

@@ -34,7 +34,7 @@ class SnapshotIT {
             "ARGOSY_TOPIC_QUEUES", "1");
 
     @Test
-    void replicaThatMissedATrimCatchesUpUnderLoadAndHasAllBodies() throws Exception {
+    void replicaBehindTheTrimmedLogCatchesUpUnderLoadAndHasAllMessages() throws Exception {
         try (TestCluster cluster = TestCluster.start("snapshot", SETTINGS)) {
             send(cluster, 0, 300);
             int behind = cluster.awaitLeader() % 3 + 1;
@@ -63,14 +63,14 @@ class SnapshotIT {
             load.join(); // fails here if a send did
 
             await().atMost(TIMEOUT).untilAsserted(() -> {
-                String status = cluster.argosyResult("cluster", "status").output();
+                String status = cluster.cliResult("cluster", "status").output();
                 assertThat(status).doesNotContain("is fetching").doesNotContain("is missing the log");
             });
-            List<String> expected = stored(cluster);
+            List<String> expected = storedBodies(cluster);
             assertThat(expected).isNotEmpty();
             // It may be a few messages behind for a moment longer.
             await().atMost(TIMEOUT).untilAsserted(() -> {
-                cluster.argosyResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(behind));
+                cluster.cliResult("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(behind));
                 assertThat(cluster.leader()).hasValue(behind);
             });
             assertHasAllThatIsKept(cluster, expected);
@@ -83,8 +83,8 @@ class SnapshotIT {
             await().atMost(TIMEOUT).until(() -> cluster.isReady(behind));
             cluster.runCli("raft", "transfer", "--timeout", "60s", "--to", Integer.toString(behind));
             assertHasAllThatIsKept(cluster, expected);
-            cluster.script("kill", "all");
-            assertThat(ReplicaLogComparer.of(cluster)).startsWith(ReplicaLogComparer.EQUAL);
+            cluster.runScript("kill", "all");
+            assertThat(ReplicaLogComparer.compare(cluster)).startsWith(ReplicaLogComparer.EQUAL_LOGS);
         }
     }
 
@@ -92,7 +92,7 @@ class SnapshotIT {
      * The log stays near its limit, so that more of the oldest messages may go at any time, between two reads as well.
      */
     private static void assertHasAllThatIsKept(TestCluster cluster, List<String> expected) {
-        List<String> stored = stored(cluster);
+        List<String> stored = storedBodies(cluster);
         assertThat(stored).hasSizeGreaterThan(expected.size() / 4);
         assertThat(expected).containsSubsequence(stored);
         assertThat(stored.get(stored.size() - 1)).isEqualTo(expected.get(expected.size() - 1));
@@ -114,7 +114,7 @@ class SnapshotIT {
         }
     }
 
-    private static List<String> stored(TestCluster cluster) {
+    private static List<String> storedBodies(TestCluster cluster) {
         List<String> bodies = new ArrayList<>();
         try (RawGrpcClient client =
                 new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "snapshot-reader")) {

@@ -25,7 +25,7 @@ class StartupErrorsIT {
 
     @Test
     void secondStartOnOneDataDirIsRejected() throws Exception {
-        Started second = broker(
+        StartResult second = broker(
                 cluster.directory().resolve("broker-1.yaml"),
                 "--client.port=0",
                 "--peer.port=0",
@@ -40,12 +40,12 @@ class StartupErrorsIT {
     }
 
     @Test
-    void unknownKeyStopsTheStartWithItsLine() throws Exception {
+    void unknownConfigKeyFailsStartupAndReportsItsLine() throws Exception {
         Path config = cluster.directory().resolve("unknown-key.yaml");
         Files.writeString(
                 config, Files.readString(cluster.directory().resolve("broker-1.yaml")) + "rafft:\n  heartbeat: 50ms\n");
 
-        Started started = broker(config);
+        StartResult started = broker(config);
 
         assertThat(started.exitCode).isNotZero();
         assertThat(started.output)
@@ -55,14 +55,14 @@ class StartupErrorsIT {
     }
 
     @Test
-    void valueOutOfRangeStopsTheStartWithTheAllowedRange() throws Exception {
-        Started started = broker(cluster.directory().resolve("broker-1.yaml"), "--raft.heartbeat=0ms");
+    void outOfRangeValueFailsStartupAndReportsTheAllowedRange() throws Exception {
+        StartResult started = broker(cluster.directory().resolve("broker-1.yaml"), "--raft.heartbeat=0ms");
 
         assertThat(started.exitCode).isNotZero();
         assertThat(started.output).contains("raft.heartbeat").contains("0ms");
     }
 
-    private static Started broker(Path config, String... flags) throws Exception {
+    private static StartResult broker(Path config, String... flags) throws Exception {
         Path home = Path.of(System.getProperty("argosy.home"));
         Path output = cluster.directory().resolve("second.out");
         List<String> command = new java.util.ArrayList<>(List.of(
@@ -83,8 +83,8 @@ class StartupErrorsIT {
             process.destroyForcibly();
             throw new AssertionError("still running: " + Files.readString(output));
         }
-        return new Started(process.exitValue(), Files.readString(output));
+        return new StartResult(process.exitValue(), Files.readString(output));
     }
 
-    private record Started(int exitCode, String output) {}
+    private record StartResult(int exitCode, String output) {}
 }

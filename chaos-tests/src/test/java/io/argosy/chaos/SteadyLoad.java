@@ -21,9 +21,9 @@ final class SteadyLoad implements AutoCloseable {
     private final ArgosyClient client;
     private final Producer producer;
     private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
-    private final List<String> acknowledged = Collections.synchronizedList(new ArrayList<>());
+    private final List<String> ackedBodies = Collections.synchronizedList(new ArrayList<>());
     private final List<String> failed = Collections.synchronizedList(new ArrayList<>());
-    private int sent;
+    private int sentCount;
 
     SteadyLoad(TestCluster cluster, String topic) {
         this(cluster.endpoints(), topic);
@@ -36,17 +36,17 @@ final class SteadyLoad implements AutoCloseable {
                 .build();
         this.producer = client.producer().build();
         var unused = scheduler.scheduleAtFixedRate(this::send, 0, 10, TimeUnit.MILLISECONDS);
-        await().until(() -> !acknowledged.isEmpty());
+        await().until(() -> !ackedBodies.isEmpty());
     }
 
     private void send() {
-        String body = topic + "-" + sent++;
+        String body = topic + "-" + sentCount++;
         var unused = producer.sendAsync(Message.builder(topic, body.getBytes(StandardCharsets.UTF_8))
                         .queueIndex(0)
                         .build())
                 .whenComplete((receipt, failure) -> {
                     if (failure == null) {
-                        acknowledged.add(body);
+                        ackedBodies.add(body);
                     } else {
                         failed.add(body + ": " + failure);
                     }
@@ -55,17 +55,17 @@ final class SteadyLoad implements AutoCloseable {
 
     /** Messages are acknowledged now. */
     void awaitProgress() {
-        int before = acknowledged.size();
-        await().until(() -> acknowledged.size() > before + 10);
+        int before = ackedBodies.size();
+        await().until(() -> ackedBodies.size() > before + 10);
     }
 
     /** Ends the load, every message of which was acknowledged. */
     List<String> finish() throws InterruptedException {
         scheduler.shutdown();
         assertThat(scheduler.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
-        await().until(() -> acknowledged.size() + failed.size() == sent);
+        await().until(() -> ackedBodies.size() + failed.size() == sentCount);
         assertThat(failed).isEmpty();
-        return List.copyOf(acknowledged);
+        return List.copyOf(ackedBodies);
     }
 
     @Override

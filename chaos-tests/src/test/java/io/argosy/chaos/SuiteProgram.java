@@ -44,7 +44,7 @@ final class SuiteProgram {
             "operator.groupSettings");
 
     /** A regular expression that selects scenarios by name. Set the property to work on a few of them. */
-    static final String SELECTION =
+    static final String SCENARIO_REGEX =
             System.getProperty("argosy.scenarios", LongRun.ENABLED ? ".*" : String.join("|", SMOKE_SCENARIOS));
 
     private static final long TIMEOUT_MINUTES = LongRun.ENABLED ? 15 : 4;
@@ -52,7 +52,7 @@ final class SuiteProgram {
     private static final List<String> VERSIONS = LongRun.ENABLED ? Observations.CLIENT_VERSIONS : List.of("5.3.3");
 
     /** Runs one Java program for each argument file at the same time, and fails if any fails. */
-    private static final String RUN_ALL = """
+    private static final String RUN_ALL_SCRIPT = """
             pids= code=0
             for file; do "$0" "@$file" & pids="$pids $!"; done
             for pid in $pids; do wait $pid || code=1; done
@@ -77,7 +77,7 @@ final class SuiteProgram {
         command.addAll(List.of(
                 "sh",
                 "-c",
-                RUN_ALL,
+                RUN_ALL_SCRIPT,
                 Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         for (String version : VERSIONS) {
             command.add(argumentFile(directory, classes, version).toString());
@@ -109,7 +109,7 @@ final class SuiteProgram {
     private static Path argumentFile(Path directory, Path classes, String version) throws IOException {
         Path userHome = Files.createDirectories(directory.resolve("home-" + version));
         // The client's optional compression libraries come from the server's distribution.
-        Stream<Path> compression = list(home().resolve("tools/cli/target/argosy-cli/lib")).stream()
+        Stream<Path> compression = listFiles(home().resolve("tools/cli/target/argosy-cli/lib")).stream()
                 .filter(jar -> jar.getFileName().toString().matches("(lz4-java|zstd-jni)-.*"));
         Stream<String> arguments = Stream.of(
                 "-Xms256m",
@@ -128,7 +128,7 @@ final class SuiteProgram {
                 "Suite",
                 directory.resolve(version + ".txt").toString(),
                 LongRun.ENABLED ? "all" : "short",
-                SELECTION);
+                SCENARIO_REGEX);
         return Files.write(
                 directory.resolve(version + ".arguments"),
                 Stream.concat(TestCluster.JVM_FLAGS.stream(), arguments)
@@ -145,7 +145,7 @@ final class SuiteProgram {
                 classPath(Observations.CLIENT_VERSIONS.get(0)),
                 "-d",
                 classes.toString()));
-        list(Observations.DIRECTORY.resolve("program")).forEach(source -> arguments.add(source.toString()));
+        listFiles(Observations.DIRECTORY.resolve("program")).forEach(source -> arguments.add(source.toString()));
         ByteArrayOutputStream problems = new ByteArrayOutputStream();
         int exitCode =
                 ToolProvider.getSystemJavaCompiler().run(null, problems, problems, arguments.toArray(String[]::new));
@@ -154,13 +154,13 @@ final class SuiteProgram {
 
     private static String classPath(String version) throws IOException {
         // Only mqadmin needs this logging library, which would print every debug message.
-        return list(RemotingClientProcess.libraries(version)).stream()
+        return listFiles(RemotingClientProcess.libraries(version)).stream()
                 .filter(jar -> !jar.getFileName().toString().startsWith("logback"))
                 .map(Path::toString)
                 .collect(Collectors.joining(":"));
     }
 
-    private static List<Path> list(Path directory) throws IOException {
+    private static List<Path> listFiles(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.sorted().toList();
         }

@@ -196,7 +196,7 @@ final class TestCluster extends ProcessCluster {
     }
 
     void retryCli(Duration timeout, String... arguments) {
-        await().atMost(timeout).until(() -> argosyResult(arguments).exitCode() == 0);
+        await().atMost(timeout).until(() -> cliResult(arguments).exitCode() == 0);
     }
 
     /** Stops the servers and deletes their data. Their logs stay in {@code chaos-tests/target/cluster-logs}. */

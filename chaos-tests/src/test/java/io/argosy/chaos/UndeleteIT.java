@@ -41,16 +41,16 @@ class UndeleteIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String TOPIC = "orders";
     private static final int MESSAGES = 100_000;
-    private static final int DELAYED = 50;
+    private static final int DELAYED_MESSAGES = 50;
     private static final int TRANSACTIONS = 5;
     private static final List<String> GROUPS = List.of("billing", "shipping");
 
     @Test
-    void oldAndNewTopicTogetherHaveAllThatWasAcknowledged() throws Exception {
+    void everyAcknowledgedMessageIsInTheUndeletedOrTheRecreatedTopic() throws Exception {
         try (TestCluster cluster = TestCluster.start("undelete");
                 ArgosyClient client = TestCluster.client(cluster.endpoints()).build();
                 Producer producer = client.producer().build()) {
-            awaitDone(cluster, "raft", "features", "--raise");
+            awaitCliSuccess(cluster, "raft", "features", "--raise");
             cluster.runCli("topic", "create", TOPIC);
             IntStream.range(0, MESSAGES)
                     .mapToObj(i -> producer.sendAsync(message("first-" + i).build()))
@@ -61,7 +61,7 @@ class UndeleteIT {
                     .mapToObj(i ->
                             producer.sendInTransaction(message("waited-t" + i).build()))
                     .toList();
-            for (int i = 0; i < DELAYED; i++) {
+            for (int i = 0; i < DELAYED_MESSAGES; i++) {
                 // Some come due while the topic is deleted.
                 var unused = producer.send(message("waited-d" + i)
                         .deliverAfter(Duration.ofSeconds(i + 1))
@@ -76,13 +76,13 @@ class UndeleteIT {
                     Load others =
                             new Load("theirs-", body -> theirs.sendAsync(RocketMqClientFactory.message(TOPIC, body)))) {
                 List<Load> loads = List.of(ours, others);
-                loads.forEach(Load::awaitMore);
+                loads.forEach(Load::awaitNextAck);
                 cluster.runCli("topic", "delete", TOPIC, "--yes");
-                loads.forEach(Load::awaitMore);
+                loads.forEach(Load::awaitNextAck);
                 killLeaderThenAll(cluster);
-                loads.forEach(Load::awaitMore);
+                loads.forEach(Load::awaitNextAck);
                 cluster.runCli("topic", "undelete", TOPIC, "--replace");
-                loads.forEach(Load::awaitMore);
+                loads.forEach(Load::awaitNextAck);
                 loads.forEach(load -> acknowledged.addAll(load.finish()));
             }
             cluster.runCli("topic", "undelete", TOPIC, "--as", "orders-new");
@@ -94,7 +94,7 @@ class UndeleteIT {
             assertThat(old).filteredOn(body -> body.startsWith("first-")).hasSize(MESSAGES);
             assertThat(old)
                     .filteredOn(body -> body.startsWith("waited-"))
-                    .hasSize(DELAYED + TRANSACTIONS)
+                    .hasSize(DELAYED_MESSAGES + TRANSACTIONS)
                     .doesNotHaveDuplicates();
             for (String group : GROUPS) {
                 await().atMost(TIMEOUT)
@@ -114,7 +114,7 @@ class UndeleteIT {
         return Message.builder(TOPIC, body.getBytes(UTF_8));
     }
 
-    private static void awaitDone(TestCluster cluster, String... command) {
+    private static void awaitCliSuccess(TestCluster cluster, String... command) {
         cluster.retryCli(TIMEOUT, command);
     }
 
@@ -133,7 +133,7 @@ class UndeleteIT {
         IntStream.rangeClosed(1, cluster.nodes()).filter(id -> id != leader).forEach(cluster::kill);
         IntStream.rangeClosed(1, cluster.nodes()).forEach(cluster::restartWithoutWaiting);
         cluster.awaitReady();
-        awaitDone(cluster, "topic", "list", "--deleted");
+        awaitCliSuccess(cluster, "topic", "list", "--deleted");
     }
 
     private static void readHalf(ArgosyClient client, String group) {
@@ -184,8 +184,8 @@ class UndeleteIT {
     private static final class Load implements AutoCloseable {
 
         private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
-        private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
-        private final AtomicInteger sent = new AtomicInteger();
+        private final Set<String> ackedBodies = ConcurrentHashMap.newKeySet();
+        private final AtomicInteger sentCount = new AtomicInteger();
         private final AtomicInteger completedSends = new AtomicInteger();
         private final AtomicInteger newestAcknowledged = new AtomicInteger();
 
@@ -194,10 +194,10 @@ class UndeleteIT {
         }
 
         private void sendOne(String prefix, Function<String, CompletableFuture<?>> send) {
-            int number = sent.incrementAndGet();
+            int number = sentCount.incrementAndGet();
             var unused = send.apply(prefix + number).whenComplete((receipt, failure) -> {
                 if (failure == null) {
-                    acknowledged.add(prefix + number);
+                    ackedBodies.add(prefix + number);
                     newestAcknowledged.accumulateAndGet(number, Math::max);
                 }
                 completedSends.incrementAndGet();
@@ -205,16 +205,16 @@ class UndeleteIT {
         }
 
         /** Until one that is sent from now on is acknowledged. */
-        void awaitMore() {
-            int before = sent.get();
+        void awaitNextAck() {
+            int before = sentCount.get();
             await().atMost(TIMEOUT).until(() -> newestAcknowledged.get() > before + 100);
         }
 
         /** Ends the load, and returns what was acknowledged. */
         Set<String> finish() {
             scheduler.shutdown();
-            await().atMost(TIMEOUT).until(() -> scheduler.isTerminated() && completedSends.get() == sent.get());
-            return acknowledged;
+            await().atMost(TIMEOUT).until(() -> scheduler.isTerminated() && completedSends.get() == sentCount.get());
+            return ackedBodies;
         }
 
         @Override

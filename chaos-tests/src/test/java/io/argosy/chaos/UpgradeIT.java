@@ -52,11 +52,11 @@ class UpgradeIT {
 
     /** Starts brokers of the earlier release. */
     @SuppressWarnings("NullAway.Init") // Each test begins with it.
-    private TestCluster before;
+    private TestCluster oldCluster;
 
     /** Starts those of today. */
     @SuppressWarnings("NullAway.Init") // The same.
-    private TestCluster now;
+    private TestCluster cluster;
 
     @BeforeAll
     static void requireLinux() {
@@ -65,41 +65,41 @@ class UpgradeIT {
 
     @AfterEach
     void stop() {
-        before.close();
+        oldCluster.close();
     }
 
     private void start(Release release, String name) throws IOException {
-        before =
+        oldCluster =
                 TestCluster.start(name, Map.of("CHAOS_RELEASE", release.unpack().toString()));
-        now = before.withEnvironment(Map.of());
+        cluster = oldCluster.withEnvironment(Map.of());
     }
 
     /** An application with official clients: sends one message after the other, and reads what comes. */
-    private static final class Shop implements AutoCloseable {
+    private static final class Application implements AutoCloseable {
 
         private final Producer producer;
         private final PushConsumer consumer;
-        private final Set<String> sent = ConcurrentHashMap.newKeySet();
-        private final Set<String> received = ConcurrentHashMap.newKeySet();
+        private final Set<String> sentBodies = ConcurrentHashMap.newKeySet();
+        private final Set<String> receivedBodies = ConcurrentHashMap.newKeySet();
         private final List<Exception> failures = new CopyOnWriteArrayList<>();
         private final Thread thread = new Thread(this::sendLoop, "shop");
-        private volatile boolean open = true;
+        private volatile boolean running = true;
 
-        Shop(RocketMqClientFactory clients) throws ClientException {
+        Application(RocketMqClientFactory clients) throws ClientException {
             producer = clients.producer(TOPIC);
             consumer = clients.pushConsumer("billing", TOPIC, message -> {
-                received.add(UTF_8.decode(message.getBody()).toString());
+                receivedBodies.add(UTF_8.decode(message.getBody()).toString());
                 return ConsumeResult.SUCCESS;
             });
             thread.start();
         }
 
         private void sendLoop() {
-            for (int i = 0; open; i++) {
+            for (int i = 0; running; i++) {
                 String body = "order-" + i;
                 try {
                     producer.send(RocketMqClientFactory.message(TOPIC, body));
-                    sent.add(body);
+                    sentBodies.add(body);
                 } catch (ClientException | RuntimeException e) {
                     failures.add(e);
                 }
@@ -108,57 +108,57 @@ class UpgradeIT {
             }
         }
 
-        void worksOn() {
-            int until = sent.size() + 30;
-            await().until(() -> sent.size() >= until || !failures.isEmpty());
+        void awaitProgress() {
+            int until = sentBodies.size() + 30;
+            await().until(() -> sentBodies.size() >= until || !failures.isEmpty());
             assertThat(failures).isEmpty();
         }
 
         void finish() {
-            open = false;
+            running = false;
             await().until(() -> !thread.isAlive());
             assertThat(failures).isEmpty();
-            await().until(() -> received.containsAll(sent));
+            await().until(() -> receivedBodies.containsAll(sentBodies));
         }
 
         @Override
         public void close() throws IOException {
-            open = false;
+            running = false;
             producer.close();
             consumer.close();
         }
     }
 
     /** Upgrades the followers first, as the manual says, and runs the check after each step. */
-    private void update(Runnable check) {
-        int leader = now.awaitLeader();
+    private void rollingUpgrade(Runnable check) {
+        int leader = cluster.awaitLeader();
         for (int replica = 1; replica <= 3; replica++) {
             if (replica != leader) {
-                update(replica, check);
+                rollingUpgrade(replica, check);
             }
         }
-        await().until(() -> now.argosyResult("raft", "transfer").exitCode() == 0);
+        await().until(() -> cluster.cliResult("raft", "transfer").exitCode() == 0);
         check.run();
-        update(leader, check);
+        rollingUpgrade(leader, check);
     }
 
-    private void update(int replica, Runnable check) {
-        now.restart(replica);
-        await().until(() -> now.isReady(replica));
+    private void rollingUpgrade(int replica, Runnable check) {
+        cluster.restart(replica);
+        await().until(() -> cluster.isReady(replica));
         check.run();
     }
 
     private Path secretFile() {
-        return now.directory().resolve("cluster.secret");
+        return cluster.directory().resolve("cluster.secret");
     }
 
-    private void changeSecret(Shop shop) throws IOException {
+    private void rotateSecret(Application shop) throws IOException {
         String old = Files.readString(secretFile());
         String next = "7".repeat(64);
 
         Files.writeString(secretFile(), old + "\n---\n" + next + "\n");
-        await().until(() -> now.argosyResult("cluster", "rekey", "--end").exitCode() == 0);
-        shop.worksOn();
+        await().until(() -> cluster.cliResult("cluster", "rekey", "--end").exitCode() == 0);
+        shop.awaitProgress();
 
         Files.writeString(secretFile(), next);
         for (int port : peerPorts()) {
@@ -166,22 +166,22 @@ class UpgradeIT {
                     .hasStackTraceContaining("the cluster secrets of the two sides differ"));
             authenticate(next, port);
         }
-        shop.worksOn();
+        shop.awaitProgress();
         await().untilAsserted(() ->
-                assertThat(now.argosyResult("cluster", "status").exitCode()).isZero());
+                assertThat(cluster.cliResult("cluster", "status").exitCode()).isZero());
     }
 
     /** Of replicas and the name server: those that ask for the secret. */
     private List<Integer> peerPorts() {
-        int registration = Integer.parseInt(now.endpoints().split(":", 2)[1]) + 1;
+        int registration = Integer.parseInt(cluster.endpoints().split(":", 2)[1]) + 1;
         return List.of(
                 registration,
-                now.replicaPort(1) + 1,
-                now.replicaPort(1) + 2,
-                now.replicaPort(2) + 1,
-                now.replicaPort(2) + 2,
-                now.replicaPort(3) + 1,
-                now.replicaPort(3) + 2);
+                cluster.replicaPort(1) + 1,
+                cluster.replicaPort(1) + 2,
+                cluster.replicaPort(2) + 1,
+                cluster.replicaPort(2) + 2,
+                cluster.replicaPort(3) + 1,
+                cluster.replicaPort(3) + 2);
     }
 
     private static void authenticate(String secret, int port) {
@@ -197,18 +197,18 @@ class UpgradeIT {
 
     /** Creates the topic and a user who may use only that topic. Returns the user's secret. */
     private String enableAccessControl() throws IOException {
-        now.runCli("topic", "create", TOPIC);
-        String secret = now.cliJson("user", "create", USER).get("secret").asText();
-        now.runCli("user", "create", "admin", "--superuser");
-        now.runCli("acl", "grant", USER, "publish", "topic:" + TOPIC);
-        now.runCli("acl", "grant", USER, "subscribe", "topic:" + TOPIC);
-        now.runCli("acl", "grant", USER, "subscribe", "group:billing");
-        now.runCli("cluster", "access", "on", "--yes");
+        cluster.runCli("topic", "create", TOPIC);
+        String secret = cluster.cliJson("user", "create", USER).get("secret").asText();
+        cluster.runCli("user", "create", "admin", "--superuser");
+        cluster.runCli("acl", "grant", USER, "publish", "topic:" + TOPIC);
+        cluster.runCli("acl", "grant", USER, "subscribe", "topic:" + TOPIC);
+        cluster.runCli("acl", "grant", USER, "subscribe", "group:billing");
+        cluster.runCli("cluster", "access", "on", "--yes");
         return secret;
     }
 
     /** Starts a push consumer, which the client closes. Returns the growing set of the bodies that it has received. */
-    private static Set<String> startShipping(ArgosyClient client) {
+    private static Set<String> startPushConsumer(ArgosyClient client) {
         Set<String> shipped = ConcurrentHashMap.newKeySet();
         var unused = client.pushConsumer("shipping")
                 .subscribe(TOPIC)
@@ -235,43 +235,45 @@ class UpgradeIT {
     void onlyForbiddenRequestsFailDuringARollingUpgradeFromLevel16AndAChangeOfTheSecret() throws Exception {
         start(Release.LEVEL_16, "upgrade-16");
         raiseFeatureLevelTo(16);
-        now.runCli("topic", "create", FORBIDDEN_TOPIC);
+        cluster.runCli("topic", "create", FORBIDDEN_TOPIC);
         String secret = enableAccessControl();
-        now.runCli("acl", "grant", USER, "subscribe", "group:shipping");
+        cluster.runCli("acl", "grant", USER, "subscribe", "group:shipping");
         // With this permission the user gets the topic's route, so a broker has to deny the send.
-        now.runCli("acl", "grant", USER, "subscribe", "topic:" + FORBIDDEN_TOPIC);
+        cluster.runCli("acl", "grant", USER, "subscribe", "topic:" + FORBIDDEN_TOPIC);
 
-        try (Shop shop = new Shop(RocketMqClientFactory.of(now.endpoints(), true, TIMEOUT, USER, secret));
-                ArgosyClient client = TestCluster.client(now.endpoints())
+        try (Application shop =
+                        new Application(RocketMqClientFactory.of(cluster.endpoints(), true, TIMEOUT, USER, secret));
+                ArgosyClient client = TestCluster.client(cluster.endpoints())
                         .accessKey(USER, secret)
                         .tlsInsecure()
                         .build()) {
-            Set<String> shipped = startShipping(client);
+            Set<String> shipped = startPushConsumer(client);
             Runnable check = () -> {
-                shop.worksOn();
+                shop.awaitProgress();
                 assertSendIsDenied(client);
             };
             check.run();
             await().until(() -> !shipped.isEmpty());
-            update(check);
+            rollingUpgrade(check);
             raiseFeatureLevelTo(Feature.LEVEL_SUPPORTED);
-            changeSecret(shop);
+            rotateSecret(shop);
             assertSendIsDenied(client);
             shop.finish();
-            await().until(() -> shipped.containsAll(shop.sent));
+            await().until(() -> shipped.containsAll(shop.sentBodies));
         }
     }
 
     @Test
     @LongRun
-    void noCallFailsWhileServersAreUpdatedAndGetAnotherSecret() throws Exception {
+    void noCallFailsDuringARollingUpgradeAndSecretRotation() throws Exception {
         start(Release.LEVEL_7, "upgrade");
         String secret = enableAccessControl();
 
-        try (Shop shop = new Shop(RocketMqClientFactory.of(now.endpoints(), true, TIMEOUT, USER, secret))) {
-            shop.worksOn();
-            update(shop::worksOn);
-            changeSecret(shop);
+        try (Application shop =
+                new Application(RocketMqClientFactory.of(cluster.endpoints(), true, TIMEOUT, USER, secret))) {
+            shop.awaitProgress();
+            rollingUpgrade(shop::awaitProgress);
+            rotateSecret(shop);
             shop.finish();
         }
     }
@@ -282,28 +284,28 @@ class UpgradeIT {
     void noCallFailsDuringARollingUpgradeFromLevel10AndAChangeOfTheSecret() throws Exception {
         start(Release.LEVEL_10, "upgrade-10");
         raiseFeatureLevelTo(10);
-        now.runCli("topic", "create", TOPIC);
+        cluster.runCli("topic", "create", TOPIC);
 
-        try (Shop shop = new Shop(new RocketMqClientFactory(now.endpoints(), false, TIMEOUT));
-                ArgosyClient client = TestCluster.client(now.endpoints())
+        try (Application shop = new Application(new RocketMqClientFactory(cluster.endpoints(), false, TIMEOUT));
+                ArgosyClient client = TestCluster.client(cluster.endpoints())
                         .requestTimeout(TIMEOUT)
                         .build()) {
-            Set<String> shipped = startShipping(client);
-            shop.worksOn();
+            Set<String> shipped = startPushConsumer(client);
+            shop.awaitProgress();
             await().until(() -> !shipped.isEmpty());
-            update(shop::worksOn);
+            rollingUpgrade(shop::awaitProgress);
             raiseFeatureLevelTo(Feature.LEVEL_SUPPORTED);
-            shop.worksOn();
-            changeSecret(shop);
+            shop.awaitProgress();
+            rotateSecret(shop);
             shop.finish();
-            await().until(() -> shipped.containsAll(shop.sent));
+            await().until(() -> shipped.containsAll(shop.sentBodies));
         }
     }
 
     private void raiseFeatureLevelTo(int level) {
         await().until(() -> {
-            var raised = now.argosyResult("raft", "features", "--raise");
-            var shown = now.argosyResult("raft", "features", "-o", "json");
+            var raised = cluster.cliResult("raft", "features", "--raise");
+            var shown = cluster.cliResult("raft", "features", "-o", "json");
             return raised.exitCode() == 0
                     && shown.exitCode() == 0
                     && new ObjectMapper().readTree(shown.output()).get("level").asInt() == level;
@@ -314,10 +316,10 @@ class UpgradeIT {
     @LongRun
     void nothingChangesForClientsWithoutUsersAndTls() throws Exception {
         start(Release.LEVEL_7, "upgrade-open");
-        try (Shop shop = new Shop(new RocketMqClientFactory(now.endpoints(), false, TIMEOUT))) {
-            shop.worksOn();
-            update(shop::worksOn);
-            changeSecret(shop);
+        try (Application shop = new Application(new RocketMqClientFactory(cluster.endpoints(), false, TIMEOUT))) {
+            shop.awaitProgress();
+            rollingUpgrade(shop::awaitProgress);
+            rotateSecret(shop);
             shop.finish();
         }
     }

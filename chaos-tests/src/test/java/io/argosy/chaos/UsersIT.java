@@ -39,10 +39,10 @@ class UsersIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     /** Starts brokers of the earlier release. */
-    private TestCluster before;
+    private TestCluster oldCluster;
 
     /** Starts those of today. */
-    private ProcessCluster now;
+    private ProcessCluster cluster;
 
     private NodeClient node;
 
@@ -53,49 +53,49 @@ class UsersIT {
     void startTheEarlierRelease() throws Exception {
         node = NodeClient.find("users-node");
         certificates = Path.of(TestCluster.requiredProperty("argosy.work"), "users-certificates");
-        before = TestCluster.start(
+        oldCluster = TestCluster.start(
                 "users", Map.of("CHAOS_RELEASE", Release.LEVEL_7.unpack().toString()));
-        now = before.withEnvironment(Map.of(
+        cluster = oldCluster.withEnvironment(Map.of(
                 "ARGOSY_JAVA_OPTS",
                 "-XX:TieredStopAtLevel=1",
                 "ARGOSY_CLIENT_TLS_CERTIFICATE",
                 certificates.resolve("server-127.0.0.1.pem").toString(),
                 "ARGOSY_CLIENT_TLS_KEY",
                 certificates.resolve("server-127.0.0.1.key").toString()));
-        now.runCli("tls", "init", "--hosts", "127.0.0.1", "--out", certificates.toString());
-        now.restartNameServers();
+        cluster.runCli("tls", "init", "--hosts", "127.0.0.1", "--out", certificates.toString());
+        cluster.restartNameServers();
     }
 
     @AfterEach
     void stop() throws Exception {
         node.stop();
-        before.close();
+        oldCluster.close();
         RunDirectoryCleaner.delete(certificates);
     }
 
     /** An application: sends one message after the other, with the official Java client. */
-    private static final class Shop implements AutoCloseable {
+    private static final class Application implements AutoCloseable {
 
         private final org.apache.rocketmq.client.apis.producer.Producer producer;
-        private final Set<String> sent = ConcurrentHashMap.newKeySet();
+        private final Set<String> sentBodies = ConcurrentHashMap.newKeySet();
         private final List<Exception> rejections = new CopyOnWriteArrayList<>();
         private final Thread thread = new Thread(this::sendLoop, "shop");
         private final String name;
 
-        private volatile boolean open = true;
+        private volatile boolean running = true;
 
-        Shop(RocketMqClientFactory client, String name) throws ClientException {
+        Application(RocketMqClientFactory client, String name) throws ClientException {
             this.producer = client.producer("orders");
             this.name = name;
             thread.start();
         }
 
         private void sendLoop() {
-            for (int i = 0; open; i++) {
+            for (int i = 0; running; i++) {
                 String body = name + "-" + i;
                 try {
                     producer.send(RocketMqClientFactory.message("orders", body));
-                    sent.add(body);
+                    sentBodies.add(body);
                 } catch (UnauthorizedException | ForbiddenException e) {
                     rejections.add(e);
                 } catch (ClientException e) {
@@ -105,14 +105,14 @@ class UsersIT {
             }
         }
 
-        void sendsMore(int count) {
-            int until = sent.size() + count;
-            await().atMost(TIMEOUT).until(() -> sent.size() >= until);
+        void awaitSends(int count) {
+            int until = sentBodies.size() + count;
+            await().atMost(TIMEOUT).until(() -> sentBodies.size() >= until);
         }
 
         /** The message in hand is sent first: this client ends badly if it is interrupted. */
         void finish() {
-            open = false;
+            running = false;
             await().atMost(TIMEOUT).until(() -> !thread.isAlive());
         }
 
@@ -123,17 +123,17 @@ class UsersIT {
         }
     }
 
-    private void raiseTo(int level) {
+    private void raiseFeatureLevel(int level) {
         await().atMost(TIMEOUT)
-                .until(() -> now.argosyResult("raft", "features", "--raise").exitCode() == 0
-                        && now.cliJson("raft", "features").get("level").asInt() == level);
+                .until(() -> cluster.cliResult("raft", "features", "--raise").exitCode() == 0
+                        && cluster.cliJson("raft", "features").get("level").asInt() == level);
     }
 
     /** Something of each feature that it has. */
     private void store() throws IOException {
-        now.runCli("topic", "create", "steps", "--type", "fifo");
-        now.runCli("group", "create", "strict", "--attempts", "1");
-        try (ArgosyClient client = TestCluster.client(before.endpoints()).build();
+        cluster.runCli("topic", "create", "steps", "--type", "fifo");
+        cluster.runCli("group", "create", "strict", "--attempts", "1");
+        try (ArgosyClient client = TestCluster.client(oldCluster.endpoints()).build();
                 Producer producer = client.producer().build();
                 SimpleConsumer strict =
                         client.simpleConsumer("strict").subscribe("bad").build()) {
@@ -149,8 +149,10 @@ class UsersIT {
                     .until(() -> !strict.receive(1, Duration.ofSeconds(10)).isEmpty());
             // While the consumer is there: what it may not have got is no attempt.
             await().atMost(TIMEOUT)
-                    .until(() ->
-                            now.cliJson("dlq", "show", "strict").get("items").size() == 1);
+                    .until(() -> cluster.cliJson("dlq", "show", "strict")
+                                    .get("items")
+                                    .size()
+                            == 1);
         }
     }
 
@@ -161,7 +163,7 @@ class UsersIT {
     /** @param root a file with the secret of a superuser: who reads messages needs a user */
     private void readStoredMessages(String secret, Path root) throws IOException {
         List<String> steps = new ArrayList<>();
-        try (ArgosyClient client = TestCluster.client(before.endpoints())
+        try (ArgosyClient client = TestCluster.client(oldCluster.endpoints())
                         .accessKey("shop", secret)
                         .build();
                 SimpleConsumer consumer =
@@ -179,43 +181,47 @@ class UsersIT {
         assertThat(steps)
                 .containsExactly(
                         IntStream.range(0, 20).mapToObj(Integer::toString).toArray(String[]::new));
-        assertThat(now.cliJson("timer", "list", "reminders").get("items")).hasSize(1);
-        assertThat(now.cliJson("dlq", "show", "strict", "--user", "root", "--user-secret-file", root.toString())
+        assertThat(cluster.cliJson("timer", "list", "reminders").get("items")).hasSize(1);
+        assertThat(cluster.cliJson("dlq", "show", "strict", "--user", "root", "--user-secret-file", root.toString())
                         .get("items"))
                 .hasSize(1);
-        assertThat(now.runCli("group", "describe", "strict")).contains("attempts");
+        assertThat(cluster.runCli("group", "describe", "strict")).contains("attempts");
     }
 
     @Test
     void enablingAccessControlKeepsDataAndRejectsNoRequest() throws Exception {
-        raiseTo(7);
+        raiseFeatureLevel(7);
         store();
         Set<String> sent = new HashSet<>();
-        node.start("old.log", "consume.js", "push", before.endpoints(), "orders", "billing", "*");
-        try (Shop shop = new Shop(TestCluster.grpcClientWithDefaultTimeout(before.endpoints()), "old")) {
-            shop.sendsMore(20);
+        node.start("old.log", "consume.js", "push", oldCluster.endpoints(), "orders", "billing", "*");
+        try (Application shop =
+                new Application(TestCluster.grpcClientWithDefaultTimeout(oldCluster.endpoints()), "old")) {
+            shop.awaitSends(20);
             for (int replica = 1; replica <= 3; replica++) {
                 int upgraded = replica;
-                now.restart(upgraded);
-                await().atMost(TIMEOUT).until(() -> now.isReady(upgraded));
-                shop.sendsMore(10);
+                cluster.restart(upgraded);
+                await().atMost(TIMEOUT).until(() -> cluster.isReady(upgraded));
+                shop.awaitSends(10);
             }
             await().atMost(TIMEOUT)
-                    .until(() -> now.argosyResult("raft", "features", "--raise").exitCode() == 0
-                            && now.cliJson("raft", "features").get("level").asInt() >= 7);
+                    .until(() -> cluster.cliResult("raft", "features", "--raise")
+                                            .exitCode()
+                                    == 0
+                            && cluster.cliJson("raft", "features").get("level").asInt() >= 7);
             Path root = Files.writeString(
                     certificates.resolve("root"),
-                    now.cliJson("user", "create", "root", "--superuser")
+                    cluster.cliJson("user", "create", "root", "--superuser")
                             .get("secret")
                             .asText());
-            now.runCli("cluster", "access", "log");
-            shop.sendsMore(10);
-            assertThat(now.argosyResult("cluster", "access", "on").output()).contains("argosy acl missing");
+            cluster.runCli("cluster", "access", "log");
+            shop.awaitSends(10);
+            assertThat(cluster.cliResult("cluster", "access", "on").output()).contains("argosy acl missing");
             assertThat(shop.rejections).isEmpty();
-            sent.addAll(shop.sent);
+            sent.addAll(shop.sentBodies);
 
             // The application gets its keys, one process after the other.
-            String secret = now.cliJson("user", "create", "shop").get("secret").asText();
+            String secret =
+                    cluster.cliJson("user", "create", "shop").get("secret").asText();
             node.environment(Map.of(
                     "TLS",
                     "true",
@@ -226,32 +232,33 @@ class UsersIT {
                     "ACCESS_SECRET",
                     secret));
             // One talks to the name server, the other one to the brokers.
-            String brokers = now.replicaAddress(1) + ";" + now.replicaAddress(2) + ";" + now.replicaAddress(3);
-            try (Shop signing = new Shop(
+            String brokers =
+                    cluster.replicaAddress(1) + ";" + cluster.replicaAddress(2) + ";" + cluster.replicaAddress(3);
+            try (Application signing = new Application(
                     RocketMqClientFactory.of(brokers, true, TestCluster.DEFAULT_REQUEST_TIMEOUT, "shop", secret),
                     "new")) {
                 shop.finish();
-                sent.addAll(shop.sent);
+                sent.addAll(shop.sentBodies);
                 node.stop();
-                node.start("new.log", "consume.js", "push", before.endpoints(), "orders", "billing", "*");
-                now.runCli("acl", "missing", "--forget");
-                signing.sendsMore(20);
+                node.start("new.log", "consume.js", "push", oldCluster.endpoints(), "orders", "billing", "*");
+                cluster.runCli("acl", "missing", "--forget");
+                signing.awaitSends(20);
                 await().atMost(TIMEOUT).until(() -> !node.lines("new.log").isEmpty());
                 grantMissingPermissions();
-                now.runCli("acl", "grant", "shop", "subscribe", "topic:steps");
-                now.runCli("acl", "grant", "shop", "subscribe", "group:walkers");
-                now.runCli("cluster", "access", "on");
+                cluster.runCli("acl", "grant", "shop", "subscribe", "topic:steps");
+                cluster.runCli("acl", "grant", "shop", "subscribe", "group:walkers");
+                cluster.runCli("cluster", "access", "on");
 
-                signing.sendsMore(20);
-                int leader = now.leader().orElseThrow();
-                now.kill(leader);
-                signing.sendsMore(20);
-                now.restart(leader);
+                signing.awaitSends(20);
+                int leader = cluster.leader().orElseThrow();
+                cluster.kill(leader);
+                signing.awaitSends(20);
+                cluster.restart(leader);
                 signing.finish();
-                sent.addAll(signing.sent);
+                sent.addAll(signing.sentBodies);
 
                 assertThat(signing.rejections).isEmpty();
-                await().atMost(TIMEOUT).until(() -> received().containsAll(sent));
+                await().atMost(TIMEOUT).until(() -> receivedBodies().containsAll(sent));
                 readStoredMessages(secret, root);
             }
         }
@@ -260,21 +267,21 @@ class UsersIT {
     /** As an operator does: the commands that are printed. */
     private void grantMissingPermissions() throws IOException {
         await().atMost(TIMEOUT)
-                .until(() -> now.cliJson("acl", "missing").get("items").findValuesAsText("resource").stream()
+                .until(() -> cluster.cliJson("acl", "missing").get("items").findValuesAsText("resource").stream()
                         .distinct()
                         .toList()
                         .containsAll(List.of("topic:orders", "group:billing")));
-        for (JsonNode missing : now.cliJson("acl", "missing").get("items")) {
-            now.runCli(missing.get("command")
+        for (JsonNode missing : cluster.cliJson("acl", "missing").get("items")) {
+            cluster.runCli(missing.get("command")
                     .asText()
                     .replace("'", "")
                     .substring("argosy ".length())
                     .split(" ", -1));
         }
-        assertThat(now.cliJson("acl", "missing").get("items")).isEmpty();
+        assertThat(cluster.cliJson("acl", "missing").get("items")).isEmpty();
     }
 
-    private Set<String> received() throws IOException {
+    private Set<String> receivedBodies() throws IOException {
         Set<String> bodies = new HashSet<>();
         for (String log : List.of("old.log", "new.log")) {
             for (String line : node.lines(log)) {

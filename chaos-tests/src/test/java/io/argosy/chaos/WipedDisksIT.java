@@ -21,20 +21,20 @@ class WipedDisksIT {
     void twoWipedReplicasNeverOutvoteTheThirdAndAWipedGroupCanBeCreatedAgain() throws Exception {
         try (TestCluster cluster = TestCluster.start("wiped")) {
             send(cluster, "before");
-            cluster.script("kill", "all");
+            cluster.runScript("kill", "all");
             RunDirectoryCleaner.delete(cluster.replicaDirectory(2));
             RunDirectoryCleaner.delete(cluster.replicaDirectory(3));
 
-            cluster.script("restart", "all");
+            cluster.runScript("restart", "all");
 
             await().during(Duration.ofSeconds(5)).until(() -> cluster.leader().isEmpty());
 
-            cluster.script("kill", "all");
+            cluster.runScript("kill", "all");
             for (int replica = 1; replica <= cluster.nodes(); replica++) {
                 RunDirectoryCleaner.delete(cluster.replicaDirectory(replica));
             }
 
-            cluster.script("start");
+            cluster.runScript("start");
 
             send(cluster, "after");
             try (RawGrpcClient client = new RawGrpcClient(cluster.replicaAddress(cluster.awaitLeader()), "reader")) {

@@ -26,7 +26,7 @@ class WrongSecretIT {
     }
 
     @Test
-    void replicaWithAnotherSecretHasNoPartInItsGroupUntilItHasTheRightOne() throws Exception {
+    void replicaWithAWrongSecretIsExcludedUntilTheSecretIsCorrected() throws Exception {
         int leader = cluster.awaitLeader();
         int misconfigured = leader % 3 + 1;
         long term = metric(leader, "argosy_raft_term");

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 final class ConditionPoller {
 
     /** The maximum time to wait for a condition, which is long enough for a very busy machine. */
-    static final Duration MAX = Duration.ofMinutes(2);
+    static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static final long POLL_MILLIS = 10;
 
@@ -38,14 +38,14 @@ final class ConditionPoller {
      * Polls the supplier until it returns a value, and returns that value.
      *
      * @param what a description of the awaited event, for the error message
-     * @throws IllegalStateException after {@link #MAX}, or if the thread is interrupted
+     * @throws IllegalStateException after {@link #TIMEOUT}, or if the thread is interrupted
      */
     static <T> T await(String what, Supplier<Optional<T>> look) {
         return await(() -> what, look);
     }
 
     private static <T> T await(Supplier<String> what, Supplier<Optional<T>> look) {
-        long endNanos = System.nanoTime() + MAX.toNanos();
+        long endNanos = System.nanoTime() + TIMEOUT.toNanos();
         try {
             while (true) {
                 Optional<T> result = look.get();
@@ -53,7 +53,7 @@ final class ConditionPoller {
                     return result.get();
                 }
                 if (System.nanoTime() - endNanos >= 0) {
-                    throw new IllegalStateException("timed out after " + MAX.toSeconds() + " s waiting for "
+                    throw new IllegalStateException("timed out after " + TIMEOUT.toSeconds() + " s waiting for "
                             + what.get() + ": see the servers' log");
                 }
                 TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

@@ -29,63 +29,65 @@ public final class DevBackup implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(DevBackup.class);
 
-    private static final Duration WINDOW = Duration.ofDays(1);
+    private static final Duration RESTORE_WINDOW = Duration.ofDays(1);
     private static final long POLL_MILLIS = 250;
-    private static final String REMEDY = "For a new backup, restart with a higher limit and run 'argosy backup enable'";
+    private static final String NEW_BACKUP_HINT =
+            "For a new backup, restart with a higher limit and run 'argosy backup enable'";
 
     private final List<EmbeddedBrokerGroup> groups;
     private final long limitBytes;
-    private final Consumer<String> notes;
+    private final Consumer<String> noticePrinter;
     private final CountDownLatch closed = new CountDownLatch(1);
 
     /** The broker groups that are left alone until the next start, because their backup could not be enabled. */
-    private final Set<String> skipped = new HashSet<>();
+    private final Set<String> skippedGroups = new HashSet<>();
 
-    DevBackup(List<EmbeddedBrokerGroup> groups, long limitBytes, Consumer<String> notes) {
+    DevBackup(List<EmbeddedBrokerGroup> groups, long limitBytes, Consumer<String> noticePrinter) {
         this.groups = List.copyOf(groups);
         this.limitBytes = limitBytes;
-        this.notes = notes;
+        this.noticePrinter = noticePrinter;
         DaemonThreads.named("dev-backup").newThread(this::run).start();
     }
 
     private void run() {
         try {
             do {
-                groups.forEach(group -> group.currentLeader().ifPresent(this::check));
+                groups.forEach(group -> group.currentLeader().ifPresent(this::checkBackup));
             } while (!closed.await(POLL_MILLIS, TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void check(EmbeddedBrokerGroup.Leader leader) {
+    private void checkBackup(EmbeddedBrokerGroup.Leader leader) {
         Broker broker = leader.broker();
         String group = leader.config().group();
         BackupState backup = broker.backupState();
         if (backup.mode() == BackupState.Mode.ON && backup.progress().sizeBytes() > limitBytes) {
-            change(leader, Action.DISABLE)
+            requestChange(leader, Action.DISABLE)
                     .filter(status -> status.getCode() == AdminCode.ADMIN_CODE_OK)
-                    .ifPresent(status -> notes.accept("disabled the backup of " + group
-                            + ", because it is larger than --backup-limit. Earlier times stay restorable. " + REMEDY));
+                    .ifPresent(status -> noticePrinter.accept("disabled the backup of " + group
+                            + ", because it is larger than --backup-limit. Earlier times stay restorable. "
+                            + NEW_BACKUP_HINT));
         } else if (backup.sinceMillis() == 0
                 && broker.hasAllFeatures()
                 && !broker.isRemoved()
-                && !skipped.contains(group)) {
+                && !skippedGroups.contains(group)) {
             Optional<String> problem = broker.node().status().logBytes() > limitBytes
-                    ? Optional.of("its log is larger than --backup-limit. " + REMEDY)
-                    : change(leader, Action.ENABLE)
+                    ? Optional.of("its log is larger than --backup-limit. " + NEW_BACKUP_HINT)
+                    : requestChange(leader, Action.ENABLE)
                             .filter(status -> status.getCode() != AdminCode.ADMIN_CODE_OK)
                             .map(AdminStatus::getMessage);
             problem.ifPresent(found -> {
-                skipped.add(group);
-                notes.accept("broker group " + group + " has no backup, because " + found);
+                skippedGroups.add(group);
+                noticePrinter.accept("broker group " + group + " has no backup, because " + found);
             });
         }
     }
 
     /** Returns the broker's final response; empty if the next check must try again. */
-    private static Optional<AdminStatus> change(EmbeddedBrokerGroup.Leader leader, Action action) {
-        var request = ChangeBackupRequest.newBuilder().setAction(action).setWindowMillis(WINDOW.toMillis());
+    private static Optional<AdminStatus> requestChange(EmbeddedBrokerGroup.Leader leader, Action action) {
+        var request = ChangeBackupRequest.newBuilder().setAction(action).setWindowMillis(RESTORE_WINDOW.toMillis());
         try {
             return Optional.of(new LocalAdminClient(leader.config())
                             .send(stub -> stub.changeBackup(request.build()))

@@ -71,7 +71,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
             this.segmentBytes = segmentBytes;
         }
 
-        BrokerConfig.Raft raft(int replicas) {
+        BrokerConfig.Raft raftConfig(int replicas) {
             return new BrokerConfig.Raft(
                     this == TESTS ? RaftConfig.ElectionTiming.relaxed(replicas) : RaftConfig.ElectionTiming.DEFAULT,
                     LIMITS,
@@ -91,7 +91,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
      * The TLS settings, which require TLS between servers. Compatibility with older server versions is not needed,
      * because all servers run in this process.
      */
-    private static final ServerTlsConfig ENCRYPTION = new ServerTlsConfig(Optional.empty(), TlsUse.REQUIRED);
+    private static final ServerTlsConfig TLS_CONFIG = new ServerTlsConfig(Optional.empty(), TlsUse.REQUIRED);
 
     /**
      * The hosts for the client, admin and metrics ports. Replicas always communicate over loopback.
@@ -103,14 +103,16 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
 
         static final Hosts LOOPBACK = new Hosts("127.0.0.1", "127.0.0.1");
 
-        private static final Set<String> ALL = Set.of("0.0.0.0", "::");
+        private static final Set<String> WILDCARD_HOSTS = Set.of("0.0.0.0", "::");
 
         /**
          * Creates the pair of listen and advertised hosts. If {@code advertised} is null, the listen address is
          * advertised, or loopback if the listen address is a wildcard.
          */
         public static Hosts of(String listen, @Nullable String advertised) {
-            return new Hosts(listen, advertised != null ? advertised : ALL.contains(listen) ? LOOPBACK.listen : listen);
+            return new Hosts(
+                    listen,
+                    advertised != null ? advertised : WILDCARD_HOSTS.contains(listen) ? LOOPBACK.listen : listen);
         }
 
         /**
@@ -118,7 +120,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
          * that is a wildcard.
          */
         private String localHost() {
-            return ALL.contains(listen) ? LOOPBACK.listen : listen;
+            return WILDCARD_HOSTS.contains(listen) ? LOOPBACK.listen : listen;
         }
 
         private HostPort listen(HostPort address) {
@@ -199,7 +201,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
         this.ports = ports;
         this.hosts = hosts;
         this.lifecycle = lifecycle;
-        restoreOf(directory, ports).install();
+        restoreOf(directory, ports).installRestoredData();
         NamesrvConfig defaults = NamesrvConfig.local(secretFile);
         lifecycle.add(
                 "name server",
@@ -209,9 +211,9 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                         hosts.listen(ports.namesrvAt(2)),
                         secretFile,
                         defaults.scanInterval(),
-                        defaults.expiry(),
-                        ENCRYPTION,
-                        defaults.remotingClients())));
+                        defaults.routeExpiry(),
+                        TLS_CONFIG,
+                        defaults.remotingEnabled())));
         for (int group = 1; group <= ports.groups(); group++) {
             groups.add(startGroup(configs(group, directory, secretFile, ports, hosts, purpose), fatalErrors));
         }
@@ -245,7 +247,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
 
     private List<String> names(boolean removed) {
         return IntStream.rangeClosed(1, groups.size())
-                .filter(group -> groups.get(group - 1).areRemoved() == removed)
+                .filter(group -> groups.get(group - 1).isRemoved() == removed)
                 .mapToObj(DevCluster::name)
                 .toList();
     }
@@ -273,7 +275,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                                 hosts.advertised(addresses.admin()))));
         List<BrokerConfig> configs = new ArrayList<>();
         own.addresses().forEach((replica, addresses) -> {
-            HostPort ops = hosts.listen(own.ops(replica));
+            HostPort ops = hosts.listen(own.opsAddress(replica));
             BrokerConfig config = BrokerConfig.local(
                             replica,
                             advertised,
@@ -282,12 +284,12 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                             secretFile,
                             List.of(ports.namesrvAt(1)))
                     .withGroup(name(group))
-                    .withTls(ENCRYPTION)
+                    .withTls(TLS_CONFIG)
                     .withBackup(BackupConfig.toDirectory(
                             secretFile.resolveSibling("backup"),
                             BACKUP_INTERVAL,
                             BackupConfig.DEFAULT.checkpointInterval()))
-                    .withRaft(purpose.raft(advertised.size()))
+                    .withRaft(purpose.raftConfig(advertised.size()))
                     .withListen(new BrokerConfig.Listen(
                             hosts.listen(addresses.client()), addresses.peer(), hosts.listen(addresses.admin()), ops));
             configs.add(config);
@@ -327,7 +329,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
                     directory + " has no backup: only times after the start of its backup can be restored");
         }
         restoreOf(directory, ports).restoreTo(time, acceptedLosses, progress);
-        return directory.resolve(DevRestore.REPLACED);
+        return directory.resolve(DevRestore.REPLACED_DIR);
     }
 
     private static DevRestore restoreOf(Path directory, DevPorts ports) {
@@ -345,7 +347,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
         try {
             Files.createDirectories(directory);
             if (!Files.exists(file)) {
-                ClusterSecret.writeNew(file, new SecureRandom());
+                ClusterSecret.generateFile(file, new SecureRandom());
             }
         } catch (IOException e) {
             throw ServerStartException.cannotWrite(directory, e);

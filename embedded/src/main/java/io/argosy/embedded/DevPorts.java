@@ -28,7 +28,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
 
     private static final int NAMESRV_DEFAULT = 8081;
     private static final int REPLICA_DEFAULT = 10911;
-    private static final int STEP = 10;
+    private static final int PORT_STRIDE = 10;
     private static final int PORTS_OF_NAMESRV = 3;
     private static final int PORTS_OF_REPLICA = 4;
     private static final String LOOPBACK = "127.0.0.1";
@@ -49,17 +49,19 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
     /** Returns the ports of one broker group. Groups are numbered from 1. */
     public DevPorts ofGroup(int group) {
         return new DevPorts(
-                namesrv, group == 1 ? replicas : List.of(replicas.get(replicas.size() - 1) + (group - 1) * STEP));
+                namesrv,
+                group == 1 ? replicas : List.of(replicas.get(replicas.size() - 1) + (group - 1) * PORT_STRIDE));
     }
 
     /** Returns the default ports, which the tutorials use. */
     public static DevPorts usual() {
         return new DevPorts(
-                NAMESRV_DEFAULT, List.of(REPLICA_DEFAULT, REPLICA_DEFAULT + STEP, REPLICA_DEFAULT + 2 * STEP));
+                NAMESRV_DEFAULT,
+                List.of(REPLICA_DEFAULT, REPLICA_DEFAULT + PORT_STRIDE, REPLICA_DEFAULT + 2 * PORT_STRIDE));
     }
 
     public static DevPorts from(int base) {
-        return new DevPorts(base, List.of(base + STEP, base + 2 * STEP, base + 3 * STEP));
+        return new DevPorts(base, List.of(base + PORT_STRIDE, base + 2 * PORT_STRIDE, base + 3 * PORT_STRIDE));
     }
 
     /**
@@ -92,7 +94,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
     }
 
     /** Returns the highest port of the cluster. */
-    int last() {
+    int lastPort() {
         return all().max().orElseThrow();
     }
 
@@ -145,7 +147,7 @@ public record DevPorts(int namesrv, List<Integer> replicas, int groups) {
         return addresses;
     }
 
-    HostPort ops(int replica) {
+    HostPort opsAddress(int replica) {
         return new HostPort(LOOPBACK, replicas.get(replica - 1) + 3);
     }
 }

@@ -36,10 +36,10 @@ import java.util.stream.Stream;
 final class DevRestore {
 
     /** The subdirectory to which a restore moves the old replicas' data. */
-    static final String REPLACED = "before-restore";
+    static final String REPLACED_DIR = "before-restore";
 
-    private static final String RESTORING = "restoring";
-    private static final String RESTORED = "restored";
+    private static final String RESTORING_DIR = "restoring";
+    private static final String RESTORED_DIR = "restored";
 
     private final Path directory;
     private final Function<Path, List<BrokerConfig>> configs;
@@ -65,8 +65,8 @@ final class DevRestore {
                 }
             }
             replayAndPromote(time, acceptedLosses, progress);
-            deleteRecursively(directory.resolve(REPLACED));
-            Files.move(directory.resolve(RESTORING), directory.resolve(RESTORED));
+            deleteRecursively(directory.resolve(REPLACED_DIR));
+            Files.move(directory.resolve(RESTORING_DIR), directory.resolve(RESTORED_DIR));
         } catch (Disk.StoreLockedException e) {
             throw new ServerStartException(
                     ExitCode.DATA_FOLDER_IN_USE, "the cluster in " + directory + " is running", e);
@@ -85,7 +85,7 @@ final class DevRestore {
         try (ComponentLifecycle running = new ComponentLifecycle()) {
             List<RestoringReplica> replicas = new ArrayList<>();
             List<RestoringReplica> firstOfEachGroup = new ArrayList<>();
-            for (BrokerConfig config : configs.apply(directory.resolve(RESTORING))) {
+            for (BrokerConfig config : configs.apply(directory.resolve(RESTORING_DIR))) {
                 var restore =
                         new RestoreConfig(config.backup().url().orElseThrow(), Optional.of(time), Optional.empty());
                 RestoringReplica replica = running.add("restore", ReplicaRestore.start(config, restore))
@@ -97,7 +97,7 @@ final class DevRestore {
             }
             failure = awaitReplay(replicas, progress);
             if (failure.isEmpty()) {
-                failure = check(firstOfEachGroup, request, progress);
+                failure = checkGroups(firstOfEachGroup, request, progress);
             }
             if (failure.isEmpty()) {
                 for (RestoringReplica replica : firstOfEachGroup) {
@@ -107,7 +107,7 @@ final class DevRestore {
             }
         }
         if (failure.isPresent()) {
-            deleteRecursively(directory.resolve(RESTORING));
+            deleteRecursively(directory.resolve(RESTORING_DIR));
             throw new ServerStartException(ExitCode.START_FAILED, failure.get() + " The cluster is unchanged.");
         }
     }
@@ -118,7 +118,7 @@ final class DevRestore {
      * @throws ServerStartException if a check fails after an earlier attempt has sealed a backup. The new replicas must
      *     then be kept, because only they can continue that backup.
      */
-    private static Optional<String> check(
+    private static Optional<String> checkGroups(
             List<RestoringReplica> groups, PromoteStandbyRequest request, Consumer<String> progress)
             throws IOException, PromotionRejectedException {
         List<PromotionReport> reports = new ArrayList<>();
@@ -132,9 +132,10 @@ final class DevRestore {
                 .flatMap(report -> PromotionReports.failures(report).stream())
                 .findFirst();
         if (failure.isEmpty()) {
-            reports.forEach(report -> PromotionReports.announcements(report).forEach(progress));
+            reports.forEach(report -> PromotionReports.operatorNotices(report).forEach(progress));
         } else if (sealed) {
-            throw new ServerStartException(ExitCode.START_FAILED, failure.get() + "; " + PromotionReports.FENCED);
+            throw new ServerStartException(
+                    ExitCode.START_FAILED, failure.get() + "; " + PromotionReports.FENCED_NOTICE);
         }
         return failure.map(reason -> reason + ".");
     }
@@ -151,8 +152,8 @@ final class DevRestore {
                     () -> Optional.of(replicas.stream()
                                     .map(RestoringReplica::info)
                                     .toList())
-                            .filter(now -> failure(now).isPresent() || percent(now) > shown));
-            int percent = percent(infos);
+                            .filter(now -> failure(now).isPresent() || progressPercent(now) > shown));
+            int percent = progressPercent(infos);
             if (failure(infos).isPresent() || percent == 100) {
                 return failure(infos);
             }
@@ -163,7 +164,7 @@ final class DevRestore {
         }
     }
 
-    private static int percent(List<RestoreInfo> infos) {
+    private static int progressPercent(List<RestoreInfo> infos) {
         return infos.stream()
                 .mapToInt(info -> info.hasPromotion() ? 100 : info.getPercent())
                 .min()
@@ -178,14 +179,14 @@ final class DevRestore {
     }
 
     /** Replaces the old replicas' data directories with the restored ones, if a completed restore has left any. */
-    void install() {
-        Path restored = directory.resolve(RESTORED);
+    void installRestoredData() {
+        Path restored = directory.resolve(RESTORED_DIR);
         try {
             for (BrokerConfig config : configs.apply(directory)) {
                 Path relative = directory.relativize(config.dataDir());
                 if (Files.exists(restored.resolve(relative))) {
                     if (Files.exists(config.dataDir())) {
-                        move(config.dataDir(), directory.resolve(REPLACED).resolve(relative));
+                        move(config.dataDir(), directory.resolve(REPLACED_DIR).resolve(relative));
                     }
                     move(restored.resolve(relative), config.dataDir());
                 }

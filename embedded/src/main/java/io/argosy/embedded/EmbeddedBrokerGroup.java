@@ -32,7 +32,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
      * The maximum total time by which tests may advance the replicas' clock. It is limited because the timestamp in a
      * message ID covers little more than a century.
      */
-    private static final Duration ADVANCE_MAX = Duration.ofDays(50 * 365);
+    private static final Duration CLOCK_ADVANCE_MAX = Duration.ofDays(50 * 365);
 
     /**
      * A running replica. {@code killed} is set when the replica is killed on purpose, so that the errors that follow
@@ -56,12 +56,12 @@ public final class EmbeddedBrokerGroup extends Replicas {
 
     /** Starts all replicas, and bootstraps their broker group if it is new. */
     synchronized void startAll() {
-        configs.keySet().forEach(this::run);
+        configs.keySet().forEach(this::runReplica);
         EmbeddedGroupBootstrap.create(
                 running.values().stream().map(replica -> replica.broker.node()).toList());
     }
 
-    private void run(int id) {
+    private void runReplica(int id) {
         AtomicBoolean killed = new AtomicBoolean();
         Broker broker = Broker.start(config(id), advancedTime, (exitCode, cause) -> {
             if (!killed.get()) {
@@ -95,7 +95,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
      * Returns whether the broker group was removed from the cluster. After a crash, the result is reliable only once
      * the group has a leader again.
      */
-    synchronized boolean areRemoved() {
+    synchronized boolean isRemoved() {
         return running.values().stream().anyMatch(replica -> replica.broker.isRemoved());
     }
 
@@ -182,7 +182,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
         if (running.containsKey(id)) {
             throw new IllegalStateException("replica " + id + " is running: only a killed replica can be started");
         }
-        run(id);
+        runReplica(id);
         if (isMajority(running.size())) {
             awaitCaughtUp();
             awaitReady();
@@ -207,7 +207,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
         leader();
         ConditionPoller.untilNoProblem(() -> {
             requireNoFailure();
-            return areRemoved()
+            return isRemoved()
                     ? Optional.empty()
                     : ClusterReadiness.problem(
                             running.values().stream()
@@ -227,7 +227,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
         if (time.isNegative()) {
             throw new IllegalArgumentException("the duration for advanceTime must be zero or more, not " + time);
         }
-        if (time.compareTo(ADVANCE_MAX.minus(advancedTime)) > 0) {
+        if (time.compareTo(CLOCK_ADVANCE_MAX.minus(advancedTime)) > 0) {
             throw new IllegalArgumentException("at most 50 years can pass in a cluster, and " + time + " is too much"
                     + (advancedTime.isZero() ? "" : " after " + advancedTime));
         }

@@ -26,12 +26,12 @@ record LocalAdminClient(BrokerConfig replica) {
 
     /** Sends one request over a new connection, and blocks until the response arrives. */
     <T> T send(Function<AdminGrpc.AdminBlockingStub, T> request) {
-        PeerProver prover = new PeerProver(secret(), "admin", new SecureRandom(), ConditionPoller.MAX);
+        PeerProver prover = new PeerProver(secret(), "admin", new SecureRandom(), ConditionPoller.TIMEOUT);
         ManagedChannel channel = prover.connect(replica.listen().admin().resolve(), RESPONSE_BYTES_MAX);
         try {
             prover.authenticate(channel).join();
             return request.apply(AdminGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(ConditionPoller.MAX.toMillis(), TimeUnit.MILLISECONDS));
+                    .withDeadlineAfter(ConditionPoller.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
         } finally {
             channel.shutdownNow();
         }

@@ -24,7 +24,7 @@ public final class PortBlockReservation implements AutoCloseable {
     private static final int SEARCH_FROM = 18081;
 
     private static final int SEARCH_TO = 32000;
-    private static final int BLOCK = 50;
+    private static final int BLOCK_SIZE = 50;
 
     /**
      * The offset, within a block of ports, of the port that is kept bound to mark the block as reserved. It lies
@@ -33,7 +33,7 @@ public final class PortBlockReservation implements AutoCloseable {
     private static final int MARKER_OFFSET = 9;
 
     private final DevPorts ports;
-    private final List<ServerSocket> markers = new ArrayList<>();
+    private final List<ServerSocket> markerSockets = new ArrayList<>();
 
     private PortBlockReservation(DevPorts ports) {
         this.ports = ports;
@@ -46,7 +46,7 @@ public final class PortBlockReservation implements AutoCloseable {
      * @throws ServerStartException if there is no free block
      */
     public static PortBlockReservation take(int groups) {
-        for (int base = SEARCH_FROM; base < SEARCH_TO; base += BLOCK) {
+        for (int base = SEARCH_FROM; base < SEARCH_TO; base += BLOCK_SIZE) {
             PortBlockReservation reservation =
                     new PortBlockReservation(DevPorts.from(base).withGroups(groups));
             // Reserve the block first, and only then test whether its ports are free. The test briefly binds each port.
@@ -62,8 +62,8 @@ public final class PortBlockReservation implements AutoCloseable {
 
     private boolean bindMarkers() {
         try {
-            for (int block = ports.namesrv(); block <= ports.last(); block += BLOCK) {
-                markers.add(new ServerSocket(block + MARKER_OFFSET, 1, InetAddress.getLoopbackAddress()));
+            for (int block = ports.namesrv(); block <= ports.lastPort(); block += BLOCK_SIZE) {
+                markerSockets.add(new ServerSocket(block + MARKER_OFFSET, 1, InetAddress.getLoopbackAddress()));
             }
             return true;
         } catch (IOException taken) {
@@ -78,7 +78,7 @@ public final class PortBlockReservation implements AutoCloseable {
     @Override
     public void close() {
         try {
-            for (ServerSocket sign : markers) {
+            for (ServerSocket sign : markerSockets) {
                 sign.close();
             }
         } catch (IOException e) {

@@ -16,13 +16,13 @@ import org.junit.jupiter.api.Test;
 
 final class DevClusterCreationTest {
 
-    private static final CompletableFuture<UUID> LATE =
+    private static final CompletableFuture<UUID> TIMED_OUT_BOOTSTRAP =
             CompletableFuture.failedFuture(new BootstrapException("replica 2 at 127.0.0.1:10922 did not answer"));
 
     @Test
-    void creationIsTriedAgainWhileReplicasAnswerLate() {
-        Queue<CompletableFuture<UUID>> responses =
-                new ArrayDeque<>(List.of(LATE, LATE, CompletableFuture.completedFuture(new UUID(1, 2))));
+    void bootstrapIsRetriedWhileReplicasTimeOut() {
+        Queue<CompletableFuture<UUID>> responses = new ArrayDeque<>(
+                List.of(TIMED_OUT_BOOTSTRAP, TIMED_OUT_BOOTSTRAP, CompletableFuture.completedFuture(new UUID(1, 2))));
 
         EmbeddedGroupBootstrap.create(responses::remove, Duration.ofMinutes(1));
 
@@ -31,13 +31,13 @@ final class DevClusterCreationTest {
 
     @Test
     void bootstrapFailureIsReportedWithoutClassNames() {
-        assertThatThrownBy(() -> EmbeddedGroupBootstrap.create(() -> LATE, Duration.ZERO))
+        assertThatThrownBy(() -> EmbeddedGroupBootstrap.create(() -> TIMED_OUT_BOOTSTRAP, Duration.ZERO))
                 .isInstanceOf(ServerStartException.class)
                 .hasMessage("the broker group could not be created: replica 2 at 127.0.0.1:10922 did not answer");
     }
 
     @Test
-    void clientsAreToldAnAddressThatTheyCanConnectTo() {
+    void advertisedAddressIsReachableByClients() {
         assertThat(Hosts.of("0.0.0.0", null)).isEqualTo(new Hosts("0.0.0.0", "127.0.0.1"));
         assertThat(Hosts.of("192.0.2.7", null)).isEqualTo(new Hosts("192.0.2.7", "192.0.2.7"));
         assertThat(Hosts.of("0.0.0.0", "broker.example")).isEqualTo(new Hosts("0.0.0.0", "broker.example"));

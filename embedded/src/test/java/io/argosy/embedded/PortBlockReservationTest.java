@@ -16,13 +16,13 @@ final class PortBlockReservationTest {
     }
 
     @Test
-    void claimForManyGroupsReservesEveryBlockThatItSpans() {
+    void multiGroupReservationCoversAllItsPortBlocks() {
         try (PortBlockReservation wide = PortBlockReservation.take(DevCluster.GROUPS_MAX);
                 PortBlockReservation next = PortBlockReservation.take(1)) {
             assertThat(next.ports().namesrv())
                     .matches(
                             port -> port < wide.ports().namesrv()
-                                    || port > wide.ports().last(),
+                                    || port > wide.ports().lastPort(),
                             "outside the wide claim");
         }
     }

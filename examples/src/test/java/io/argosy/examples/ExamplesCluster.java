@@ -72,14 +72,14 @@ public final class ExamplesCluster implements AutoCloseable {
         ResolvedSubcommand called = ResolvedSubcommand.of(COMMANDS, words);
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        String[] line = called.withOptions(called.talksToCluster() ? where : List.of());
+        String[] line = called.withOptions(called.connectsToCluster() ? where : List.of());
         int code = ArgosyMain.commandLineFor(line)
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true))
                 .setExecutionStrategy(parsed -> {
                     parsed.asCommandLineList()
                             .forEach(command -> ClusterConnectionOptions.of(command.getCommandSpec())
-                                    .ifPresent(options -> options.timeoutUnlessGiven(TIMEOUT)));
+                                    .ifPresent(options -> options.setDefaultTimeout(TIMEOUT)));
                     return new CommandLine.RunLast().execute(parsed);
                 })
                 .execute(line);
@@ -87,7 +87,7 @@ public final class ExamplesCluster implements AutoCloseable {
     }
 
     /** The first command or option among these words that does not exist, if there is one. */
-    public static Optional<String> missing(List<String> words) {
+    public static Optional<String> findUnknownArgument(List<String> words) {
         CommandLine command = COMMANDS;
         for (String word : words) {
             boolean isServer = command.getCommandSpec().userObject() instanceof RunServerCommand;

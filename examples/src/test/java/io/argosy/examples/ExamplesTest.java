@@ -46,8 +46,8 @@ final class ExamplesTest {
     }
 
     @Test
-    void eachTaskIsDoneOnceAndTheFailedOneComesBack() throws Exception {
-        List<String> lines = linesOf(WorkQueue::run);
+    void workQueueProcessesEachTaskOnceAndRedeliversTheFailedTask() throws Exception {
+        List<String> lines = outputLinesOf(WorkQueue::run);
 
         List<String> tasks = List.of("task 1", "task 2", "task 3", "task 4", "task 5", "task 6", "task 7", "task 8");
         assertThat(lines)
@@ -57,15 +57,15 @@ final class ExamplesTest {
                 .extracting(line -> line.replaceAll("(Ann|Bob) does (.*)\\.", "$2"))
                 .containsExactlyInAnyOrderElementsOf(tasks);
         assertThat(lines).filteredOn(line -> line.contains(" fails at task 3.")).hasSize(1);
-        assertThat(stored("tasks")).containsExactlyInAnyOrderElementsOf(tasks);
+        assertThat(storedBodies("tasks")).containsExactlyInAnyOrderElementsOf(tasks);
         assertNothingIsLeftFor("workers");
     }
 
     @Test
-    void eachSubscriberGetsAllNews() throws Exception {
-        List<String> lines = linesOf(PublishSubscribe::run);
+    void eachSubscriberReceivesEveryMessage() throws Exception {
+        List<String> lines = outputLinesOf(PublishSubscribe::run);
 
-        List<String> news = stored("news");
+        List<String> news = storedBodies("news");
         assertThat(news).hasSize(3);
         for (String subscriber : List.of("newsletter", "search-index")) {
             assertThat(lines)
@@ -79,20 +79,20 @@ final class ExamplesTest {
     }
 
     @Test
-    void eachGroupGetsItsTagsAlone() throws Exception {
-        assertThat(linesOf(RoutingByTag::run))
+    void eachGroupReceivesOnlyItsSubscribedTags() throws Exception {
+        assertThat(outputLinesOf(RoutingByTag::run))
                 .containsExactlyInAnyOrder(
                         "fire-brigade gets fire: smoke in the kitchen",
                         "fire-brigade gets flood: water in the cellar",
                         "police gets fire: smoke in the kitchen",
                         "police gets burglary: a broken window",
                         "Each group has what it asked for.");
-        assertThat(stored("alarms")).hasSize(4).contains("nobody asks for this one");
+        assertThat(storedBodies("alarms")).hasSize(4).contains("nobody asks for this one");
     }
 
     @Test
-    void stepsOfAnOrderComeInOrder() throws Exception {
-        List<String> lines = linesOf(OrderPerKey::run);
+    void messagesWithTheSameKeyArriveInOrder() throws Exception {
+        List<String> lines = outputLinesOf(OrderPerKey::run);
 
         for (String order : List.of("order-1", "order-2", "order-3")) {
             assertThat(lines)
@@ -100,12 +100,12 @@ final class ExamplesTest {
                     .containsExactly(order + " is placed", order + " is paid", order + " is shipped");
         }
         assertThat(lines).hasSize(10).endsWith("All orders are shipped.");
-        assertThat(stored("steps")).hasSize(9);
+        assertThat(storedBodies("steps")).hasSize(9);
     }
 
     @Test
     void firstReminderIsDeliveredOnTimeAndTheSecondIsRecalled() throws Exception {
-        List<String> lines = linesOf(Delay::run);
+        List<String> lines = outputLinesOf(Delay::run);
 
         assertThat(lines)
                 .hasSize(3)
@@ -114,38 +114,38 @@ final class ExamplesTest {
                 .asString()
                 .matches("After \\d+ ms: the tea is ready");
         assertThat(Integer.parseInt(lines.get(2).split(" ", 3)[1])).isGreaterThanOrEqualTo(2000);
-        assertThat(stored("reminders")).containsExactly("the tea is ready");
+        assertThat(storedBodies("reminders")).containsExactly("the tea is ready");
     }
 
     @Test
-    void onlyPaymentsThatWereMadeAreDelivered() throws Exception {
-        List<String> lines = linesOf(InTransaction::run);
+    void onlyCommittedTransactionsAreDelivered() throws Exception {
+        List<String> lines = outputLinesOf(InTransaction::run);
 
         assertThat(lines)
                 .contains("Transaction status check for payment-3: it was paid.")
                 .filteredOn(line -> line.startsWith("Delivered: "))
                 .containsExactly("Delivered: payment-1", "Delivered: payment-3");
-        assertThat(stored("payments")).hasSize(2);
+        assertThat(storedBodies("payments")).hasSize(2);
     }
 
     @Test
     void orderIsProcessedExactlyOnceDespiteTwoDeliveries() throws Exception {
-        assertThat(linesOf(ExactlyOnce::run))
+        assertThat(outputLinesOf(ExactlyOnce::run))
                 .hasSize(4)
                 .contains("The second worker has sent a bill and a parcel.")
                 .last()
                 .asString()
                 .startsWith("The first worker is too late");
-        assertThat(stored("bills")).containsExactly("bill for a lamp");
-        assertThat(stored("parcels")).containsExactly("parcel with a lamp");
+        assertThat(storedBodies("bills")).containsExactly("bill for a lamp");
+        assertThat(storedBodies("parcels")).containsExactly("parcel with a lamp");
         assertNothingIsLeftFor("billing");
     }
 
     @Test
     void eachRequestGetsItsReply() throws Exception {
         for (int run = 1; run <= 2; run++) {
-            assertThat(linesOf(RequestReply::run)).containsExactly("6 * 7 = 42", "12 * 12 = 144");
-            assertThat(stored("calls")).hasSize(4 * run).contains("42", "144");
+            assertThat(outputLinesOf(RequestReply::run)).containsExactly("6 * 7 = 42", "12 * 12 = 144");
+            assertThat(storedBodies("calls")).hasSize(4 * run).contains("42", "144");
         }
     }
 
@@ -154,7 +154,7 @@ final class ExamplesTest {
         void run(String endpoints, PrintStream out) throws Exception;
     }
 
-    private List<String> linesOf(Program program) throws Exception {
+    private List<String> outputLinesOf(Program program) throws Exception {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         try (PrintStream out = new PrintStream(printed, true, UTF_8)) {
             program.run(cluster.endpoints(), out);
@@ -163,7 +163,7 @@ final class ExamplesTest {
     }
 
     /** The bodies of all messages that a topic has. */
-    private List<String> stored(String topic) {
+    private List<String> storedBodies(String topic) {
         List<String> bodies = new ArrayList<>();
         try (PullConsumer reader = client.pullConsumer("test").build()) {
             for (QueueRef queue : client.queues(topic)) {

@@ -29,19 +29,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 final class BackupGuidesTest {
 
-    private static final String BACKUP = "docs/operate/backup-restore.md";
-    private static final String STANDBY = "docs/operate/standby.md";
+    private static final String BACKUP_PAGE = "docs/operate/backup-restore.md";
+    private static final String STANDBY_PAGE = "docs/operate/standby.md";
 
     /** Includes the start of a server's JVM. */
     static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** Matches what differs between runs in a page's output: an ellipsis, a time, a UUID, a duration or a size. */
-    private static final Pattern VARIABLE =
+    private static final Pattern VARYING_OUTPUT =
             Pattern.compile("\\.\\.\\.|\\d{4}-[\\d-]+T[\\d:.]+Z|\\p{XDigit}{8}-[\\p{XDigit}-]{27}|\\b\\d+(s|KiB)\\b");
 
     private static final Pattern BODY = Pattern.compile("\"body\":\"([^\"]*)\"");
 
-    private static final Pattern MARK = Pattern.compile("--expect-mark \\S+");
+    private static final Pattern MARK_OPTION = Pattern.compile("--expect-mark \\S+");
 
     @TempDir
     private Path directory;
@@ -70,64 +70,64 @@ final class BackupGuidesTest {
 
     @Test
     @LongRun
-    void threeMachinesAreRestoredToATimeAndThenLoseTheirSite() throws Exception {
+    void threeNodeClusterSupportsPointInTimeRestoreAndSiteLossRecovery() throws Exception {
         deployWithBackup("mq1", "mq2", "mq3", "dr1", "dr2", "dr3");
         undoABadMessage();
         send("mq1", "last");
         awaitUpload("mq1");
 
         machines.powerOff("mq");
-        follow(Page.section(STANDBY, "Set up a standby").subList(0, 1));
+        runSection(Page.section(STANDBY_PAGE, "Set up a standby").subList(0, 1));
         // The standby is stalled once the last upload is three minutes old.
-        repeat(
+        runUntil(
                 "dr1",
                 "argosy backup status --admin dr1:10913 || [ $? = 5 ]",
                 Pattern.compile("(?s)(:10913 +(following|stalled) +100 %.*){3}").asPredicate());
-        follow(STANDBY, "Take over when the site is gone");
+        runSection(STANDBY_PAGE, "Take over when the site is gone");
 
-        assertThat(orders("dr1")).containsExactly("first", "last");
+        assertThat(readOrders("dr1")).containsExactly("first", "last");
     }
 
     @Test
     @LongRun
-    void drillLeavesThePrimaryAloneAndAHandOverLosesNothing() throws Exception {
+    void restoreDrillDoesNotAffectThePrimaryAndHandOverLosesNoMessages() throws Exception {
         deployWithBackup("mq1", "dr1", "drill1");
-        follow(BACKUP, "Run a restore drill");
-        follow(STANDBY, "Set up a standby");
+        runSection(BACKUP_PAGE, "Run a restore drill");
+        runSection(STANDBY_PAGE, "Set up a standby");
         send("mq1", "last");
 
-        follow(STANDBY, "Hand over without loss");
-        assertThat(orders("dr1")).containsExactly("first", "last");
+        runSection(STANDBY_PAGE, "Hand over without loss");
+        assertThat(readOrders("dr1")).containsExactly("first", "last");
 
         send("dr1", "at the second site");
-        follow(STANDBY, "Return to the first site");
+        runSection(STANDBY_PAGE, "Return to the first site");
         String printed = machines.run("dr1", "argosy backup hand-over --yes");
         String promotion = printed.substring(printed.indexOf("argosy backup promote"));
-        assertThat(promotion).containsPattern(MARK);
+        assertThat(promotion).containsPattern(MARK_OPTION);
         machines.run("mq1", promotion.lines().findFirst().orElseThrow().replace("HOST:PORT", "mq1:10913"));
-        assertThat(orders("mq1")).containsExactly("first", "last", "at the second site");
+        assertThat(readOrders("mq1")).containsExactly("first", "last", "at the second site");
     }
 
     @Test
     @LongRun
     void developmentClusterIsRestoredToATime() throws Exception {
-        List<Page.Block> blocks = Page.section(BACKUP, "Restore a development cluster");
-        machines = new Machines(directory, List.of(Machines.LAPTOP));
-        machines.run(Machines.LAPTOP, "argosy dev; argosy topic create orders --queues 1");
-        follow(blocks.subList(0, 2));
-        send(Machines.LAPTOP, "first");
+        List<Page.Block> blocks = Page.section(BACKUP_PAGE, "Restore a development cluster");
+        machines = new Machines(directory, List.of(Machines.DEV_MACHINE));
+        machines.run(Machines.DEV_MACHINE, "argosy dev; argosy topic create orders --queues 1");
+        runSection(blocks.subList(0, 2));
+        send(Machines.DEV_MACHINE, "first");
         restoreTime = Instant.now();
-        send(Machines.LAPTOP, "bad");
-        awaitUpload(Machines.LAPTOP);
+        send(Machines.DEV_MACHINE, "bad");
+        awaitUpload(Machines.DEV_MACHINE);
 
-        follow(blocks.subList(2, blocks.size()));
+        runSection(blocks.subList(2, blocks.size()));
 
-        assertThat(orders(Machines.LAPTOP)).containsExactly("first");
+        assertThat(readOrders(Machines.DEV_MACHINE)).containsExactly("first");
     }
 
     /** No other test runs blocks that name machines, so a new one must be added to a test of this class. */
     @Test
-    void onlyTheSectionsThatThisClassFollowsNameMachines() throws IOException {
+    void allMachineSpecificSectionsAreCoveredByThisTest() throws IOException {
         List<Page.Block> followed = new ArrayList<>();
         for (String heading : List.of(
                 "Set up the backup",
@@ -135,14 +135,14 @@ final class BackupGuidesTest {
                 "Restore to a time",
                 "Restore a development cluster",
                 "Run a restore drill")) {
-            followed.addAll(Page.section(BACKUP, heading));
+            followed.addAll(Page.section(BACKUP_PAGE, heading));
         }
         for (String heading : List.of(
                 "Set up a standby",
                 "Take over when the site is gone",
                 "Hand over without loss",
                 "Return to the first site")) {
-            followed.addAll(Page.section(STANDBY, heading));
+            followed.addAll(Page.section(STANDBY_PAGE, heading));
         }
 
         for (String page : Manual.userPages()) {
@@ -169,8 +169,8 @@ final class BackupGuidesTest {
         awaitHealthy("mq1");
         machines.run("mq1", "argosy topic create orders --queues 1");
         send("mq1", "first");
-        follow(BACKUP, "Set up the backup");
-        follow(BACKUP, "Verify the backup");
+        runSection(BACKUP_PAGE, "Set up the backup");
+        runSection(BACKUP_PAGE, "Verify the backup");
         for (String name : names) {
             if (!name.startsWith("mq")) {
                 Files.copy(
@@ -183,37 +183,38 @@ final class BackupGuidesTest {
     private void undoABadMessage() throws Exception {
         restoreTime = Instant.now();
         send("mq1", "bad");
-        assertThat(orders("mq1")).containsExactly("first", "bad");
+        assertThat(readOrders("mq1")).containsExactly("first", "bad");
 
-        follow(BACKUP, "Restore to a time");
+        runSection(BACKUP_PAGE, "Restore to a time");
 
-        assertThat(orders("mq1")).containsExactly("first");
+        assertThat(readOrders("mq1")).containsExactly("first");
     }
 
-    private void follow(String page, String heading) throws Exception {
-        follow(Page.section(page, heading));
+    private void runSection(String page, String heading) throws Exception {
+        runSection(Page.section(page, heading));
     }
 
     /** Runs each block on its machines. A block that only reads the status is repeated until it shows what the page does. */
-    private void follow(List<Page.Block> blocks) throws Exception {
+    private void runSection(List<Page.Block> blocks) throws Exception {
         for (int i = 0; i < blocks.size(); i++) {
             Page.Block block = blocks.get(i);
             if (block.kind() != Page.Kind.SHELL) {
                 continue;
             }
             boolean hasOutput = i + 1 < blocks.size() && blocks.get(i + 1).kind() == Page.Kind.OUTPUT;
-            Predicate<String> expected = asShown(hasOutput ? blocks.get(i + 1).lines() : List.of());
+            Predicate<String> expected =
+                    outputMatcher(hasOutput ? blocks.get(i + 1).lines() : List.of());
             String script = block.text()
                     .replace("--expect-mark MARK", markOption)
                     .replace("restore.to: 2027-01-15T14:05:00Z", "restore.to: " + restoreTime)
                     .replace("--restore-to 10m", "--restore-to " + restoreTime);
             boolean readOnly = block.lines().stream().allMatch(line -> line.matches("argosy \\w+ (status|list)\\b.*"));
             for (String machine :
-                    block.machines().stream().filter(machines::has).toList()) {
+                    block.machines().stream().filter(machines::hasMachine).toList()) {
                 if (readOnly) {
-                    repeat(machine, script, expected);
+                    runUntil(machine, script, expected);
                 } else {
-                    run(machine, script, block.where(), expected);
+                    run(machine, script, block.location(), expected);
                 }
                 if (script.contains("systemctl restart")) {
                     awaitHealthy(machine);
@@ -223,10 +224,10 @@ final class BackupGuidesTest {
     }
 
     /** Returns a test for output that contains the lines in order, apart from their spacing and variable parts. */
-    private Predicate<String> asShown(List<String> lines) {
+    private Predicate<String> outputMatcher(List<String> lines) {
         String pattern = lines.stream()
-                .filter(machines::hasAllIn)
-                .map(line -> Stream.of(VARIABLE.split(line.replaceAll(" +", " "), -1))
+                .filter(machines::hasAllMachinesIn)
+                .map(line -> Stream.of(VARYING_OUTPUT.split(line.replaceAll(" +", " "), -1))
                         .map(Pattern::quote)
                         .collect(Collectors.joining(".+")))
                 .collect(Collectors.joining("\n"));
@@ -235,7 +236,7 @@ final class BackupGuidesTest {
                 .find();
     }
 
-    private void repeat(String machine, String script, Predicate<String> expected) {
+    private void runUntil(String machine, String script, Predicate<String> expected) {
         await().atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(500))
@@ -248,15 +249,15 @@ final class BackupGuidesTest {
             throw new AssertionError("unexpected result of %s on %s: exit code %s, output:%n%s%s"
                     .formatted(where, machine, outcome.code(), outcome.out(), machines.logs()));
         }
-        MARK.matcher(outcome.out()).results().findFirst().ifPresent(mark -> markOption = mark.group());
+        MARK_OPTION.matcher(outcome.out()).results().findFirst().ifPresent(mark -> markOption = mark.group());
     }
 
     private void awaitHealthy(String machine) {
-        repeat(machine, "argosy cluster status", printed -> printed.contains("LEADER"));
+        runUntil(machine, "argosy cluster status", printed -> printed.contains("LEADER"));
     }
 
     private void awaitUpload(String machine) {
-        repeat(
+        runUntil(
                 machine,
                 "argosy backup status -o json",
                 Pattern.compile("\"lagBytes\" ?: ?0\\b").asPredicate());
@@ -266,7 +267,7 @@ final class BackupGuidesTest {
         machines.run(machine, "argosy produce orders -m '" + body + "'");
     }
 
-    private List<String> orders(String machine) throws Exception {
+    private List<String> readOrders(String machine) throws Exception {
         awaitHealthy(machine);
         String printed = machines.run(machine, "argosy consume orders --until-end -o jsonl");
         return BODY.matcher(printed).results().map(body -> body.group(1)).toList();

@@ -29,7 +29,7 @@ final class Bash implements AutoCloseable {
 
     private static final long BLOCK_SECONDS_MAX = 180;
 
-    private static final String ARGOSY = """
+    private static final String CLI_STUB_SCRIPT = """
             #!/usr/bin/env bash
             call=$(mktemp -d "$ARGOSY_CALLS/XXXXXX")
             cat >"$call/in"
@@ -44,8 +44,8 @@ final class Bash implements AutoCloseable {
 
     private final BiFunction<Path, List<String>, ExamplesCluster.Outcome> cli;
     private final Path directory;
-    private final Path calls;
-    private final Path commands;
+    private final Path callsPath;
+    private final Path commandsPath;
     private final Tables tables = new Tables();
     private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     /** Commands of a pipe run side by side. */
@@ -61,35 +61,35 @@ final class Bash implements AutoCloseable {
         Host.assumeLinux("the GNU tools that the manual's shell blocks use");
         this.cli = cli;
         this.directory = Files.createDirectories(directory.resolve("reader"));
-        calls = Files.createDirectories(directory.resolve("calls"));
-        commands = Files.createDirectories(directory.resolve("bin"));
-        Path argosy = Files.writeString(commands.resolve("argosy"), ARGOSY);
+        callsPath = Files.createDirectories(directory.resolve("calls"));
+        commandsPath = Files.createDirectories(directory.resolve("bin"));
+        Path argosy = Files.writeString(commandsPath.resolve("argosy"), CLI_STUB_SCRIPT);
         Files.setPosixFilePermissions(argosy, PosixFilePermissions.fromString("rwx------"));
-        threads.execute(this::accept);
+        threads.execute(this::acceptCliCalls);
     }
 
     /** Runs the commands, each of which must succeed, and returns what they printed. */
     String run(Page.Block block) throws IOException, InterruptedException {
-        ExamplesCluster.Outcome outcome = run(block.text(), directory, block.where());
+        ExamplesCluster.Outcome outcome = run(block.text(), directory, block.location());
         assertThat(outcome.code())
                 .as(
                         "exit code of %s (if no test can run it, put <!-- not run: REASON --> before it), which printed:%n%s",
-                        block.where(), outcome.out())
+                        block.location(), outcome.out())
                 .isZero();
         return outcome.out();
     }
 
     /** Runs a script until a command fails. The result has both output streams in {@code out}. */
     ExamplesCluster.Outcome run(String script, Path directory, String where) throws IOException, InterruptedException {
-        Path output = Files.createTempFile(calls, "block", ".out");
+        Path output = Files.createTempFile(callsPath, "block", ".out");
         String stopAtFailure = "set -e -o pipefail\ntrap 'echo \"FAILED: $BASH_COMMAND\" >&2' ERR\n";
         ProcessBuilder bash = new ProcessBuilder("bash", "-c", stopAtFailure + script + "wait\n")
                 .directory(directory.toFile())
                 .redirectInput(new File("/dev/null"))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
-        bash.environment().merge("PATH", commands.toString(), (path, first) -> first + File.pathSeparator + path);
-        bash.environment().put("ARGOSY_CALLS", calls.toString());
+        bash.environment().merge("PATH", commandsPath.toString(), (path, first) -> first + File.pathSeparator + path);
+        bash.environment().put("ARGOSY_CALLS", callsPath.toString());
         bash.environment().put("ARGOSY_PORT", String.valueOf(server.getLocalPort()));
         Process process = bash.start();
         try {
@@ -103,7 +103,7 @@ final class Bash implements AutoCloseable {
         }
     }
 
-    private void accept() {
+    private void acceptCliCalls() {
         while (!server.isClosed()) {
             try {
                 Socket call = server.accept();
@@ -124,7 +124,7 @@ final class Bash implements AutoCloseable {
                     c = socket.getInputStream().read()) {
                 name.append((char) c);
             }
-            Path call = calls.resolve(name.toString());
+            Path call = callsPath.resolve(name.toString());
             List<String> words = List.of(Files.readString(call.resolve("words")).split("\0"));
             ExamplesCluster.Outcome outcome = cli.apply(Path.of(words.get(0)), arguments(words, call.resolve("in")));
             tables.read(outcome.out());

@@ -46,7 +46,7 @@ final class GuidesTest {
             reader.runPage(Page.read("README.md").blocks());
             assertThat(cluster.runCli("consume", "orders", "--until-end")).contains("first order", "an order");
 
-            reader.followPages(Manual.pagesIn("docs/get-started"));
+            reader.runPages(Manual.pagesIn("docs/get-started"));
             assertThat(cluster.runCli("message", "query", "clicks", "--key", "anna"))
                     .contains("home");
             for (String group : List.of("billing", "shipping")) {
@@ -59,10 +59,10 @@ final class GuidesTest {
 
     @ParameterizedTest
     @MethodSource("pagesByCluster")
-    void guidesRun(List<String> pages) throws Exception {
+    void codeBlocksInGuidesRunSuccessfully(List<String> pages) throws Exception {
         try (ExamplesCluster cluster = ExamplesCluster.start(directory.resolve("cluster"));
                 Reader reader = new Reader(cluster, directory)) {
-            reader.followPages(pages);
+            reader.runPages(pages);
         }
     }
 
@@ -81,12 +81,12 @@ final class GuidesTest {
     /** Ends with the README's program again, to show that no guide leaves behind a setting that breaks it. */
     @Test
     @LongRun
-    void chineseGuidesRunOneAfterTheOther() throws Exception {
+    void chineseGuidesRunSuccessfullyInSequence() throws Exception {
         try (ExamplesCluster cluster = ExamplesCluster.start(directory.resolve("cluster"));
                 Reader reader = new Reader(cluster, directory)) {
             List<Page.Block> first = Page.read("README_zh.md").blocks();
             reader.runPage(first);
-            reader.followPages(Manual.pagesIn("docs/zh/concepts", "docs/zh/guides"));
+            reader.runPages(Manual.pagesIn("docs/zh/concepts", "docs/zh/guides"));
             List<Page.Block> programs = first.stream()
                     .filter(block -> block.kind() == Page.Kind.JAVA)
                     .toList();
@@ -103,7 +103,9 @@ final class GuidesTest {
         List<String> found = commands(Page.read(chinese));
 
         for (int i = 0; i < Math.min(expected.size(), found.size()); i++) {
-            assertThat(expected.get(i)).as("%s, as %s has it", english, chinese).matches(inAnyLanguage(found.get(i)));
+            assertThat(expected.get(i))
+                    .as("%s, as %s has it", english, chinese)
+                    .matches(languageNeutralPattern(found.get(i)));
         }
         assertThat(found).as(chinese).hasSameSizeAs(expected);
     }
@@ -130,7 +132,7 @@ final class GuidesTest {
         return commands;
     }
 
-    private static Pattern inAnyLanguage(String line) {
+    private static Pattern languageNeutralPattern(String line) {
         List<String> parts = new ArrayList<>();
         for (String part : CHINESE_TEXT.split(line, -1)) {
             parts.add(Pattern.quote(part));
@@ -150,14 +152,14 @@ final class GuidesTest {
 
     /** Includes inline commands and blocks that no test can run. */
     @Test
-    void allCommandsThatThePagesNameExist() throws IOException {
+    void allDocumentedCommandsExist() throws IOException {
         List<String> missing = new ArrayList<>();
         int found = 0;
         for (String name : Manual.userPages()) {
             Matcher command = COMMAND.matcher(Files.readString(Page.ROOT.resolve(name)));
             while (command.find()) {
                 found++;
-                ExamplesCluster.missing(List.of(command.group(1).split("\\s+")))
+                ExamplesCluster.findUnknownArgument(List.of(command.group(1).split("\\s+")))
                         .ifPresent(word -> missing.add(name + ": " + command.group() + " has no " + word));
             }
         }
@@ -166,16 +168,20 @@ final class GuidesTest {
     }
 
     @Test
-    void blockThatIsNotRunNeedsAReason() {
+    void skippedCodeBlockMustStateAReason() {
         List<String> block = List.of("```sh", "sudo apt install argosy", "```");
 
-        assertThat(marked("<!-- not run: needs root -->", block).blocks().get(0).isRun())
+        assertThat(annotatedPage("<!-- not run: needs root -->", block)
+                        .blocks()
+                        .get(0)
+                        .shouldRun())
                 .isFalse();
-        assertThat(marked("Install it:", block).blocks().get(0).isRun()).isTrue();
-        assertThatThrownBy(() -> marked("<!-- not run: -->", block)).hasMessageContaining("page.md:3");
+        assertThat(annotatedPage("Install it:", block).blocks().get(0).shouldRun())
+                .isTrue();
+        assertThatThrownBy(() -> annotatedPage("<!-- not run: -->", block)).hasMessageContaining("page.md:3");
     }
 
-    private static Page marked(String before, List<String> block) {
+    private static Page annotatedPage(String before, List<String> block) {
         List<String> lines = new ArrayList<>(List.of(before));
         lines.addAll(block);
         return Page.of("page.md", lines);
@@ -194,7 +200,7 @@ final class GuidesTest {
             programs = new Programs(endpoints, directory);
         }
 
-        void followPages(List<String> pages) throws Exception {
+        void runPages(List<String> pages) throws Exception {
             for (String page : pages) {
                 runPage(Page.read(page).blocks());
             }
@@ -203,20 +209,20 @@ final class GuidesTest {
         void runPage(List<Page.Block> blocks) throws Exception {
             String printed = "";
             for (Page.Block block : blocks) {
-                if (!block.isRun()) {
+                if (!block.shouldRun()) {
                     continue;
                 }
-                block.given().ifPresent(this::prepare);
+                block.precondition().ifPresent(this::setUpPrecondition);
                 switch (block.kind()) {
                     case SHELL -> printed = bash.run(block);
                     case JAVA -> programs.run(block);
-                    case OUTPUT -> assertThat(printed).as(block.where()).containsPattern(asShown(block));
+                    case OUTPUT -> assertThat(printed).as(block.location()).containsPattern(outputPattern(block));
                     case FILE -> {}
                 }
             }
         }
 
-        private void prepare(String situation) {
+        private void setUpPrecondition(String situation) {
             assertThat(situation).as("the one that is known here").isEqualTo("two open transactions");
             try (ArgosyClient client = ExamplesCluster.client(endpoints);
                     Producer producer = client.producer().build()) {
@@ -225,7 +231,7 @@ final class GuidesTest {
             }
         }
 
-        private static Pattern asShown(Page.Block block) {
+        private static Pattern outputPattern(Page.Block block) {
             List<String> constant = new ArrayList<>();
             for (String part : block.text().split(Pattern.quote("..."), -1)) {
                 constant.add(Pattern.quote(part));

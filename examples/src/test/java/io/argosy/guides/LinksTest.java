@@ -26,9 +26,9 @@ final class LinksTest {
     private static final Pattern LINK = Pattern.compile("]\\((?![a-z]+:)([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
     private static final Pattern DOCS_PATH = Pattern.compile("\\b(docs/[\\w/-]+\\.(?:md|yaml|png)(?:#[\\w-]+)?)");
-    private static final Pattern SOURCE =
+    private static final Pattern SOURCE_FILE_NAME =
             Pattern.compile("[^.]+|.*\\.(java|proto|sh|xml|yaml|yml|js|html|py|txt|service|properties)");
-    private static final Set<String> GENERATED = Set.of("target", "node_modules");
+    private static final Set<String> GENERATED_DIRS = Set.of("target", "node_modules");
 
     @Test
     void noMarkdownLinkIsDead() throws IOException {
@@ -46,7 +46,7 @@ final class LinksTest {
     void everyDocumentationPathInSourceFilesExists() throws IOException {
         List<String> named = new ArrayList<>();
         List<String> dead = new ArrayList<>();
-        for (Path source : files(SOURCE)) {
+        for (Path source : files(SOURCE_FILE_NAME)) {
             for (String path : matches(DOCS_PATH, Files.readString(source, StandardCharsets.ISO_8859_1))) {
                 named.add(path);
                 if (!exists(Page.ROOT.resolve("README.md"), path)) {
@@ -77,7 +77,7 @@ final class LinksTest {
 
     private static List<String> deadLinks(Path page) throws IOException {
         List<String> dead = new ArrayList<>();
-        for (String link : matches(LINK, prose(page))) {
+        for (String link : matches(LINK, textWithoutCode(page))) {
             if (!exists(page, link)) {
                 dead.add(link);
             }
@@ -94,7 +94,7 @@ final class LinksTest {
     /** Derives anchors from headings as GitHub does, including the numbers of repeated headings. */
     private static Set<String> anchors(Path page) throws IOException {
         Set<String> anchors = new HashSet<>();
-        for (String heading : matches(HEADING, prose(page))) {
+        for (String heading : matches(HEADING, textWithoutCode(page))) {
             String base = heading.strip()
                     .toLowerCase(Locale.ROOT)
                     .replaceAll("[^\\p{L}\\p{N}_ -]", "")
@@ -107,7 +107,7 @@ final class LinksTest {
         return anchors;
     }
 
-    private static String prose(Path page) throws IOException {
+    private static String textWithoutCode(Path page) throws IOException {
         return CODE_BLOCK.matcher(Files.readString(page)).replaceAll("");
     }
 
@@ -124,7 +124,7 @@ final class LinksTest {
         Files.walkFileTree(Page.ROOT, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-                boolean skipped = GENERATED.contains(String.valueOf(directory.getFileName()))
+                boolean skipped = GENERATED_DIRS.contains(String.valueOf(directory.getFileName()))
                         || Page.ROOT.relativize(directory).toString().matches("\\..*|data.*|argosy-dev.*");
                 return skipped ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
             }

@@ -29,9 +29,9 @@ import java.util.regex.Pattern;
 final class Machines implements AutoCloseable {
 
     /** The machine that runs {@code argosy dev}. */
-    static final String LAPTOP = "laptop";
+    static final String DEV_MACHINE = "laptop";
 
-    private static final String FUNCTIONS = """
+    private static final String SHELL_FUNCTIONS = """
             sudo() {
               local words=()
               while [ $# -gt 0 ]; do
@@ -68,13 +68,13 @@ final class Machines implements AutoCloseable {
         }
     }
 
-    boolean has(String machine) {
+    boolean hasMachine(String machine) {
         return ports.containsKey(machine);
     }
 
     /** Returns whether the text names only machines that exist. */
-    boolean hasAllIn(String text) {
-        return ADDRESS.matcher(text).results().allMatch(address -> has(address.group(1)));
+    boolean hasAllMachinesIn(String text) {
+        return ADDRESS.matcher(text).results().allMatch(address -> hasMachine(address.group(1)));
     }
 
     /** Returns the working directory of the machine's user, which is also the machine's root directory. */
@@ -84,7 +84,7 @@ final class Machines implements AutoCloseable {
 
     /** Runs a script on a machine, and returns its output with the paths and addresses that the pages use. */
     Outcome run(String machine, String script, String where) throws IOException, InterruptedException {
-        Outcome outcome = bash.run(FUNCTIONS + script + "\n", home(machine), where);
+        Outcome outcome = bash.run(SHELL_FUNCTIONS + script + "\n", home(machine), where);
         String printed = outcome.out().replace(directory.resolve("backup").toString(), "/mnt/backup");
         for (String name : ports.keySet()) {
             printed = printed.replace(address(name, 10913), name + ":10913");
@@ -125,8 +125,8 @@ final class Machines implements AutoCloseable {
         try {
             return switch (words.get(0)) {
                 case "systemctl" -> systemctl(machine, words.get(1), words.subList(2, words.size()));
-                case "dev" -> dev(machine, words);
-                default -> cli(machine, words);
+                case "dev" -> restartDevCluster(machine, words);
+                default -> runCli(machine, words);
             };
         } catch (IOException | UncheckedIOException e) {
             return new Outcome(1, "", e.toString());
@@ -134,18 +134,19 @@ final class Machines implements AutoCloseable {
     }
 
     /** Runs a CLI command as if the machine had a profile for its own name server. */
-    private Outcome cli(String machine, List<String> words) {
+    private Outcome runCli(String machine, List<String> words) {
         List<String> profile = new ArrayList<>();
         if (!words.contains("--endpoints")) {
             profile.add("--endpoints=" + address(machine, 8081));
         }
         if (!words.contains("--secret-file")) {
-            String secret = machine.equals(LAPTOP) ? "argosy-dev/cluster.secret" : "etc/argosy/cluster.secret";
+            String secret = machine.equals(DEV_MACHINE) ? "argosy-dev/cluster.secret" : "etc/argosy/cluster.secret";
             profile.add("--secret-file=" + home(machine).resolve(secret));
         }
         List<String> arguments = words.stream()
-                .map(word ->
-                        word.equals("backup.key") ? home(machine).resolve(word).toString() : translate(machine, word))
+                .map(word -> word.equals("backup.key")
+                        ? home(machine).resolve(word).toString()
+                        : localizePathsAndHosts(machine, word))
                 .toList();
         return ExamplesCluster.run(arguments, profile);
     }
@@ -182,7 +183,7 @@ final class Machines implements AutoCloseable {
     }
 
     /** Restarts {@code argosy dev}, and returns when it is ready or has failed. */
-    private Outcome dev(String machine, List<String> words) throws IOException {
+    private Outcome restartDevCluster(String machine, List<String> words) throws IOException {
         stop(machine, "dev");
         List<String> arguments = new ArrayList<>(words);
         arguments.add("--base-port=" + port(machine, 8081));
@@ -233,13 +234,15 @@ final class Machines implements AutoCloseable {
     /** Writes a copy of a configuration file that lists only existing machines and listens only on loopback. */
     private Path translatedFile(String machine, String name) throws IOException {
         String text = Files.readString(home(machine).resolve("etc/argosy").resolve(name));
-        String existing =
-                Pattern.compile(", " + ADDRESS).matcher(text).replaceAll(entry -> has(entry.group(1)) ? "$0" : "");
+        String existing = Pattern.compile(", " + ADDRESS)
+                .matcher(text)
+                .replaceAll(entry -> hasMachine(entry.group(1)) ? "$0" : "");
         return Files.writeString(
-                home(machine).resolve(name), translate(machine, existing).replace("0.0.0.0", "127.0.0.1"));
+                home(machine).resolve(name),
+                localizePathsAndHosts(machine, existing).replace("0.0.0.0", "127.0.0.1"));
     }
 
-    private String translate(String machine, String text) {
+    private String localizePathsAndHosts(String machine, String text) {
         return ADDRESS.matcher(text)
                 .replaceAll(this::address)
                 .replaceAll(

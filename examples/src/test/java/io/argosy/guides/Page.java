@@ -21,12 +21,12 @@ record Page(String name, List<Block> blocks) {
 
     private static final Pattern FENCE = Pattern.compile("( *)```(\\w*)");
     private static final Pattern COMMENT = Pattern.compile(" *<!-- *(.*?) *-->");
-    private static final Pattern WORDS = Pattern.compile("(not run|given|on): (.*\\w.*)");
+    private static final Pattern MARK_SYNTAX = Pattern.compile("(not run|given|on): (.*\\w.*)");
 
     /** @param keyword the text before the colon */
-    record Mark(String keyword, String words) {
+    record Mark(String keyword, String text) {
 
-        boolean given() {
+        boolean isPrecondition() {
             return keyword.equals("given");
         }
 
@@ -35,7 +35,7 @@ record Page(String name, List<Block> blocks) {
         }
 
         static Mark of(String comment, String where) {
-            Matcher words = WORDS.matcher(comment);
+            Matcher words = MARK_SYNTAX.matcher(comment);
             if (!words.matches()) {
                 throw new IllegalArgumentException(where
                         + ": the comment before it must be 'not run: REASON', 'given: SITUATION' or 'on: MACHINE...', but is: "
@@ -57,18 +57,18 @@ record Page(String name, List<Block> blocks) {
     /** @param line of its first line in the page, from 1 */
     record Block(String page, int line, Kind kind, List<String> lines, Optional<Mark> mark) {
 
-        boolean isRun() {
-            return mark.map(Mark::given).orElse(true);
+        boolean shouldRun() {
+            return mark.map(Mark::isPrecondition).orElse(true);
         }
 
-        Optional<String> given() {
-            return mark.filter(Mark::given).map(Mark::words);
+        Optional<String> precondition() {
+            return mark.filter(Mark::isPrecondition).map(Mark::text);
         }
 
         /** Returns the machines on which the reader enters the block, or none if it needs no particular machine. */
         List<String> machines() {
             return mark.filter(Mark::namesMachines)
-                    .map(on -> List.of(on.words().split(" ")))
+                    .map(on -> List.of(on.text().split(" ")))
                     .orElse(List.of());
         }
 
@@ -76,14 +76,14 @@ record Page(String name, List<Block> blocks) {
             return String.join("\n", lines) + "\n";
         }
 
-        String where() {
+        String location() {
             return page + ":" + line;
         }
     }
 
     boolean isExecutable() {
         return blocks.stream()
-                .anyMatch(block -> block.isRun() && (block.kind() == Kind.SHELL || block.kind() == Kind.JAVA));
+                .anyMatch(block -> block.shouldRun() && (block.kind() == Kind.SHELL || block.kind() == Kind.JAVA));
     }
 
     static Page read(String name) throws IOException {

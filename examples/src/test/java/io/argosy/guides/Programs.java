@@ -25,10 +25,10 @@ import org.junit.jupiter.api.Test;
 /** Compiles and runs Java blocks: whole programs, a few lines as part of a {@link Snippet}, or tests. */
 final class Programs implements AutoCloseable {
 
-    private static final Pattern WHOLE = Pattern.compile("public class (\\w+)");
+    private static final Pattern PUBLIC_CLASS = Pattern.compile("public class (\\w+)");
 
     /** What an editor adds by itself. */
-    private static final String AROUND = """
+    private static final String SNIPPET_TEMPLATE = """
             import static java.nio.charset.StandardCharsets.UTF_8;
             import io.argosy.client.*;
             import java.time.*;
@@ -40,9 +40,9 @@ final class Programs implements AutoCloseable {
             }
             """;
 
-    private static final Pattern TEST = Pattern.compile("@ArgosyTest\\s+class (\\w+)");
+    private static final Pattern TEST_CLASS = Pattern.compile("@ArgosyTest\\s+class (\\w+)");
 
-    private static final String BEFORE_TEST = """
+    private static final String TEST_PREAMBLE = """
             import static java.nio.charset.StandardCharsets.UTF_8;
             import static org.junit.jupiter.api.Assertions.*;
             import io.argosy.client.*;
@@ -71,17 +71,20 @@ final class Programs implements AutoCloseable {
     }
 
     void run(Page.Block block) throws Exception {
-        Matcher test = TEST.matcher(block.text());
+        Matcher test = TEST_CLASS.matcher(block.text());
         if (test.find()) {
             runTest(block, test.group(1));
             return;
         }
         String text = block.text().replace("127.0.0.1:8081", endpoints);
-        Matcher whole = WHOLE.matcher(text);
+        Matcher whole = PUBLIC_CLASS.matcher(text);
         boolean isWhole = whole.find();
         String name = isWhole ? whole.group(1) : "Part";
         Path classes = Files.createTempDirectory(directory, name);
-        compile(Files.writeString(classes.resolve(name + ".java"), isWhole ? text : AROUND.replace("%s", text)), block);
+        compile(
+                Files.writeString(
+                        classes.resolve(name + ".java"), isWhole ? text : SNIPPET_TEMPLATE.replace("%s", text)),
+                block);
         try (URLClassLoader loader = new URLClassLoader(
                 new URL[] {classes.toUri().toURL()}, getClass().getClassLoader())) {
             Class<?> program = loader.loadClass(name);
@@ -98,7 +101,7 @@ final class Programs implements AutoCloseable {
 
     private void runTest(Page.Block block, String name) throws Exception {
         Path classes = Files.createTempDirectory(directory, name);
-        String imports = block.text().startsWith("import ") ? "" : BEFORE_TEST;
+        String imports = block.text().startsWith("import ") ? "" : TEST_PREAMBLE;
         compile(Files.writeString(classes.resolve(name + ".java"), imports + block.text()), block);
         if (!RUNS_TESTS) {
             return;
@@ -110,7 +113,7 @@ final class Programs implements AutoCloseable {
             List<Method> tests = Stream.of(constructor.getDeclaringClass().getDeclaredMethods())
                     .filter(method -> method.isAnnotationPresent(Test.class))
                     .toList();
-            assertThat(tests).as(block.where()).isNotEmpty();
+            assertThat(tests).as(block.location()).isNotEmpty();
             for (Method test : tests) {
                 invoke(test, constructor.newInstance(), loader.loadClass("io.argosy.test.ArgosyCluster"));
             }
@@ -143,7 +146,7 @@ final class Programs implements AutoCloseable {
                 System.getProperty("java.class.path"));
         boolean compiled = compiler.getTask(told, files, null, options, null, files.getJavaFileObjects(source))
                 .call();
-        assertThat(compiled).as("%s: %s", block.where(), told).isTrue();
+        assertThat(compiled).as("%s: %s", block.location(), told).isTrue();
     }
 
     @Override

@@ -14,16 +14,16 @@ import java.util.regex.Pattern;
  */
 final class Tables {
 
-    private static final Pattern GAP = Pattern.compile(" {2,}");
-    private static final Pattern TITLES = Pattern.compile(" *[A-Z]{2}[A-Z ]*");
+    private static final Pattern COLUMN_SEPARATOR = Pattern.compile(" {2,}");
+    private static final Pattern HEADER_ROW = Pattern.compile(" *[A-Z]{2}[A-Z ]*");
 
     private final Map<String, Deque<String>> columns = new HashMap<>();
 
     synchronized void read(String output) {
         List<String> titles = List.of();
         for (String line : output.lines().toList()) {
-            List<String> cells = Arrays.asList(GAP.split(line.strip()));
-            if (cells.size() > 1 && TITLES.matcher(line).matches()) {
+            List<String> cells = Arrays.asList(COLUMN_SEPARATOR.split(line.strip()));
+            if (cells.size() > 1 && HEADER_ROW.matcher(line).matches()) {
                 titles = cells;
                 titles.forEach(title -> columns.put(title, new ArrayDeque<>()));
             } else if (cells.size() == titles.size()) {

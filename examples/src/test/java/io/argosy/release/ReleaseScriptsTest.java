@@ -23,8 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class ReleaseScriptsTest {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    private static final String DATED = "## 1.2.3 (2027-01-15)\n\n- A fix.\n";
-    private static final String UNDATED = "## 1.2.3 (unreleased)\n\n- A fix.\n";
+    private static final String DATED_CHANGELOG = "## 1.2.3 (2027-01-15)\n\n- A fix.\n";
+    private static final String UNDATED_CHANGELOG = "## 1.2.3 (unreleased)\n\n- A fix.\n";
 
     private static final String MAVEN_BOM = """
             {"metadata": {"component": {"bom-ref": "root"}},
@@ -48,62 +48,62 @@ final class ReleaseScriptsTest {
 
     @Test
     void dryRunNeedsNeitherTagNorDateNorSettings() throws Exception {
-        commitProject(UNDATED);
+        commitProject(UNDATED_CHANGELOG);
         settings.clear();
 
-        assertThat(check("--dry-run")).isEqualTo(new Result(0, "1.2.3\n"));
+        assertThat(runReleaseCheck("--dry-run")).isEqualTo(new Result(0, "1.2.3\n"));
     }
 
     @Test
     void invalidArgumentsAreRejected() throws Exception {
-        commitProject(DATED);
+        commitProject(DATED_CHANGELOG);
 
-        assertRejected(check(), "name a tag, or use --dry-run");
-        assertRejected(check("--publish"), "unknown option --publish");
-        assertRejected(check("v1.2.3", "v1.2.4"), "expected one tag");
+        assertRejected(runReleaseCheck(), "name a tag, or use --dry-run");
+        assertRejected(runReleaseCheck("--publish"), "unknown option --publish");
+        assertRejected(runReleaseCheck("v1.2.3", "v1.2.4"), "expected one tag");
         for (String tag : List.of("1.2.3", "v1.2", "v01.2.3", "v1.2.3-SNAPSHOT", "v1.2.3-rc1")) {
-            assertRejected(check("--dry-run", tag), "invalid tag '" + tag + "'");
+            assertRejected(runReleaseCheck("--dry-run", tag), "invalid tag '" + tag + "'");
         }
     }
 
     @Test
     void releaseMustBeExactlyTheTaggedCommit() throws Exception {
-        commitProject(DATED);
-        assertRejected(check("v1.2.3"), "the tag v1.2.3 does not exist");
+        commitProject(DATED_CHANGELOG);
+        assertRejected(runReleaseCheck("v1.2.3"), "the tag v1.2.3 does not exist");
 
         git("tag", "-a", "v1.2.3", "-m", "release");
-        assertThat(check("v1.2.3")).isEqualTo(new Result(0, "1.2.3\n"));
+        assertThat(runReleaseCheck("v1.2.3")).isEqualTo(new Result(0, "1.2.3\n"));
 
         write("Extra.java", "");
-        assertRejected(check("v1.2.3"), "uncommitted files");
+        assertRejected(runReleaseCheck("v1.2.3"), "uncommitted files");
 
         git("add", ".");
         git("commit", "-m", "later");
-        assertRejected(check("v1.2.3"), "is not checked out");
+        assertRejected(runReleaseCheck("v1.2.3"), "is not checked out");
     }
 
     @Test
     void changelogMustDescribeTheVersion() throws Exception {
-        commitProject("## 1.2.40 (unreleased)\n\n- A fix.\n\n## 1.2.5\n\n### Fixed\n\n" + UNDATED);
+        commitProject("## 1.2.40 (unreleased)\n\n- A fix.\n\n## 1.2.5\n\n### Fixed\n\n" + UNDATED_CHANGELOG);
         git("tag", "v1.2.3");
         git("tag", "v1.2.3-rc.1");
 
-        assertRejected(check("--dry-run", "v1.2.4"), "has no section '## 1.2.4'");
-        assertRejected(check("--dry-run", "v1.2.5"), "is empty");
-        assertRejected(check("v1.2.3"), "has no release date");
-        assertThat(check("v1.2.3-rc.1")).isEqualTo(new Result(0, "1.2.3-rc.1\n"));
+        assertRejected(runReleaseCheck("--dry-run", "v1.2.4"), "has no section '## 1.2.4'");
+        assertRejected(runReleaseCheck("--dry-run", "v1.2.5"), "is empty");
+        assertRejected(runReleaseCheck("v1.2.3"), "has no release date");
+        assertThat(runReleaseCheck("v1.2.3-rc.1")).isEqualTo(new Result(0, "1.2.3-rc.1\n"));
     }
 
     @Test
-    void releaseNeedsEverySettingInItsForm() throws Exception {
-        commitProject(DATED);
+    void releaseRejectsMissingOrMalformedSettings() throws Exception {
+        commitProject(DATED_CHANGELOG);
         git("tag", "v1.2.3");
 
         for (Map.Entry<String, String> setting : Map.copyOf(settings).entrySet()) {
             settings.put(setting.getKey(), "");
-            assertRejected(check("v1.2.3"), "the setting " + setting.getKey() + " is missing");
+            assertRejected(runReleaseCheck("v1.2.3"), "the setting " + setting.getKey() + " is missing");
             settings.put(setting.getKey(), "jre:17");
-            assertRejected(check("v1.2.3"), "invalid " + setting.getKey());
+            assertRejected(runReleaseCheck("v1.2.3"), "invalid " + setting.getKey());
             settings.put(setting.getKey(), setting.getValue());
         }
     }
@@ -149,8 +149,8 @@ final class ReleaseScriptsTest {
                     print $service unless grep { $service =~ $_ && !$rules->{$_} } keys %$rules;
                 }
                 """;
-        List<String> command =
-                new ArrayList<>(List.of(tool("perl"), "-e", printRestartedServices, "dbus.service", "cron.service"));
+        List<String> command = new ArrayList<>(
+                List.of(assumeTool("perl"), "-e", printRestartedServices, "dbus.service", "cron.service"));
         command.addAll(files("packaging/src/systemd"));
 
         assertThat(run(ROOT, command)).isEqualTo(new Result(0, "cron.service"));
@@ -158,7 +158,8 @@ final class ReleaseScriptsTest {
 
     @Test
     void actionlintAcceptsTheWorkflows() throws Exception {
-        List<String> command = new ArrayList<>(List.of(tool("actionlint"), "-shellcheck", tool("shellcheck")));
+        List<String> command =
+                new ArrayList<>(List.of(assumeTool("actionlint"), "-shellcheck", assumeTool("shellcheck")));
         command.addAll(files(".github/workflows"));
 
         assertThat(run(ROOT, command)).isEqualTo(new Result(0, ""));
@@ -166,7 +167,7 @@ final class ReleaseScriptsTest {
 
     @Test
     void shellcheckAcceptsTheReleaseScripts() throws Exception {
-        List<String> command = new ArrayList<>(List.of(tool("shellcheck"), "scripts/release.sh"));
+        List<String> command = new ArrayList<>(List.of(assumeTool("shellcheck"), "scripts/release.sh"));
         command.addAll(files("packaging/release"));
 
         assertThat(run(ROOT, command)).isEqualTo(new Result(0, ""));
@@ -186,21 +187,21 @@ final class ReleaseScriptsTest {
         git("commit", "-m", "first");
     }
 
-    private Result check(String... arguments) throws Exception {
+    private Result runReleaseCheck(String... arguments) throws Exception {
         List<String> command = new ArrayList<>(List.of("bash", "scripts/release.sh", "--check"));
         command.addAll(List.of(arguments));
         return run(directory, command);
     }
 
     private Result sbom() throws Exception {
-        tool("jq");
+        assumeTool("jq");
         write("bom.json", MAVEN_BOM);
         return run(directory, List.of(ROOT.resolve("packaging/release/sbom.sh").toString(), "unpacked", "bom.json"));
     }
 
     private void git(String... arguments) throws Exception {
-        List<String> command =
-                new ArrayList<>(List.of(tool("git"), "-c", "user.name=Test", "-c", "user.email=test@example.com"));
+        List<String> command = new ArrayList<>(
+                List.of(assumeTool("git"), "-c", "user.name=Test", "-c", "user.email=test@example.com"));
         command.addAll(List.of(arguments));
         Result result = run(directory, command);
         assertThat(result.code()).as(result.output()).isZero();
@@ -219,7 +220,7 @@ final class ReleaseScriptsTest {
     }
 
     /** Returns the path of a program, or skips the test if the program is not installed. */
-    private static String tool(String name) {
+    private static String assumeTool(String name) {
         List<Path> found = Stream.concat(
                         Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
                                 .map(Path::of),

@@ -54,9 +54,9 @@ public final class Namesrv implements AutoCloseable {
     /** Estimated heap bytes per client connection. Connections account for most of a name server's heap. */
     private static final int CONNECTION_BYTES = 12 << 10;
 
-    private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final Duration GRACE = Duration.ofSeconds(2);
+    private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(2);
 
     private final ComponentLifecycle lifecycle;
     private final HostPort clientAddress;
@@ -85,13 +85,14 @@ public final class Namesrv implements AutoCloseable {
         ServerMetrics metrics = lifecycle.add("metrics", new ServerMetrics("namesrv", ServerVersion.current()));
         ReadinessChecks readiness = new ReadinessChecks();
         MetricsAndHealthServer ops =
-                lifecycle.add("ops", MetricsAndHealthServer.start(config.ops(), metrics, readiness));
+                lifecycle.add("ops", MetricsAndHealthServer.start(config.opsAddress(), metrics, readiness));
         // After a restart, the route table accepts no new broker group for a few seconds, so that the known ones can
         // reclaim their names first. Skip that wait if the port is chosen at random (port 0), because no broker can
         // have registered there before.
-        OptionalLong startNanos =
-                config.registration().port() == 0 ? OptionalLong.empty() : OptionalLong.of(nanoClock.getAsLong());
-        RouteTable table = new RouteTable(config.expiry(), startNanos);
+        OptionalLong startNanos = config.registrationAddress().port() == 0
+                ? OptionalLong.empty()
+                : OptionalLong.of(nanoClock.getAsLong());
+        RouteTable table = new RouteTable(config.routeExpiry(), startNanos);
         metrics.gauge(
                 "argosy.namesrv.groups", "Broker groups that have a route (name server only)", table::groupsWithRoutes);
         metrics.gauge(
@@ -100,12 +101,12 @@ public final class Namesrv implements AutoCloseable {
                         + " (name server only)",
                 () -> table.rejected().size());
         ClientLimits limits = ClientLimits.ofProcess(CONNECTION_BYTES);
-        limits.describeTo(metrics::gauge);
+        limits.registerGauges(metrics::gauge);
         InstantSource clock = InstantSource.system();
         SecurityFiles files = SecurityFiles.read(config, clock);
         ClientPortTls tls = files.tls;
-        tls.describeTo(metrics::gauge, clock);
-        files.credentials.describeTo(metrics::gauge);
+        tls.registerGauges(metrics::gauge, clock);
+        files.credentials.registerGauges(metrics::gauge);
         Runnable looks = () -> {
             limits.enforce();
             tls.reload();
@@ -115,14 +116,14 @@ public final class Namesrv implements AutoCloseable {
         var registrations = new RegistrationService(table, nanoClock, () -> tls.describe(clock.instant()));
         var authenticator = new PeerAuthenticator(files.credentials, files.random, nanoClock);
         Server registration = startRegistration(config, authenticator, registrations, table, lifecycle);
-        NameServerClientListener clients = startClientPlane(config, limits, tls, table, clock, nanoClock, lifecycle);
+        NameServerClientListener clients = startClientListener(config, limits, tls, table, clock, nanoClock, lifecycle);
         lifecycle.onStop("readiness", () -> readiness.close("stopping"));
-        readiness.open();
+        readiness.markStarted();
         Namesrv started = new Namesrv(
                 lifecycle,
                 config.client().withPort(clients.port()),
-                config.registration().withPort(registration.getPort()),
-                config.ops().withPort(ops.port()));
+                config.registrationAddress().withPort(registration.getPort()),
+                config.opsAddress().withPort(ops.port()));
         log.info(
                 "started client={} registration={} ops={}",
                 started.clientAddress,
@@ -140,7 +141,7 @@ public final class Namesrv implements AutoCloseable {
         ScheduledExecutorService timer = newSingleThreadScheduledExecutor(DaemonThreads.named("housekeeping"));
         lifecycle.onStop("housekeeping", timer::shutdownNow);
         schedulePeriodic(timer, config.scanInterval().toNanos(), () -> table.expire(nanoClock.getAsLong()));
-        schedulePeriodic(timer, CHECK_NANOS, looks);
+        schedulePeriodic(timer, CHECK_INTERVAL_NANOS, looks);
     }
 
     private static void schedulePeriodic(ScheduledExecutorService timer, long nanos, Runnable task) {
@@ -154,20 +155,20 @@ public final class Namesrv implements AutoCloseable {
             RouteTable table,
             ComponentLifecycle lifecycle) {
         NettyServerBuilder builder =
-                PeerEndpoints.listener(config.registration().resolve(), REGISTRATION_BYTES_MAX);
-        authenticator.secure(builder);
+                PeerEndpoints.listener(config.registrationAddress().resolve(), REGISTRATION_BYTES_MAX);
+        authenticator.secureListener(builder);
         builder.addService(registrations);
         builder.addService(new RoutesService(table));
         try {
             Server server = builder.build().start();
-            lifecycle.onStop("registration", () -> GracefulGrpcShutdown.stop(server, GRACE));
+            lifecycle.onStop("registration", () -> GracefulGrpcShutdown.stop(server, SHUTDOWN_GRACE));
             return server;
         } catch (IOException e) {
-            throw ServerStartException.cannotListen("registration", config.registration(), e);
+            throw ServerStartException.cannotListen("registration", config.registrationAddress(), e);
         }
     }
 
-    private static NameServerClientListener startClientPlane(
+    private static NameServerClientListener startClientListener(
             NamesrvConfig config,
             ClientLimits limits,
             ClientPortTls tls,
@@ -184,9 +185,9 @@ public final class Namesrv implements AutoCloseable {
                             limits,
                             new RouteTableSource(table),
                             table::namespaces,
-                            table::retries,
-                            table::isAccessOn,
-                            config.remotingClients(),
+                            table::retryPolicy,
+                            table::isAccessControlOn,
+                            config.remotingEnabled(),
                             clock,
                             nanoClock));
         } catch (IOException e) {

@@ -16,23 +16,23 @@ import java.util.List;
  * Settings of a name server.
  *
  * @param client the listen address for clients
- * @param registration the listen address for broker registration
- * @param ops the listen address of the metrics and health endpoints
+ * @param registrationAddress the listen address for broker registration
+ * @param opsAddress the listen address of the metrics and health endpoints
  * @param secretFile the file that contains the cluster secret
  * @param scanInterval the interval between checks for unresponsive brokers
- * @param expiry the time without a heartbeat after which a broker is removed from the routes
+ * @param routeExpiry the time without a heartbeat after which a broker is removed from the routes
  * @param tls the TLS settings for client and broker connections
- * @param remotingClients whether the client port also accepts the remoting protocol
+ * @param remotingEnabled whether the client port also accepts the remoting protocol
  */
 public record NamesrvConfig(
         HostPort client,
-        HostPort registration,
-        HostPort ops,
+        HostPort registrationAddress,
+        HostPort opsAddress,
         Path secretFile,
         Duration scanInterval,
-        Duration expiry,
+        Duration routeExpiry,
         ServerTlsConfig tls,
-        boolean remotingClients) {
+        boolean remotingEnabled) {
 
     static final Duration SCAN_INTERVAL_DEFAULT = Duration.ofSeconds(10);
     static final Duration EXPIRY_DEFAULT = Duration.ofMinutes(2);
@@ -50,7 +50,7 @@ public record NamesrvConfig(
             ConfigValueType.duration(Duration.ofMillis(100), Duration.ofMinutes(10)),
             SCAN_INTERVAL_DEFAULT,
             "Interval between checks for unresponsive brokers");
-    static final ConfigKey<Duration> EXPIRY = ConfigKey.of(
+    static final ConfigKey<Duration> ROUTE_EXPIRY = ConfigKey.of(
             "routes.expiry",
             ConfigValueType.duration(Duration.ofSeconds(3), Duration.ofDays(1)),
             EXPIRY_DEFAULT,
@@ -75,7 +75,7 @@ public record NamesrvConfig(
             OPS_PORT,
             ServerConfigKeys.SECRET_FILE,
             SCAN_INTERVAL,
-            EXPIRY);
+            ROUTE_EXPIRY);
 
     /**
      * Builds the settings from the parsed configuration.
@@ -83,7 +83,7 @@ public record NamesrvConfig(
      * @throws ConfigException if settings contradict each other
      */
     public static NamesrvConfig of(ResolvedConfig config) {
-        List<String> conflicts = ServerConfigKeys.conflicts(
+        List<String> conflicts = ServerConfigKeys.tlsErrors(
                 config,
                 List.of(
                         new ListenAddressKeys(ServerConfigKeys.CLIENT_HOST, CLIENT_PORT),
@@ -98,8 +98,8 @@ public record NamesrvConfig(
                 new HostPort(config.get(ServerConfigKeys.OPS_HOST), config.get(OPS_PORT)),
                 config.get(ServerConfigKeys.SECRET_FILE),
                 config.get(SCAN_INTERVAL),
-                config.get(EXPIRY),
-                ServerConfigKeys.encryption(config),
+                config.get(ROUTE_EXPIRY),
+                ServerConfigKeys.tlsConfig(config),
                 config.get(ServerConfigKeys.CLIENT_REMOTING));
     }
 

@@ -30,7 +30,7 @@ public final class NamesrvMain {
 
                         @Override
                         public List<String> warnings() {
-                            return Stream.concat(secret.warning().stream(), certificates.stream())
+                            return Stream.concat(secret.weakSecretWarning().stream(), certificates.stream())
                                     .toList();
                         }
 

@@ -35,7 +35,7 @@ final class NamesrvTest {
     private Path directory;
 
     @Test
-    void startedNameServerIsReadyAndStopsListening() throws Exception {
+    void nameServerIsReadyAfterStartAndStopsListeningOnClose() throws Exception {
         Namesrv namesrv = Namesrv.start(NamesrvConfig.local(secretFile()));
         URI ready = URI.create("http://" + namesrv.opsAddress() + "/readyz");
 
@@ -53,10 +53,10 @@ final class NamesrvTest {
             NamesrvConfig clash = new NamesrvConfig(
                     local.client(),
                     first.registrationAddress(),
-                    local.ops(),
+                    local.opsAddress(),
                     local.secretFile(),
                     local.scanInterval(),
-                    local.expiry(),
+                    local.routeExpiry(),
                     local.tls(),
                     true);
 
@@ -70,23 +70,23 @@ final class NamesrvTest {
 
     /** Python and Node.js clients refuse a certificate that no authority has signed. */
     @Test
-    void clientsSeeTheCertificateOfTheConfiguration() throws Exception {
+    void clientPortPresentsTheConfiguredCertificate() throws Exception {
         SelfSignedCertificate own = SelfSignedCertificate.create("names.test", Instant.now(), new SecureRandom());
         NamesrvConfig local = NamesrvConfig.local(secretFile());
         NamesrvConfig config = new NamesrvConfig(
                 local.client(),
-                local.registration(),
-                local.ops(),
+                local.registrationAddress(),
+                local.opsAddress(),
                 local.secretFile(),
                 local.scanInterval(),
-                local.expiry(),
+                local.routeExpiry(),
                 tlsConfig(
-                        pem("CERTIFICATE", own.certificate().getEncoded()),
-                        pem("PRIVATE KEY", own.key().getEncoded())),
+                        writePem("CERTIFICATE", own.certificate().getEncoded()),
+                        writePem("PRIVATE KEY", own.key().getEncoded())),
                 true);
 
         try (Namesrv namesrv = Namesrv.start(config);
-                SSLSocket client = trusting(own.certificate()).createSocket()) {
+                SSLSocket client = socketsTrusting(own.certificate()).createSocket()) {
             client.connect(namesrv.clientAddress().resolve());
             SSLParameters http2 = client.getSSLParameters();
             http2.setApplicationProtocols(new String[] {"h2"});
@@ -102,11 +102,11 @@ final class NamesrvTest {
         NamesrvConfig local = NamesrvConfig.local(secretFile());
         NamesrvConfig config = new NamesrvConfig(
                 local.client(),
-                local.registration(),
-                local.ops(),
+                local.registrationAddress(),
+                local.opsAddress(),
                 local.secretFile(),
                 local.scanInterval(),
-                local.expiry(),
+                local.routeExpiry(),
                 tlsConfig(directory.resolve("none.pem"), directory.resolve("none.key")),
                 true);
 
@@ -119,13 +119,13 @@ final class NamesrvTest {
         return new ServerTlsConfig(Optional.of(new PemFiles(certificate, key)), TlsUse.PREFERRED);
     }
 
-    private Path pem(String type, byte[] content) throws Exception {
+    private Path writePem(String type, byte[] content) throws Exception {
         String text = Base64.getMimeEncoder().encodeToString(content);
         return Files.writeString(
                 directory.resolve(type), "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n");
     }
 
-    private static TrustingSockets trusting(X509Certificate certificate) throws Exception {
+    private static TrustingSockets socketsTrusting(X509Certificate certificate) throws Exception {
         KeyStore known = KeyStore.getInstance(KeyStore.getDefaultType());
         known.load(null, null);
         known.setCertificateEntry("own", certificate);

@@ -28,13 +28,13 @@ public final class MajorityWallClock implements InstantSource {
      * The difference from the other replicas' clocks above which the local clock counts as wrong. Synchronized clocks
      * differ by only milliseconds.
      */
-    public static final long WRONG_MILLIS = 5_000;
+    public static final long SKEW_MILLIS_MAX = 5_000;
 
     /**
      * The size above which a sudden change of the local wall clock counts as a jump, which is not followed immediately.
      * Smaller changes are normal clock corrections.
      */
-    private static final long JUMP_MILLIS = 1_000;
+    private static final long JUMP_THRESHOLD_MILLIS = 1_000;
 
     private static final long DRIFT_MILLIS = 100;
     private static final long HOLDS_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -44,7 +44,7 @@ public final class MajorityWallClock implements InstantSource {
      */
     private static final long ROUND_TRIP_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
-    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long SAMPLE_TTL_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
      * How long the local clock must differ from the other replicas' clocks before a warning is logged. The delay avoids
      * a false alarm after the machine resumes from suspension, when its readings of the other clocks are briefly stale.
@@ -54,12 +54,12 @@ public final class MajorityWallClock implements InstantSource {
     /**
      * The offset that converts this process's monotonic clock to the wall-clock time of the Raft group.
      *
-     * @param others whether the offset comes from the other replicas, because the local wall clock is wrong
+     * @param fromPeers whether the offset comes from the other replicas, because the local wall clock is wrong
      * @param jumpedNanos when the local wall clock jumped, if the other replicas have not yet confirmed or overruled
      *     the jump
      */
-    private record ClockOffset(long offsetMillis, boolean others, OptionalLong jumpedNanos) {
-        static ClockOffset own(long offsetMillis) {
+    private record ClockOffset(long offsetMillis, boolean fromPeers, OptionalLong jumpedNanos) {
+        static ClockOffset local(long offsetMillis) {
             return new ClockOffset(offsetMillis, false, OptionalLong.empty());
         }
     }
@@ -73,20 +73,20 @@ public final class MajorityWallClock implements InstantSource {
      */
     public record ClockSkew(long aheadMillis, int replicas) {
 
-        public boolean isWrong() {
-            return Math.abs(aheadMillis) > WRONG_MILLIS;
+        public boolean isSkewed() {
+            return Math.abs(aheadMillis) > SKEW_MILLIS_MAX;
         }
 
         /**
          * Returns whether at least three replicas' clocks were compared, which is necessary to tell which clock is
          * wrong.
          */
-        public boolean isDecided() {
+        public boolean hasEnoughSamples() {
             return replicas > 2;
         }
     }
 
-    private record ClockSample(long offsetMillis, long atNanos) {}
+    private record ClockSample(long offsetMillis, long sampledNanos) {}
 
     private final InstantSource localClock;
     private final LongSupplier nanoClock;
@@ -98,7 +98,7 @@ public final class MajorityWallClock implements InstantSource {
 
     private volatile ClockSkew skew = new ClockSkew(0, 1);
 
-    private volatile boolean compared;
+    private volatile boolean comparedWithPeers;
 
     /**
      * The total time by which tests have moved this clock forward with {@link #advance}. Written only while holding
@@ -112,9 +112,9 @@ public final class MajorityWallClock implements InstantSource {
      * A past value of the Raft group's time that was passed to {@link #recordPastTime}, stored as an offset from the
      * monotonic clock. If two replicas' clocks disagree at startup, the clock closer to this value is trusted.
      */
-    private OptionalLong rememberedOffset = OptionalLong.empty();
+    private OptionalLong pastTimeOffset = OptionalLong.empty();
 
-    private long rememberedNanos;
+    private long pastTimeNanos;
     private OptionalLong wrongSinceNanos = OptionalLong.empty();
     private boolean skewLogged;
 
@@ -127,15 +127,15 @@ public final class MajorityWallClock implements InstantSource {
     public MajorityWallClock(InstantSource localClock, LongSupplier nanoClock) {
         this.localClock = localClock;
         this.nanoClock = nanoClock;
-        this.offset = ClockOffset.own(localOffset(nanoClock.getAsLong()));
+        this.offset = ClockOffset.local(localOffset(nanoClock.getAsLong()));
     }
 
-    private static long steadyMillis(long nanos) {
+    private static long monotonicMillis(long nanos) {
         return TimeUnit.NANOSECONDS.toMillis(nanos);
     }
 
     private long localOffset(long nanos) {
-        return localClock.millis() - steadyMillis(nanos);
+        return localClock.millis() - monotonicMillis(nanos);
     }
 
     @Override
@@ -162,28 +162,28 @@ public final class MajorityWallClock implements InstantSource {
             ClockOffset now = offset;
             long told = localClock.millis();
             long nanos = nanoClock.getAsLong();
-            long expected = steadyMillis(nanos) + now.offsetMillis;
+            long expected = monotonicMillis(nanos) + now.offsetMillis;
             long off = Math.abs(told - expected);
-            if (now.others) {
+            if (now.fromPeers) {
                 return expected;
             }
             if (off <= DRIFT_MILLIS && now.jumpedNanos.isEmpty()) {
                 return told;
             }
             ClockOffset next;
-            if (off <= JUMP_MILLIS) {
-                next = ClockOffset.own(told - steadyMillis(nanos));
+            if (off <= JUMP_THRESHOLD_MILLIS) {
+                next = ClockOffset.local(told - monotonicMillis(nanos));
             } else if (now.jumpedNanos.isEmpty()) {
                 next = new ClockOffset(now.offsetMillis, false, OptionalLong.of(nanos));
             } else if (nanos - now.jumpedNanos.getAsLong() < HOLDS_NANOS) {
                 return expected;
             } else {
-                next = ClockOffset.own(told - steadyMillis(nanos));
+                next = ClockOffset.local(told - monotonicMillis(nanos));
                 log.warn(
                         "this machine's clock was changed, the replica uses the new time changedMillis={}",
                         told - expected);
             }
-            replace(now, next);
+            replaceOffset(now, next);
         }
     }
 
@@ -191,7 +191,7 @@ public final class MajorityWallClock implements InstantSource {
      * Replaces the offset from the monotonic clock to the Raft group's time, unless another thread has changed it since
      * the caller read it.
      */
-    private synchronized void replace(ClockOffset known, ClockOffset next) {
+    private synchronized void replaceOffset(ClockOffset known, ClockOffset next) {
         if (offset.equals(known)) {
             offset = next;
         }
@@ -202,20 +202,20 @@ public final class MajorityWallClock implements InstantSource {
         return localClock.millis();
     }
 
-    /** Returns the skew of the local clock, as of the last {@link #compare}. */
+    /** Returns the skew of the local clock, as of the last {@link #compareWithPeers}. */
     public ClockSkew skew() {
         return skew;
     }
 
     /** Returns whether the local clock is known to be wrong, in which case another replica should be the leader. */
-    public boolean isWrong() {
+    public boolean isSkewed() {
         ClockSkew now = skew;
-        return now.isWrong() && now.isDecided();
+        return now.isSkewed() && now.hasEnoughSamples();
     }
 
     /** Returns whether the clock has been compared with a peer's since startup, so that any skew is known. */
-    public boolean isCompared() {
-        return compared;
+    public boolean isComparedWithPeers() {
+        return comparedWithPeers;
     }
 
     /**
@@ -223,8 +223,8 @@ public final class MajorityWallClock implements InstantSource {
      * this value is trusted.
      */
     public synchronized void recordPastTime(long millis) {
-        rememberedNanos = nanoClock.getAsLong();
-        rememberedOffset = OptionalLong.of(millis - advancedMillis - steadyMillis(rememberedNanos));
+        pastTimeNanos = nanoClock.getAsLong();
+        pastTimeOffset = OptionalLong.of(millis - advancedMillis - monotonicMillis(pastTimeNanos));
     }
 
     /**
@@ -235,8 +235,8 @@ public final class MajorityWallClock implements InstantSource {
     public synchronized void recordSample(ReplicaId replica, long theirMillis, long askedNanos, long answeredNanos) {
         if (answeredNanos - askedNanos <= ROUND_TRIP_NANOS_MAX) {
             long readNanos = askedNanos + (answeredNanos - askedNanos) / 2;
-            samples.put(replica, new ClockSample(theirMillis - steadyMillis(readNanos), answeredNanos));
-            compare();
+            samples.put(replica, new ClockSample(theirMillis - monotonicMillis(readNanos), answeredNanos));
+            compareWithPeers();
         }
     }
 
@@ -244,9 +244,9 @@ public final class MajorityWallClock implements InstantSource {
      * Compares the local clock with the latest readings of the other replicas' clocks, and decides which time to
      * follow. Must be called every second, so that the readings from unresponsive replicas expire.
      */
-    public synchronized void compare() {
+    public synchronized void compareWithPeers() {
         long nanos = nanoClock.getAsLong();
-        samples.values().removeIf(response -> nanos - response.atNanos > FRESH_NANOS);
+        samples.values().removeIf(response -> nanos - response.sampledNanos > SAMPLE_TTL_NANOS);
         ClockOffset now = offset;
         long ownOffset = localOffset(nanos);
         long[] offsets = LongStream.concat(
@@ -254,21 +254,21 @@ public final class MajorityWallClock implements InstantSource {
                 .sorted()
                 .toArray();
         if (offsets.length == 1) {
-            long ahead = now.others ? ownOffset - now.offsetMillis : 0;
+            long ahead = now.fromPeers ? ownOffset - now.offsetMillis : 0;
             skew = new ClockSkew(ahead, 1);
-            if (now.others && Math.abs(ahead) <= WRONG_MILLIS / 2) {
-                offset = ClockOffset.own(ownOffset);
+            if (now.fromPeers && Math.abs(ahead) <= SKEW_MILLIS_MAX / 2) {
+                offset = ClockOffset.local(ownOffset);
             }
             logSkew(nanos);
             return;
         }
-        compared = true;
+        comparedWithPeers = true;
         // If the replicas' clocks have no clear majority, trust the clock that is closest to a reference time. The
         // reference is the past group time that remember() supplied, if that call was recent. Otherwise it is the time
         // that this replica has been using so far.
-        boolean isNews = nanos - rememberedNanos <= HOLDS_NANOS;
-        long soFar = isNews ? rememberedOffset.orElse(now.offsetMillis) : now.offsetMillis;
-        rememberedOffset = OptionalLong.empty();
+        boolean isNews = nanos - pastTimeNanos <= HOLDS_NANOS;
+        long soFar = isNews ? pastTimeOffset.orElse(now.offsetMillis) : now.offsetMillis;
+        pastTimeOffset = OptionalLong.empty();
         long low = offsets[(offsets.length - 1) / 2];
         long high = offsets[offsets.length / 2];
         long most = Math.abs(low - soFar) <= Math.abs(high - soFar) ? low : high;
@@ -277,16 +277,16 @@ public final class MajorityWallClock implements InstantSource {
         long off = Math.abs(ownOffset - most);
         // Hysteresis: return to the local clock only once its skew is down to half the threshold. Otherwise a skew near
         // the threshold would change the time source on every comparison.
-        if (off > (now.others ? WRONG_MILLIS / 2 : WRONG_MILLIS)) {
+        if (off > (now.fromPeers ? SKEW_MILLIS_MAX / 2 : SKEW_MILLIS_MAX)) {
             offset = new ClockOffset(most, true, OptionalLong.empty());
-        } else if (now.others || off <= JUMP_MILLIS) {
-            offset = ClockOffset.own(ownOffset);
+        } else if (now.fromPeers || off <= JUMP_THRESHOLD_MILLIS) {
+            offset = ClockOffset.local(ownOffset);
         }
         logSkew(nanos);
     }
 
     private void logSkew(long nanos) {
-        if (!skew.isWrong()) {
+        if (!skew.isSkewed()) {
             if (skewLogged) {
                 log.info("this machine's clock agrees with those of the other replicas again");
             }
@@ -298,7 +298,7 @@ public final class MajorityWallClock implements InstantSource {
             skewLogged = true;
             log.warn(
                     "{}: correct the clock and enable time synchronization aheadMillis={} replicas={}",
-                    skew.isDecided()
+                    skew.hasEnoughSamples()
                             ? "this machine's clock is wrong, so the time of the other replicas is used"
                             : "this machine's clock differs from that of the only reachable replica, so one of the two"
                                     + " is wrong",

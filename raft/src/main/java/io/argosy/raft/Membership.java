@@ -20,11 +20,15 @@ import java.util.function.UnaryOperator;
  *
  * @param voters the members that count toward a quorum
  * @param learners the members that receive all entries but do not vote (Raft dissertation, 4.2.1)
- * @param retired the IDs of removed replicas, which are never reused (R37)
+ * @param retiredIds the IDs of removed replicas, which are never reused (R37)
  * @param flush the flush mode of all replicas, which defines when an entry counts as durable (D3)
  */
 public record Membership(
-        UUID groupUuid, List<RaftMember> voters, List<RaftMember> learners, List<ReplicaId> retired, FlushMode flush) {
+        UUID groupUuid,
+        List<RaftMember> voters,
+        List<RaftMember> learners,
+        List<ReplicaId> retiredIds,
+        FlushMode flush) {
 
     /** The maximum size of an encoded membership, which must fit into the header of a log segment file. */
     public static final int ENCODED_BYTES_MAX = 3_584;
@@ -44,17 +48,17 @@ public record Membership(
         voters = voters.stream().sorted(Comparator.comparing(RaftMember::id)).toList();
         learners =
                 learners.stream().sorted(Comparator.comparing(RaftMember::id)).toList();
-        retired = retired.stream().sorted().distinct().toList();
+        retiredIds = retiredIds.stream().sorted().distinct().toList();
         if (voters.isEmpty()) {
             throw new IllegalArgumentException("a group needs at least one voter");
         }
-        Set<ReplicaId> ids = new HashSet<>(retired);
+        Set<ReplicaId> ids = new HashSet<>(retiredIds);
         int sizeBytes = FIXED_BYTES;
         for (List<RaftMember> members : List.of(voters, learners)) {
             for (RaftMember member : members) {
                 if (!ids.add(member.id())) {
                     throw new IllegalArgumentException("replica id " + member.id() + " twice in voters " + voters
-                            + ", learners " + learners + ", retired " + retired);
+                            + ", learners " + learners + ", retired " + retiredIds);
                 }
                 sizeBytes += MEMBER_BYTES + utf8(member.peerAddress()).length + utf8(member.services()).length;
             }
@@ -76,7 +80,7 @@ public record Membership(
     }
 
     public Membership withFlush(FlushMode newFlush) {
-        return new Membership(groupUuid, voters, learners, retired, newFlush);
+        return new Membership(groupUuid, voters, learners, retiredIds, newFlush);
     }
 
     public boolean isAsync() {
@@ -112,24 +116,24 @@ public record Membership(
      * Returns whether this replica ID belongs to a member with a different data directory. Each data directory is
      * identified by its store UUID.
      */
-    public boolean hasOtherStore(ReplicaId id, UUID storeUuid) {
-        return member(id).filter(m -> !m.isStore(storeUuid)).isPresent();
+    public boolean hasStoreMismatch(ReplicaId id, UUID storeUuid) {
+        return member(id).filter(m -> !m.hasStoreUuid(storeUuid)).isPresent();
     }
 
     public boolean isRetired(ReplicaId id) {
-        return retired.contains(id);
+        return retiredIds.contains(id);
     }
 
     public Membership withLearner(RaftMember learner) {
         List<RaftMember> more = new ArrayList<>(learners);
         more.add(learner);
-        return new Membership(groupUuid, voters, more, retired, flush);
+        return new Membership(groupUuid, voters, more, retiredIds, flush);
     }
 
     public Membership withPromoted(ReplicaId id) {
         List<RaftMember> more = new ArrayList<>(voters);
         more.add(learner(id).orElseThrow());
-        return new Membership(groupUuid, more, without(learners, id), retired, flush);
+        return new Membership(groupUuid, more, without(learners, id), retiredIds, flush);
     }
 
     /**
@@ -137,7 +141,7 @@ public record Membership(
      * reused.
      */
     public Membership without(ReplicaId id) {
-        List<ReplicaId> more = new ArrayList<>(retired);
+        List<ReplicaId> more = new ArrayList<>(retiredIds);
         more.add(id);
         return new Membership(groupUuid, without(voters, id), without(learners, id), more, flush);
     }
@@ -146,7 +150,7 @@ public record Membership(
         UnaryOperator<RaftMember> change = m -> m.id().equals(id) ? m.withPriority(priority) : m;
         List<RaftMember> newVoters = voters.stream().map(change).toList();
         List<RaftMember> newLearners = learners.stream().map(change).toList();
-        return new Membership(groupUuid, newVoters, newLearners, retired, flush);
+        return new Membership(groupUuid, newVoters, newLearners, retiredIds, flush);
     }
 
     private static Optional<RaftMember> find(List<RaftMember> members, ReplicaId id) {
@@ -174,7 +178,7 @@ public record Membership(
                 .putLong(groupUuid.getMostSignificantBits())
                 .putLong(groupUuid.getLeastSignificantBits());
         BitSet bits = new BitSet();
-        retired.forEach(id -> bits.set(id.value()));
+        retiredIds.forEach(id -> bits.set(id.value()));
         out.put(bits.toByteArray()).position(1 + 16 + RETIRED_BYTES);
         out.putShort((short) voters.size()).putShort((short) learners.size());
         voters.forEach(member -> encode(member, out));

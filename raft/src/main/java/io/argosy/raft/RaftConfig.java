@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * @param self the ID of this replica
  * @param peers the peer address of each replica, including this one, as reachable from this replica. A fault proxy or a
  *     changed address is configured here, never in the replicated state (D5)
- * @param listen the address on which this replica listens for its peers
+ * @param listenAddress the address on which this replica listens for its peers
  * @param dataDir the data directory, which no other replica may use
  * @param timing the election and heartbeat timing
  * @param limits the memory and batch limits
@@ -24,7 +24,7 @@ public record RaftConfig(
         String groupName,
         ReplicaId self,
         Map<ReplicaId, InetSocketAddress> peers,
-        InetSocketAddress listen,
+        InetSocketAddress listenAddress,
         Path dataDir,
         ElectionTiming timing,
         ReplicationLimits limits,

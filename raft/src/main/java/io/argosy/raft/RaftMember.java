@@ -30,7 +30,7 @@ public record RaftMember(ReplicaId id, UUID storeUuid, String peerAddress, Strin
         this(id, storeUuid, "", "", PRIORITY_DEFAULT);
     }
 
-    public boolean isStore(UUID uuid) {
+    public boolean hasStoreUuid(UUID uuid) {
         return storeUuid.equals(uuid);
     }
 

@@ -98,7 +98,7 @@ public interface RaftNode extends AutoCloseable {
         CompletableFuture<RaftAdminResult> setPriority(ReplicaId id, int priority);
 
         /** Changes the flush mode of all replicas (D3). */
-        CompletableFuture<RaftAdminResult> changeFlush(RaftConfig.FlushMode flush);
+        CompletableFuture<RaftAdminResult> changeFlushMode(RaftConfig.FlushMode flush);
 
         /**
          * Transfers leadership to another voter.
@@ -133,7 +133,7 @@ public interface RaftNode extends AutoCloseable {
          * Returns the entry if it is in the in-memory cache of the newest entries. May be called from any thread and
          * does no disk I/O.
          */
-        Optional<LogEntry> cached(long index);
+        Optional<LogEntry> cachedEntry(long index);
 
         /**
          * Reads consecutive entries on a background thread pool: at least one entry, and otherwise up to

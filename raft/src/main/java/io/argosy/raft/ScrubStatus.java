@@ -10,22 +10,22 @@ import java.util.List;
  * @param completedPasses the number of completed passes
  * @param doneBytes the bytes verified in the current or last pass
  * @param totalBytes the total bytes of that pass
- * @param corrupt the number of corrupt locations found by the scrubber or by other reads
- * @param repaired the number of those locations that were repaired
- * @param open descriptions of the unrepaired corruption, for operators
+ * @param corruptCount the number of corrupt locations found by the scrubber or by other reads
+ * @param repairedCount the number of those locations that were repaired
+ * @param openIssues descriptions of the unrepaired corruption, for operators
  */
 public record ScrubStatus(
         boolean running,
         long completedPasses,
         long doneBytes,
         long totalBytes,
-        long corrupt,
-        long repaired,
-        List<String> open) {
+        long corruptCount,
+        long repairedCount,
+        List<String> openIssues) {
 
     public static final ScrubStatus NONE = new ScrubStatus(false, 0, 0, 0, 0, 0, List.of());
 
     public ScrubStatus {
-        open = List.copyOf(open);
+        openIssues = List.copyOf(openIssues);
     }
 }

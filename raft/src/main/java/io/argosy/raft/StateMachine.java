@@ -65,7 +65,7 @@ public interface StateMachine {
      * that index fetches the missing entries from its peers (D2). By default, no entry before a snapshot is needed. May
      * be called from any thread.
      */
-    default long neededFromIndex() {
+    default long firstNeededIndex() {
         return Long.MAX_VALUE;
     }
 

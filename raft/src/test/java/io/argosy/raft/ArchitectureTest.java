@@ -22,7 +22,7 @@ class ArchitectureTest {
             .importPackages("io.argosy.raft");
 
     @Test
-    void coreKnowsNeitherStorageNorTransportNorNode() {
+    void coreDoesNotDependOnStorageTransportOrNode() {
         noClasses()
                 .that()
                 .resideInAPackage("..raft.core..")
@@ -54,7 +54,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void storageAndTransportDoNotKnowEachOtherNorTheNode() {
+    void storageAndTransportDependNeitherOnEachOtherNorOnNode() {
         noClasses()
                 .that()
                 .resideInAPackage("..raft.storage..")
@@ -72,7 +72,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheTransportSeesGeneratedMessages() {
+    void onlyTheTransportUsesGeneratedMessages() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("..raft.transport..")
@@ -83,7 +83,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void nothingHereKnowsBrokersOrRocksDb() {
+    void raftModuleDoesNotDependOnBrokerOrRocksDb() {
         noClasses()
                 .should()
                 .dependOnClassesThat()

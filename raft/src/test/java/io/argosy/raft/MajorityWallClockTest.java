@@ -24,7 +24,7 @@ class MajorityWallClockTest {
     private MajorityWallClock clock = newClock();
 
     /** How far the clocks of the others that answer are ahead. */
-    private final Map<Integer, Long> others = new HashMap<>();
+    private final Map<Integer, Long> skewMillisByPeer = new HashMap<>();
 
     private MajorityWallClock newClock() {
         return new MajorityWallClock(() -> Instant.ofEpochMilli(now + localSkewMillis), () -> nanos);
@@ -35,18 +35,18 @@ class MajorityWallClockTest {
         for (long left = millis; left > 0; left -= 1_000) {
             now += Math.min(left, 1_000);
             nanos += TimeUnit.MILLISECONDS.toNanos(Math.min(left, 1_000));
-            clock.compare();
+            clock.compareWithPeers();
             samplePeers();
         }
     }
 
     private void samplePeers() {
-        others.forEach((id, ahead) -> clock.recordSample(new ReplicaId(id), now + ahead, nanos, nanos));
+        skewMillisByPeer.forEach((id, ahead) -> clock.recordSample(new ReplicaId(id), now + ahead, nanos, nanos));
     }
 
     @Test
     void advancedTimeAppliesImmediatelyWithoutSkew() {
-        others.putAll(Map.of(2, 0L, 3, 0L));
+        skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));
 
         clock.advance(Duration.ofMillis(DAY));
         assertThat(clock.millis()).isEqualTo(now + DAY);
@@ -54,7 +54,7 @@ class MajorityWallClockTest {
 
         assertThat(clock.millis()).isEqualTo(now + DAY);
         assertThat(clock.localMillis()).isEqualTo(now);
-        assertThat(clock.skew().isWrong()).isFalse();
+        assertThat(clock.skew().isSkewed()).isFalse();
     }
 
     @Test
@@ -78,12 +78,12 @@ class MajorityWallClockTest {
         assertThat(clock.millis()).isEqualTo(now + HOUR);
         advanceTime(5);
         assertThat(clock.millis()).isEqualTo(now + HOUR);
-        assertThat(clock.isWrong()).isFalse();
+        assertThat(clock.isSkewed()).isFalse();
     }
 
     @Test
-    void smallCorrectionsAreFollowedAtOnce() {
-        others.putAll(Map.of(2, 0L, 3, 0L));
+    void smallClockCorrectionsApplyImmediately() {
+        skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));
         for (int i = 0; i < 10; i++) {
             advanceTime(1_000);
             localSkewMillis -= 400;
@@ -93,7 +93,7 @@ class MajorityWallClockTest {
 
     @Test
     void wrongLocalClockIsOutvoted() {
-        others.putAll(Map.of(2, 0L, 3, 20L));
+        skewMillisByPeer.putAll(Map.of(2, 0L, 3, 20L));
         for (long ahead : new long[] {DAY, -DAY, HOUR, 6_000}) {
             advanceTime(2_000);
             localSkewMillis = ahead;
@@ -101,21 +101,21 @@ class MajorityWallClockTest {
                 assertThat(clock.millis()).isBetween(now, now + 20);
                 advanceTime(60_000);
             }
-            assertThat(clock.isWrong()).isTrue();
+            assertThat(clock.isSkewed()).isTrue();
             assertThat(clock.skew().aheadMillis()).isBetween(ahead - 20, ahead);
             localSkewMillis = 0;
             advanceTime(1_000);
             assertThat(clock.millis()).isEqualTo(now);
-            assertThat(clock.isWrong()).isFalse();
+            assertThat(clock.isSkewed()).isFalse();
         }
     }
 
     @Test
     void wrongPeerClockIsOutvoted() {
-        others.putAll(Map.of(2, DAY, 3, -3L));
+        skewMillisByPeer.putAll(Map.of(2, DAY, 3, -3L));
         advanceTime(120_000);
         assertThat(clock.millis()).isEqualTo(now);
-        assertThat(clock.skew().isWrong()).isFalse();
+        assertThat(clock.skew().isSkewed()).isFalse();
     }
 
     /** The machine was off, and its clock ran down; the first answers come before it can lead. */
@@ -123,10 +123,10 @@ class MajorityWallClockTest {
     void clockThatIsWrongAtStartupIsIgnored() {
         localSkewMillis = DAY;
         clock = newClock();
-        others.putAll(Map.of(2, 0L, 3, 0L));
+        skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));
         samplePeers();
         assertThat(clock.millis()).isEqualTo(now);
-        assertThat(clock.isWrong()).isTrue();
+        assertThat(clock.isSkewed()).isTrue();
     }
 
     /**
@@ -135,26 +135,26 @@ class MajorityWallClockTest {
      */
     @Test
     void timeAdvancesWithTwoReplicasLeft() {
-        others.putAll(Map.of(2, 0L, 3, 0L));
+        skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));
         advanceTime(1_000);
         localSkewMillis = DAY;
         advanceTime(10_000);
-        others.remove(3);
+        skewMillisByPeer.remove(3);
         advanceTime(120_000);
         assertThat(clock.millis()).isEqualTo(now);
         assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(DAY, 2));
-        assertThat(clock.isWrong()).isFalse();
+        assertThat(clock.isSkewed()).isFalse();
 
         localSkewMillis = 0;
-        others.put(2, DAY);
+        skewMillisByPeer.put(2, DAY);
         advanceTime(120_000);
         assertThat(clock.millis()).isEqualTo(now);
         assertThat(clock.skew()).isEqualTo(new MajorityWallClock.ClockSkew(-DAY, 2));
 
-        others.clear();
+        skewMillisByPeer.clear();
         advanceTime(120_000);
         assertThat(clock.millis()).isEqualTo(now);
-        assertThat(clock.skew().isWrong()).isFalse();
+        assertThat(clock.skew().isSkewed()).isFalse();
     }
 
     /** The log remembers when the group was last at work. */
@@ -164,10 +164,10 @@ class MajorityWallClockTest {
             localSkewMillis = ahead;
             clock = newClock();
             clock.recordPastTime(now - HOUR);
-            others.put(2, 0L);
+            skewMillisByPeer.put(2, 0L);
             advanceTime(60_000);
             assertThat(clock.millis()).isEqualTo(now);
-            assertThat(clock.skew().isWrong()).isTrue();
+            assertThat(clock.skew().isSkewed()).isTrue();
         }
     }
 
@@ -177,15 +177,15 @@ class MajorityWallClockTest {
         clock = newClock();
         clock.recordPastTime(now - HOUR);
         advanceTime(10 * HOUR);
-        others.put(2, -HOUR);
+        skewMillisByPeer.put(2, -HOUR);
         advanceTime(60_000);
         assertThat(clock.millis()).isEqualTo(now);
     }
 
     /** The steady clock stands still while a machine is suspended, the time of day does not. */
     @Test
-    void afterAllWereSuspendedTheGroupFollowsItsClocksAtOnce() {
-        others.putAll(Map.of(2, 0L, 3, 0L));
+    void clockJumpAppliesImmediatelyAfterAllReplicasWereSuspended() {
+        skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));
         advanceTime(1_000);
         now += 8 * HOUR;
         advanceTime(1_000);
@@ -200,12 +200,12 @@ class MajorityWallClockTest {
 
     @Test
     void clockAtTheSkewLimitCausesNoOscillation() {
-        others.putAll(Map.of(2, 0L, 3, 0L));
-        localSkewMillis = MajorityWallClock.WRONG_MILLIS + 1;
+        skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));
+        localSkewMillis = MajorityWallClock.SKEW_MILLIS_MAX + 1;
         advanceTime(31_000);
         long before = clock.millis() - now;
         for (int i = 0; i < 20; i++) {
-            localSkewMillis = MajorityWallClock.WRONG_MILLIS + (i % 2 == 0 ? -300 : 300);
+            localSkewMillis = MajorityWallClock.SKEW_MILLIS_MAX + (i % 2 == 0 ? -300 : 300);
             advanceTime(1_000);
             assertThat(clock.millis() - now).isEqualTo(before);
         }

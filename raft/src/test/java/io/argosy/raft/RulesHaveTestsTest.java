@@ -15,26 +15,26 @@ import org.junit.jupiter.api.Test;
 /** The rules of docs/internals/raft-rules.md and the tags of tests, here and in the broker. */
 class RulesHaveTestsTest {
 
-    private static final Pattern ROW = Pattern.compile("^\\| (R\\d+) \\|", Pattern.MULTILINE);
+    private static final Pattern RULE_ROW = Pattern.compile("^\\| (R\\d+) \\|", Pattern.MULTILINE);
     private static final Pattern TAG = Pattern.compile("@Tag\\(\"(R\\d+)\"\\)");
 
     @Test
-    void eachRuleHasATestAndEachTagARule() throws IOException {
+    void everyRuleHasATaggedTestAndEveryTagNamesARule() throws IOException {
         Set<String> tagged = new TreeSet<>();
         for (String module : List.of("raft", "broker")) {
             try (Stream<Path> files = Files.walk(Path.of("..", module, "src/test/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    tagged.addAll(numbers(TAG, file));
+                    tagged.addAll(ruleNumbers(TAG, file));
                 }
             }
         }
 
-        assertThat(numbers(ROW, Path.of("../docs/internals/raft-rules.md")))
+        assertThat(ruleNumbers(RULE_ROW, Path.of("../docs/internals/raft-rules.md")))
                 .isNotEmpty()
                 .hasSameElementsAs(tagged);
     }
 
-    private static List<String> numbers(Pattern pattern, Path file) throws IOException {
+    private static List<String> ruleNumbers(Pattern pattern, Path file) throws IOException {
         return pattern.matcher(Files.readString(file))
                 .results()
                 .map(found -> found.group(1))

@@ -26,7 +26,7 @@ public record CallContext(
      * Returns whether this request and {@code other} come from the same caller. Compares all fields except the deadline
      * and the time already waited.
      */
-    public boolean hasCallerOf(CallContext other) {
+    public boolean hasSameCaller(CallContext other) {
         return clientId.equals(other.clientId)
                 && identity.equals(other.identity)
                 && address.equals(other.address)
@@ -36,7 +36,7 @@ public record CallContext(
                 && userAgent.equals(other.userAgent);
     }
 
-    public CallContext afterWaiting(long nanos) {
+    public CallContext withWaitTime(long nanos) {
         return new CallContext(
                 clientId, identity, address, language, clientVersion, namespace, userAgent, deadlineNanos, nanos);
     }

@@ -12,10 +12,10 @@ public interface ConsumerOffsetApi {
     void commit(CallContext context, GroupQueue queue, long offset, Completion<EmptyResult> completion);
 
     /** Returns the offset at which the consumer group continues. Rejects with {@code OFFSET_NOT_FOUND} if it has none. */
-    void committed(CallContext context, GroupQueue queue, Completion<Long> completion);
+    void fetchCommitted(CallContext context, GroupQueue queue, Completion<Long> completion);
 
     /** Looks up the offset of the queue's beginning, of its end, or of a timestamp. */
-    void find(CallContext context, OffsetQuery query, Completion<Long> completion);
+    void findOffset(CallContext context, OffsetQuery query, Completion<Long> completion);
 
     /**
      * The consumer group and queue whose offset is committed or looked up.

@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 public interface DeadLetterWriteApi {
 
     /** Stores a copy of a message in the dead-letter queue of a consumer group. */
-    void copy(CallContext context, CopyRequest request, Completion<EmptyResult> completion);
+    void copyToDlq(CallContext context, CopyRequest request, Completion<EmptyResult> completion);
 
     /**
      * A request to copy a message to the dead-letter queue after its last delivery attempt has failed.
@@ -18,7 +18,7 @@ public interface DeadLetterWriteApi {
      * @param source the topic that the message was read from or sent to, paired with the ID of the message's queue in
      *     its original topic
      * @param offset the message's offset in its original topic; 0 if it is unknown
-     * @param namedOrigin the original topic according to the properties of a retried message; it is only shown to
+     * @param claimedOriginTopic the original topic according to the properties of a retried message; it is only shown to
      *     operators, and nothing is written to that topic
      * @param message the message in its stored format
      * @param senderId a deduplication ID, which only retries of this request share
@@ -27,7 +27,7 @@ public interface DeadLetterWriteApi {
             String group,
             QueueName source,
             long offset,
-            String namedOrigin,
+            String claimedOriginTopic,
             ByteBuffer message,
             int attempts,
             String reason,

@@ -40,10 +40,10 @@ public interface Publisher {
      * The outcome of a send.
      *
      * @param messages the results in the order of the request
-     * @param groupQueues the number of queues over which the topic spreads message groups (ordering keys). A producer
+     * @param fifoQueueCount the number of queues over which the topic spreads message groups (ordering keys). A producer
      *     needs this number to batch ordered messages by queue. It is 0 if the topic does not accept such batches.
      */
-    record SendResult(List<MessageResult> messages, int groupQueues) {}
+    record SendResult(List<MessageResult> messages, int fifoQueueCount) {}
 
     /**
      * The outcome of publishing one message.

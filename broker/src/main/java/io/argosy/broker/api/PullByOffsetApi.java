@@ -43,7 +43,7 @@ public interface PullByOffsetApi {
             String group,
             QueueName queue,
             long offset,
-            RawFilterExpression selector,
+            RawFilterExpression filter,
             int messagesMax,
             Duration waitMax,
             PullMode mode) {}

@@ -21,7 +21,7 @@ import java.util.Optional;
 public record RecallHandle(String brokerGroup, int topicId, long dueMillis, long ticket, String messageId) {
 
     /** The explanation for a client whose message is missing because its broker group was restored from a backup. */
-    public static final String NOT_RESTORED =
+    public static final String NOT_RESTORED_TEXT =
             "the broker group was restored from a backup to a time before the message was sent";
 
     public RecallHandle(

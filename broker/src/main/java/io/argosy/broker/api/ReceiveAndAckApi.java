@@ -25,7 +25,8 @@ public interface ReceiveAndAckApi {
      * Extends the leases of received messages, so that they are not redelivered while the consumer is still processing
      * them. The result has the list positions of the receipt handles whose lease has already ended.
      */
-    void renew(CallContext context, GroupTopic source, List<String> receiptHandles, Completion<BitSet> completion);
+    void renewLeases(
+            CallContext context, GroupTopic source, List<String> receiptHandles, Completion<BitSet> completion);
 
     /**
      * Changes when a received but unacknowledged message becomes available for redelivery. A push consumer uses this as
@@ -55,7 +56,7 @@ public interface ReceiveAndAckApi {
          */
         PUSH,
         /**
-         * The message is hidden from other consumers as long as the client keeps calling {@link #renew}. Behaves like
+         * The message is hidden from other consumers as long as the client keeps calling {@link #renewLeases}. Behaves like
          * {@link #PUSH} if the cluster's feature level does not support renewal yet.
          */
         RENEWABLE
@@ -73,7 +74,7 @@ public interface ReceiveAndAckApi {
      */
     record ReceiveRequest(
             GroupTopic source,
-            RawFilterExpression selector,
+            RawFilterExpression filter,
             int messagesMax,
             Duration waitMax,
             LeaseMode mode,

@@ -7,5 +7,5 @@ package io.argosy.broker.api;
 public interface TopicCreator {
 
     /** Creates the topic unless it exists. An existing topic with another queue count is an error. Safe to retry. */
-    void ensure(CallContext context, String topic, int queueCount, Completion<EmptyResult> completion);
+    void createIfAbsent(CallContext context, String topic, int queueCount, Completion<EmptyResult> completion);
 }

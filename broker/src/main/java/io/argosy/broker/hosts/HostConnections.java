@@ -31,7 +31,7 @@ final class HostConnections {
      * Returns a short description of why a request failed. Repeated failures with the same cause get the same text, so
      * that the caller can avoid logging them again.
      */
-    static String describe(Throwable failure) {
+    static String describeFailure(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof UnknownHostException) {
                 return "the host name cannot be resolved";

@@ -23,12 +23,12 @@ public record HostEntry(String host, OptionalInt clientPort) {
      * If a host is configured as {@code HOST:PORT}, that port is its client port. Adding these offsets gives its peer,
      * admin and metrics ports.
      */
-    public static final int PEER_OFFSET = 1;
+    public static final int PEER_PORT_OFFSET = 1;
 
-    public static final int ADMIN_OFFSET = 2;
-    public static final int OPS_OFFSET = 3;
+    public static final int ADMIN_PORT_OFFSET = 2;
+    public static final int OPS_PORT_OFFSET = 3;
 
-    private static final int CLIENT_PORT_MAX = 65_535 - OPS_OFFSET;
+    private static final int CLIENT_PORT_MAX = 65_535 - OPS_PORT_OFFSET;
     private static final Pattern HOST =
             Pattern.compile("[a-zA-Z0-9_][a-zA-Z0-9_.-]{0,252}|[0-9a-fA-F.]*:[0-9a-fA-F.]*:[0-9a-fA-F.:]*");
     private static final Pattern WILDCARD = Pattern.compile("0\\.0\\.0\\.0|[0:]*:[0:]*");
@@ -71,8 +71,9 @@ public record HostEntry(String host, OptionalInt clientPort) {
     }
 
     private static List<HostEntry> parseAll(String text) {
-        List<HostEntry> all =
-                ConfigValueType.parts(text).stream().map(HostEntry::parse).toList();
+        List<HostEntry> all = ConfigValueType.splitOnCommas(text).stream()
+                .map(HostEntry::parse)
+                .toList();
         if (all.size() > HostList.SLOTS_MAX) {
             throw new IllegalArgumentException(all.size() + " hosts are too many for one broker group");
         }

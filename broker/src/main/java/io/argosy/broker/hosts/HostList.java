@@ -23,7 +23,7 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
     public static final int SLOTS_MAX = 9;
 
     /** The amount by which a host's replica ID grows each time that its data directory is replaced. */
-    static final int ID_STEP = 10;
+    static final int REPLICA_ID_STEP = 10;
 
     /**
      * The length of the period in which hosts without data may bootstrap their Raft group automatically. The period
@@ -49,11 +49,11 @@ public record HostList(List<ReplicaAddresses> addresses, int ownSlot, Optional<I
      * it.
      */
     public static int slotOf(int replicaId) {
-        return replicaId % ID_STEP;
+        return replicaId % REPLICA_ID_STEP;
     }
 
     /** Returns the addresses of the host at a position in the list, counted from 1; empty if there is no such host. */
-    public Optional<ReplicaAddresses> atSlot(int slot) {
+    public Optional<ReplicaAddresses> addressesAt(int slot) {
         return slot >= 1 && slot <= addresses.size() ? Optional.of(addresses.get(slot - 1)) : Optional.empty();
     }
 

@@ -143,9 +143,9 @@ public final class MembershipAgent implements AutoCloseable {
                 try {
                     pause = perform(plan());
                 } catch (ExecutionException e) {
-                    pause = retryAfter(HostConnections.describe(e), e);
+                    pause = onStepFailed(HostConnections.describeFailure(e), e);
                 } catch (IOException | TimeoutException | RuntimeException e) {
-                    pause = retryAfter(e.toString(), e);
+                    pause = onStepFailed(e.toString(), e);
                 }
             }
         } catch (InterruptedException e) {
@@ -155,7 +155,7 @@ public final class MembershipAgent implements AutoCloseable {
         }
     }
 
-    private Duration retryAfter(String cause, Exception failure) {
+    private Duration onStepFailed(String cause, Exception failure) {
         log.debug("a membership step failed", failure);
         report("cannot join or create the broker group yet, retrying: " + cause, true);
         return RETRY_INTERVAL;
@@ -174,7 +174,7 @@ public final class MembershipAgent implements AutoCloseable {
                 requests.put(
                         slot,
                         connections.call(
-                                hosts.atSlot(slot).orElseThrow().admin(),
+                                hosts.addressesAt(slot).orElseThrow().admin(),
                                 AdminGrpc.getDescribeReplicaMethod(),
                                 DescribeReplicaRequest.getDefaultInstance(),
                                 STATUS_TIMEOUT));
@@ -190,16 +190,16 @@ public final class MembershipAgent implements AutoCloseable {
                                 problem -> failures.put(request.getKey(), problem),
                                 () -> reports.put(request.getKey(), ReplicaReport.of(response)));
             } catch (ExecutionException e) {
-                failures.put(request.getKey(), HostConnections.describe(e));
+                failures.put(request.getKey(), HostConnections.describeFailure(e));
             }
         }
         // Read this replica's own status last, so that it is at least as recent as what the other hosts report about
         // this replica.
         reports.put(hosts.ownSlot(), ReplicaReport.of(config.group(), raft.status()));
-        History history = history(reports);
+        History history = groupHistory(reports);
         return new MembershipPlanner(
                         hosts, config.secretFile().toAbsolutePath(), reports, failures, history, clock.instant())
-                .next();
+                .nextStep();
     }
 
     private boolean isAloneInSlot(RaftStatus status) {
@@ -213,7 +213,7 @@ public final class MembershipAgent implements AutoCloseable {
      * Determines whether this replica's Raft group has ever existed, according to the other hosts and the name servers.
      * If so, records that on disk, because name servers forget a Raft group that stays offline.
      */
-    private History history(Map<Integer, ReplicaReport> reports) throws IOException, InterruptedException {
+    private History groupHistory(Map<Integer, ReplicaReport> reports) throws IOException, InterruptedException {
         if (idFile.exists()) {
             return History.EXISTED;
         }
@@ -290,7 +290,7 @@ public final class MembershipAgent implements AutoCloseable {
             idChanged.complete(null);
             return Duration.ZERO;
         } else if (step instanceof MembershipStep.Join join) {
-            return requestChange(join.leaderSlot(), "add replica " + self + " as a learner", addRequest());
+            return requestChange(join.leaderSlot(), "add replica " + self + " as a learner", addLearnerRequest());
         } else if (step instanceof MembershipStep.Remove remove) {
             return requestChange(
                     remove.leaderSlot(),
@@ -305,7 +305,7 @@ public final class MembershipAgent implements AutoCloseable {
         throw new AssertionError(step);
     }
 
-    private ChangeMembershipRequest.Builder addRequest() {
+    private ChangeMembershipRequest.Builder addLearnerRequest() {
         ReplicaAddresses own = hosts.ownAddresses();
         return ChangeMembershipRequest.newBuilder()
                 .setAddLearner(AddLearner.newBuilder()
@@ -319,7 +319,7 @@ public final class MembershipAgent implements AutoCloseable {
             throws InterruptedException, ExecutionException {
         AdminStatus status = connections
                 .call(
-                        hosts.atSlot(leaderSlot).orElseThrow().admin(),
+                        hosts.addressesAt(leaderSlot).orElseThrow().admin(),
                         AdminGrpc.getChangeMembershipMethod(),
                         request.build(),
                         CHANGE_TIMEOUT)

@@ -65,7 +65,7 @@ record MembershipPlanner(
         }
     }
 
-    MembershipStep next() {
+    MembershipStep nextStep() {
         Optional<String> misconfiguration = misconfiguration();
         if (misconfiguration.isPresent()) {
             return new Blocked(misconfiguration.get());
@@ -73,7 +73,7 @@ record MembershipPlanner(
         SortedMap<Integer, GroupView> views = new TreeMap<>();
         reports.forEach((slot, report) -> report.group().ifPresent(view -> views.put(slot, view)));
         if (views.isEmpty()) {
-            return withoutGroup();
+            return planWithoutGroup();
         }
         if (views.values().stream().map(GroupView::uuid).distinct().count() > 1) {
             return new Blocked("the hosts belong to different broker groups of the same name: "
@@ -86,8 +86,8 @@ record MembershipPlanner(
         return views.entrySet().stream()
                 .filter(view -> view.getValue().leading())
                 .max(Comparator.comparingLong(view -> view.getValue().term()))
-                .map(leader -> withLeader(leader.getKey(), leader.getValue()))
-                .orElseGet(() -> withoutLeader(views));
+                .map(leader -> planWithLeader(leader.getKey(), leader.getValue()))
+                .orElseGet(() -> planWithoutLeader(views));
     }
 
     /**
@@ -110,7 +110,7 @@ record MembershipPlanner(
         return Optional.empty();
     }
 
-    private MembershipStep withoutGroup() {
+    private MembershipStep planWithoutGroup() {
         if (!failures.isEmpty()) {
             return new Wait("the data directory is empty; waiting for " + missingHosts());
         }
@@ -147,10 +147,10 @@ record MembershipPlanner(
                 + admin(BOOTSTRAPPING_SLOT) + " --secret-file " + ShellQuoting.quote(secretFile.toString()));
     }
 
-    private MembershipStep withoutLeader(SortedMap<Integer, GroupView> views) {
+    private MembershipStep planWithoutLeader(SortedMap<Integer, GroupView> views) {
         if (ownReport()
                 .group()
-                .flatMap(view -> view.memberWith(ownReport().store()))
+                .flatMap(view -> view.memberByStore(ownReport().store()))
                 .filter(Member::voter)
                 .isPresent()) {
             return new MembershipStep.None();
@@ -159,7 +159,7 @@ record MembershipPlanner(
         // replica's vote.
         for (Map.Entry<Integer, GroupView> view : views.entrySet()) {
             if (ownReport().group().isEmpty()
-                    && view.getValue().memberWith(ownReport().store()).isPresent()) {
+                    && view.getValue().memberByStore(ownReport().store()).isPresent()) {
                 return new MembershipStep.FinishBootstrap(view.getKey());
             }
         }
@@ -182,10 +182,10 @@ record MembershipPlanner(
                 + " If the disks of a majority are lost, run 'argosy raft recover'");
     }
 
-    private MembershipStep withLeader(int leaderSlot, GroupView leader) {
-        Optional<Member> member = leader.memberWith(ownReport().store());
+    private MembershipStep planWithLeader(int leaderSlot, GroupView leader) {
+        Optional<Member> member = leader.memberByStore(ownReport().store());
         if (member.isEmpty()) {
-            return asNonMember(leaderSlot, leader);
+            return planAsNonMember(leaderSlot, leader);
         }
         if (member.get().id() != ownReport().id()) {
             return HostList.slotOf(member.get().id()) == hosts.ownSlot()
@@ -196,19 +196,19 @@ record MembershipPlanner(
         }
         return ownReport().group().isEmpty()
                 ? new MembershipStep.FinishBootstrap(leaderSlot)
-                : asMember(leaderSlot, leader, member.get());
+                : planAsMember(leaderSlot, leader, member.get());
     }
 
-    private MembershipStep asNonMember(int leaderSlot, GroupView leader) {
-        int unusedId = Stream.concat(leader.members().stream().map(Member::id), leader.retired().stream())
+    private MembershipStep planAsNonMember(int leaderSlot, GroupView leader) {
+        int unusedId = Stream.concat(leader.members().stream().map(Member::id), leader.retiredIds().stream())
                 .filter(id -> HostList.slotOf(id) == hosts.ownSlot())
                 .max(Comparator.naturalOrder())
-                .map(id -> id + HostList.ID_STEP)
+                .map(id -> id + HostList.REPLICA_ID_STEP)
                 .orElse(hosts.ownSlot());
         if (ownReport().id() >= unusedId) {
             return unlessSlotIsInUse(leader, new MembershipStep.Join(leaderSlot));
         }
-        if (!ownReport().isUnused()) {
+        if (!ownReport().wasNeverMember()) {
             return new Blocked("replica " + ownReport().id() + " was removed from the broker group or replaced, and its"
                     + " data is no longer used. Stop this broker, or empty its data directory to join as a new"
                     + " replica");
@@ -224,7 +224,7 @@ record MembershipPlanner(
      * removed before this one becomes a voter. In the other order, a group of three would have four voters, of which
      * one is lost. That group could not commit anything if the new replica failed too.
      */
-    private MembershipStep asMember(int leaderSlot, GroupView leader, Member self) {
+    private MembershipStep planAsMember(int leaderSlot, GroupView leader, Member self) {
         if (!self.voter() && !self.caughtUp()) {
             return new Wait("replica " + self.id() + " is a learner and is copying the log");
         }
@@ -246,7 +246,7 @@ record MembershipPlanner(
      * and its old host list.
      */
     private MembershipStep unlessSlotIsInUse(GroupView leader, MembershipStep step) {
-        return leader.responsive().stream()
+        return leader.responsiveIds().stream()
                 .filter(id -> HostList.slotOf(id) == hosts.ownSlot()
                         && id != ownReport().id())
                 .findFirst()
@@ -260,7 +260,7 @@ record MembershipPlanner(
     }
 
     private HostPort admin(int slot) {
-        return hosts.atSlot(slot).orElseThrow().admin();
+        return hosts.addressesAt(slot).orElseThrow().admin();
     }
 
     private String missingHosts() {

@@ -41,12 +41,12 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
      *
      * @throws IllegalArgumentException with a user-facing message unless exactly one entry matches
      */
-    public static int named(List<HostEntry> hosts, String self) {
+    public static int configuredSlot(List<HostEntry> hosts, String self) {
         List<Integer> slots = SLOT.matcher(self).matches()
                 ? List.of(Integer.parseInt(self))
-                : slots(hosts, entry -> entry.equals(HostEntry.parse(self)));
+                : matchingSlots(hosts, entry -> entry.equals(HostEntry.parse(self)));
         if (slots.isEmpty()) {
-            slots = slots(hosts, entry -> isSameName(entry.host(), self));
+            slots = matchingSlots(hosts, entry -> isSameName(entry.host(), self));
         }
         if (slots.size() != 1 || slots.get(0) > hosts.size()) {
             throw new IllegalArgumentException("'" + self + "' matches " + (slots.size() > 1 ? "several" : "none")
@@ -61,11 +61,11 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
      *
      * @throws IllegalArgumentException with a user-facing message unless exactly one entry matches
      */
-    public int ofThisMachine(List<HostEntry> hosts) {
+    public int detectLocalSlot(List<HostEntry> hosts) {
         Optional<String> name = hostName.get();
-        List<Integer> slots = name.map(own -> slots(hosts, entry -> isSameName(entry.host(), own)))
+        List<Integer> slots = name.map(own -> matchingSlots(hosts, entry -> isSameName(entry.host(), own)))
                 .filter(found -> found.size() == 1)
-                .orElseGet(() -> slots(hosts, entry -> isLocal.test(entry.host())));
+                .orElseGet(() -> matchingSlots(hosts, entry -> isLocal.test(entry.host())));
         if (slots.size() != 1) {
             throw new IllegalArgumentException((slots.isEmpty() ? "none" : "more than one") + " of the hosts " + hosts
                     + " has the name or an address of this machine"
@@ -76,7 +76,7 @@ public record OwnSlotFinder(Supplier<Optional<String>> hostName, Predicate<Strin
         return slots.get(0);
     }
 
-    private static List<Integer> slots(List<HostEntry> hosts, Predicate<HostEntry> matches) {
+    private static List<Integer> matchingSlots(List<HostEntry> hosts, Predicate<HostEntry> matches) {
         return IntStream.rangeClosed(1, hosts.size())
                 .filter(slot -> matches.test(hosts.get(slot - 1)))
                 .boxed()

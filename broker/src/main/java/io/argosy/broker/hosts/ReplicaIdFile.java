@@ -44,7 +44,7 @@ public record ReplicaIdFile(Disk disk, Path dataDirectory) {
             String text = StandardCharsets.US_ASCII.decode(bytes.flip()).toString();
             int id = new ReplicaId(Integer.parseInt(text.strip())).value();
             if (HostList.slotOf(id) != slot) {
-                throw belongsTo(id, slot);
+                throw wrongHostError(id, slot);
             }
             return id;
         } catch (IllegalArgumentException e) {
@@ -59,7 +59,7 @@ public record ReplicaIdFile(Disk disk, Path dataDirectory) {
     }
 
     /** Returns the startup error for a data directory whose replica ID is not the one that this process would use. */
-    public ServerStartException belongsTo(int id, int slot) {
+    public ServerStartException wrongHostError(int id, int slot) {
         String owner = "data directory " + dataDirectory + " belongs to replica " + id;
         return new ServerStartException(
                 ExitCode.DATA_FOLDER_REFUSED,

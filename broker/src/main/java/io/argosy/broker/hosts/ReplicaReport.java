@@ -25,8 +25,8 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
      * @param leading whether the reporting replica is the leader
      * @param leader the ID of the leader that the reporting replica knows, or 0
      * @param lastIndex the end of the reporting replica's log
-     * @param retired the IDs of removed replicas
-     * @param responsive the IDs of the other members that respond to the reporting replica, if that is the leader
+     * @param retiredIds the IDs of removed replicas
+     * @param responsiveIds the IDs of the other members that respond to the reporting replica, if that is the leader
      */
     record GroupView(
             UUID uuid,
@@ -35,16 +35,16 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
             long term,
             long lastIndex,
             List<Member> members,
-            List<Integer> retired,
-            List<Integer> responsive) {
+            List<Integer> retiredIds,
+            List<Integer> responsiveIds) {
 
         GroupView {
             members = List.copyOf(members);
-            retired = List.copyOf(retired);
-            responsive = List.copyOf(responsive);
+            retiredIds = List.copyOf(retiredIds);
+            responsiveIds = List.copyOf(responsiveIds);
         }
 
-        Optional<Member> memberWith(UUID store) {
+        Optional<Member> memberByStore(UUID store) {
             return members.stream().filter(member -> member.store.equals(store)).findFirst();
         }
     }
@@ -85,7 +85,7 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
                 status.term(),
                 status.lastIndex(),
                 members,
-                membership.retired().stream().map(ReplicaId::value).toList(),
+                membership.retiredIds().stream().map(ReplicaId::value).toList(),
                 status.peers().stream()
                         .filter(peer -> !peer.unresponsive())
                         .map(peer -> peer.id().value())
@@ -151,8 +151,9 @@ record ReplicaReport(String groupName, int id, UUID store, Optional<GroupView> g
      * change its replica ID. Its log may contain entry 1, because a joining replica receives that entry before it
      * becomes a member.
      */
-    boolean isUnused() {
-        return group.map(view -> view.lastIndex <= 1 && view.memberWith(store).isEmpty())
+    boolean wasNeverMember() {
+        return group.map(
+                        view -> view.lastIndex <= 1 && view.memberByStore(store).isEmpty())
                 .orElse(true);
     }
 }

@@ -39,7 +39,7 @@ final class ConsumeModeTracker {
      * The consumer groups for which the replicated state may say "has connected consumers". They are checked
      * periodically, so that this mark is removed once their consumers are gone.
      */
-    private final Set<String> watched = new HashSet<>();
+    private final Set<String> watchedGroups = new HashSet<>();
 
     ConsumeModeTracker(
             ConsumerMetadataReplicator replicator, Supplier<List<String>> storedGroups, LongSupplier nanoClock) {
@@ -52,7 +52,7 @@ final class ConsumeModeTracker {
      * Returns whether the consumer group's most recent consumer used broadcast mode (every consumer gets every
      * message), even if that consumer has stopped.
      */
-    boolean broadcasts(String group) {
+    boolean isBroadcast(String group) {
         return replicator.get(broadcastKey(group)) != 0;
     }
 
@@ -64,7 +64,7 @@ final class ConsumeModeTracker {
      * Deletes what is recorded about the consumer group: whether it uses broadcast mode, and whether it has connected
      * consumers.
      */
-    void forget(String group) {
+    void removeGroup(String group) {
         replicator.remove(broadcastKey(group));
         replicator.remove(connectedKey(group));
     }
@@ -83,7 +83,7 @@ final class ConsumeModeTracker {
     }
 
     private synchronized void watch(String group) {
-        watched.add(group);
+        watchedGroups.add(group);
     }
 
     /**
@@ -93,14 +93,14 @@ final class ConsumeModeTracker {
      *
      * @param usersByGroup for each consumer group, the user of one of its connected consumers
      */
-    void onlyConnected(Map<String, String> usersByGroup) {
+    void retainConnected(Map<String, String> usersByGroup) {
         usersByGroup.forEach((group, user) -> onConnected(user, group));
         Set<String> left;
         synchronized (this) {
             term();
-            left = new HashSet<>(watched);
+            left = new HashSet<>(watchedGroups);
             left.removeAll(usersByGroup.keySet());
-            watched.removeAll(left);
+            watchedGroups.removeAll(left);
         }
         for (String group : left) {
             if (reconnectTimeLeft(group).isPresent()) {
@@ -118,7 +118,7 @@ final class ConsumeModeTracker {
     Optional<Duration> reconnectTimeLeft(String group) {
         Term now = term();
         long since = replicator.get(connectedKey(group));
-        Duration left = ClientRegistry.GRACE.minusNanos(nanoClock.getAsLong() - now.startNanos);
+        Duration left = ClientRegistry.NEW_LEADER_GRACE.minusNanos(nanoClock.getAsLong() - now.startNanos);
         return since == 0 || since == now.number || left.isNegative() ? Optional.empty() : Optional.of(left);
     }
 
@@ -130,8 +130,8 @@ final class ConsumeModeTracker {
         long number = replicator.term();
         if (number != term.number) {
             term = new Term(number, nanoClock.getAsLong());
-            watched.clear();
-            watched.addAll(storedGroups.get());
+            watchedGroups.clear();
+            watchedGroups.addAll(storedGroups.get());
         }
         return term;
     }

@@ -13,10 +13,10 @@ public interface LeaderExecutors {
     /**
      * Creates a single-threaded event loop, whose tasks can share state without locks. The caller must start the loop.
      */
-    EventLoop loop(String name);
+    EventLoop newEventLoop(String name);
 
     /** Creates a single-threaded scheduler for delayed tasks. */
-    ScheduledTaskThread timer(String name);
+    ScheduledTaskThread newTimer(String name);
 
     /** Returns the small thread pool for tasks that may block on the state store or encode messages. */
     Executor workers();

@@ -95,7 +95,7 @@ public final class LeaderWiring {
      * @param node the Raft node, which need not be running yet
      * @param timers the timers for queue assignments, consumer group membership and queue locks
      * @param responseBudget the limit on memory held by responses, shared by all client reads
-     * @param otherGroups what this broker knows about the other broker groups of the cluster
+     * @param autoCreateGuard what this broker knows about the other broker groups of the cluster
      * @param hold an upper limit on the feature level that this replica advertises
      * @param clockChecked whether this replica's clock has been compared with the other replicas' clocks, so that a
      *     wrong clock would have been detected
@@ -110,11 +110,11 @@ public final class LeaderWiring {
             TopicDefaults topicDefaults,
             Duration groupExpiry,
             RetentionConfig retention,
-            LeaderExecutors loops,
+            LeaderExecutors executors,
             MonotonicScheduler timers,
             ByteBudget responseBudget,
             LeaderMemoryBudget memory,
-            TopicAutoCreateGuard otherGroups,
+            TopicAutoCreateGuard autoCreateGuard,
             FeatureLevelHold hold,
             BackupEnvironment backup,
             InstantSource clock,
@@ -128,11 +128,11 @@ public final class LeaderWiring {
     private final TopicAccessChecker topicAccess;
     private final ConsumeService service;
     private final RemotingGroupCoordinator members;
-    private final ConsumerMetadataReplicator consumerRecorder;
-    private final NoEffectCommandExplainer offsetConsumers;
+    private final ConsumerMetadataReplicator metadataReplicator;
+    private final NoEffectCommandExplainer noEffectExplainer;
     private final TopicBacklogs backlogs;
     private final SpaceReporter space;
-    private final UnreadDeletionMonitor deletedUnread;
+    private final UnreadDeletionMonitor deletionMonitor;
     private final PendingMessageReader pendingMessages;
     private final ReserveAllocator reserves;
     private final LogRetention retention;
@@ -140,13 +140,13 @@ public final class LeaderWiring {
     private final OrphanedMessageCanceler orphans;
     private final Archiver archiver;
     private final FeatureLevelComponents upgrade;
-    private final TransactionResolver transactionEnds;
+    private final TransactionResolver transactionResolver;
     private final PublishTopicResolver topicResolver;
     private final ConsumerGroupExpiry groupExpiry;
-    private final DeletedResourcePurger deletionsDue;
-    private final QueueAssignmentCoordinator sharedQueues;
+    private final DeletedResourcePurger purger;
+    private final QueueAssignmentCoordinator assignmentCoordinator;
     private final MessagingApi api;
-    private volatile Optional<DelayedMessageScheduler> dueMessages = Optional.empty();
+    private volatile Optional<DelayedMessageScheduler> delayScheduler = Optional.empty();
 
     /** @param lifecycle closes the components that this constructor starts */
     public LeaderWiring(Dependencies dependencies, ComponentLifecycle lifecycle) {
@@ -158,15 +158,15 @@ public final class LeaderWiring {
                 dependencies.group, () -> state.backup().current().mode());
         proposer = new CommandProposer(node, state.machine()::result, fence);
         leadership = new LeadershipTracker(dependencies.self);
-        state.machine().onRoleChange(leadership::roleChanged);
+        state.machine().onRoleChange(leadership::onRoleChanged);
         state.machine().onApplied(this::onApplied);
         // Tell Raft to keep every entry that retention has not deleted, because message bodies are stored only in the
         // log.
-        state.machine().readsFrom(() -> state.queues().trimIndex() + 1);
+        state.machine().setOldestNeededIndex(() -> state.queues().trimIndex() + 1);
         clients = new ClientRegistry(
                 dependencies.self.value(),
                 dependencies.nanoClock,
-                dependencies.memory.of(LeaderMemoryBudget.Use.SUBSCRIPTIONS));
+                dependencies.memory.of(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
         topicAccess = new TopicAccessChecker(state.topics(), fence.guard(dependencies.authorizer));
         service = lifecycle.add(
                 "consuming",
@@ -180,7 +180,7 @@ public final class LeaderWiring {
                                 state.progress(),
                                 clients,
                                 dependencies.group,
-                                dependencies.loops.workers(),
+                                dependencies.executors.workers(),
                                 dependencies.responseBudget,
                                 dependencies.memory,
                                 new ConsumeService.RetryFeatures(
@@ -196,39 +196,39 @@ public final class LeaderWiring {
                                 dependencies.topicDefaults.autoCreate().enabled()),
                         state.queues(),
                         new QueueReader(dependencies.log, state.topics(), state.saved()),
-                        dependencies.loops.loop("consume")));
+                        dependencies.executors.newEventLoop("consume")));
         members = new RemotingGroupCoordinator(topicAccess, leadership, dependencies.timers);
-        service.yieldToRemoting(members::reads);
-        service.track(members.registry());
-        consumerRecorder = new ConsumerMetadataReplicator(
+        service.setRemotingReadCheck(members::isConsuming);
+        service.setPullCoordinator(members.registry());
+        metadataReplicator = new ConsumerMetadataReplicator(
                 state.consumers(),
                 proposer,
                 leadership,
                 () -> state.features().isOn(Feature.CONSUMER_RECORDS),
-                dependencies.loops.workers(),
+                dependencies.executors.workers(),
                 clock);
-        service.offsetGuard().replicateWith(consumerRecorder);
-        offsetConsumers = new NoEffectCommandExplainer(
+        service.offsetGuard().setReplicator(metadataReplicator);
+        noEffectExplainer = new NoEffectCommandExplainer(
                 clients,
                 members.registry(),
                 state.progress(),
-                new ConsumeModeTracker(consumerRecorder, state.progress()::groups, dependencies.nanoClock));
-        service.setRemotePlacements(dependencies.otherGroups::placements);
+                new ConsumeModeTracker(metadataReplicator, state.progress()::groups, dependencies.nanoClock));
+        service.setRemotePlacements(dependencies.autoCreateGuard::placements);
         groupExpiry = new ConsumerGroupExpiry(
                 dependencies.groupExpiry,
                 state.progress(),
-                () -> leadership.view().self() && state.features().isOn(Feature.SETTINGS),
+                () -> leadership.view().isLeader() && state.features().isOn(Feature.SETTINGS),
                 clients::clientsOf,
                 group -> {
-                    offsetConsumers.groupDeleted(group);
+                    noEffectExplainer.onGroupDeleted(group);
                     service.deleteGroup(group, deletion -> {});
                 },
                 clock,
                 dependencies.nanoClock);
         backlogs = new TopicBacklogs(state, groupExpiry::isExpired, dependencies.nanoClock);
-        deletionsDue = new DeletedResourcePurger(
-                state, proposer, () -> leadership.view().self() && dependencies.clockChecked.getAsBoolean(), clock);
-        deletedUnread = new UnreadDeletionMonitor(
+        purger = new DeletedResourcePurger(
+                state, proposer, () -> leadership.view().isLeader() && dependencies.clockChecked.getAsBoolean(), clock);
+        deletionMonitor = new UnreadDeletionMonitor(
                 state.progress(), state.topics(), state.queues()::trimCount, dependencies.nanoClock);
         pendingMessages = new PendingMessageReader(state.pending(), dependencies.log);
         reserves = new ReserveAllocator(
@@ -244,13 +244,13 @@ public final class LeaderWiring {
                 state,
                 proposer,
                 reserves,
-                service::expire,
+                service::deadLetterExpiring,
                 new PreTrimCopier(
                         proposer,
                         state,
                         dependencies.log,
                         pendingMessages,
-                        dependencies.loops.workers(),
+                        dependencies.executors.workers(),
                         dependencies.timers,
                         clock),
                 dependencies.retention,
@@ -262,7 +262,7 @@ public final class LeaderWiring {
                 reserves::lastPool,
                 retention.gate(),
                 dependencies.timers,
-                () -> leadership.view().self());
+                () -> leadership.view().isLeader());
         archiver = lifecycle.add(
                 "backup",
                 new Archiver(
@@ -278,7 +278,7 @@ public final class LeaderWiring {
                                 clock,
                                 dependencies.clockChecked,
                                 dependencies.nanoClock),
-                        dependencies.loops.timer("backup")));
+                        dependencies.executors.newTimer("backup")));
         upgrade = new FeatureLevelComponents(
                 state.features(),
                 dependencies.hold,
@@ -296,15 +296,20 @@ public final class LeaderWiring {
                 topicAccess,
                 dependencies.topicDefaults.autoCreate(),
                 dependencies.topicDefaults.retention(),
-                dependencies.otherGroups,
+                dependencies.autoCreateGuard,
                 () -> state.features().isOn(Feature.SETTINGS_SYNC),
                 gate,
                 clock);
-        transactionEnds = new TransactionResolver(
-                dependencies.group, proposer, state.pending(), pendingMessages, clock, dependencies.loops.workers());
+        transactionResolver = new TransactionResolver(
+                dependencies.group,
+                proposer,
+                state.pending(),
+                pendingMessages,
+                clock,
+                dependencies.executors.workers());
         PendingMessageBudget pendingBudget = new PendingMessageBudget(state, reserves::lastPool, clock);
         orphans = new OrphanedMessageCanceler(
-                state, proposer, () -> leadership.view().self() && pendingBudget.isScarce(), clock);
+                state, proposer, () -> leadership.view().isLeader() && pendingBudget.isHalfUsed(), clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission(
                 dependencies.group,
                 state.features(),
@@ -315,14 +320,14 @@ public final class LeaderWiring {
                 state.progress()::groups,
                 () -> state.features().isOn(Feature.IMMEDIATE_ASSIGNMENT),
                 service::withGroup);
-        sharedQueues =
+        assignmentCoordinator =
                 new QueueAssignmentCoordinator(state.topics(), groups, topicAccess, leadership, dependencies.timers);
         api = new MessagingApi(
                 new MessagePublisher(proposer, topicResolver, delays, clock),
                 new CompactBatchPublisher(proposer, topicResolver, state.features(), delays, clock),
                 new AtomicSendPublisher(proposer, topicResolver, state.features(), service.ackClaimer(), clock),
                 new DelayedMessageRecaller(proposer, topicAccess, delays, clock),
-                new EndTransactionProcessor(transactionEnds, topicAccess),
+                new EndTransactionProcessor(transactionResolver, topicAccess),
                 service.leases(),
                 service.pulls(),
                 service.offsets(),
@@ -333,7 +338,7 @@ public final class LeaderWiring {
                 new RemotingDeadLetterWriter(
                         topicAccess, state.topics(), proposer, gate, dependencies.topicDefaults.retention(), clock));
         leadership.onChange(() -> {
-            if (leadership.view().self()) {
+            if (leadership.view().isLeader()) {
                 clients.onBecameLeader();
             }
         });
@@ -364,8 +369,8 @@ public final class LeaderWiring {
                         dependencies.clock,
                         dependencies.clockChecked,
                         topicResolver::lookupCount,
-                        dependencies.loops.timer("delayed-messages")));
-        dueMessages = Optional.of(due);
+                        dependencies.executors.newTimer("delayed-messages")));
+        delayScheduler = Optional.of(due);
         TransactionCheckScheduler transactionChecks = lifecycle.add(
                 "transaction checks",
                 new TransactionCheckScheduler(
@@ -376,9 +381,9 @@ public final class LeaderWiring {
                         dependencies.state.topics(),
                         new DeliveredMessageEncoder(dependencies.group),
                         checkEncoder,
-                        dependencies.memory.of(LeaderMemoryBudget.Use.PRODUCER_QUESTIONS),
+                        dependencies.memory.of(LeaderMemoryBudget.Category.PRODUCER_QUESTIONS),
                         dependencies.clock,
-                        dependencies.loops.timer("transaction-checks")));
+                        dependencies.executors.newTimer("transaction-checks")));
         questions.accept(transactionChecks);
         return transactionChecks;
     }
@@ -393,20 +398,20 @@ public final class LeaderWiring {
     public void runChecks(Function<ReplicaId, CompletableFuture<Integer>> featureLevel) {
         upgrade.upgrader().check(featureLevel);
         groupExpiry.check();
-        deletionsDue.check();
-        orphans.check();
+        purger.purgeExpired();
+        orphans.continueScan();
         gate.check();
-        deletedUnread.scan(leadership.view().self());
-        reserves.refreshIfDue(leadership.view().self(), dependencies.nanoClock.getAsLong());
-        if (leadership.view().self()) {
-            offsetConsumers.record();
-            consumerRecorder.flush();
+        deletionMonitor.scan(leadership.view().isLeader());
+        reserves.refreshIfDue(leadership.view().isLeader(), dependencies.nanoClock.getAsLong());
+        if (leadership.view().isLeader()) {
+            noEffectExplainer.record();
+            metadataReplicator.flush();
         }
     }
 
     /** Delegates to {@link DelayedMessageScheduler#deliverDue}. Requires an earlier call of {@link #startSchedulers}. */
     public boolean deliverDue(Instant time) {
-        return dueMessages.orElseThrow().deliverDue(time);
+        return delayScheduler.orElseThrow().deliverDue(time);
     }
 
     public MessagingApi api() {
@@ -451,7 +456,7 @@ public final class LeaderWiring {
 
     private QueueAssignmentApi assignments() {
         return (context, request, completion) -> {
-            sharedQueues.assign(context, request, completion);
+            assignmentCoordinator.assign(context, request, completion);
             service.onSubscribed(request.group(), request.topic());
         };
     }
@@ -469,7 +474,7 @@ public final class LeaderWiring {
                     context,
                     request,
                     completion,
-                    () -> offsetConsumers.remotingConsumerAdmitted(context, group, request.mode()));
+                    () -> noEffectExplainer.remotingConsumerAdmitted(context, group, request.mode()));
             request.topics().forEach(topic -> service.onSubscribed(group, topic));
         };
     }
@@ -479,12 +484,12 @@ public final class LeaderWiring {
         return members.registry();
     }
 
-    public ConsumerMetadataReplicator consumerRecorder() {
-        return consumerRecorder;
+    public ConsumerMetadataReplicator metadataReplicator() {
+        return metadataReplicator;
     }
 
-    public NoEffectCommandExplainer offsetConsumers() {
-        return offsetConsumers;
+    public NoEffectCommandExplainer noEffectExplainer() {
+        return noEffectExplainer;
     }
 
     /**
@@ -501,7 +506,7 @@ public final class LeaderWiring {
                         .state
                         .topics()
                         .topic(topicId)
-                        .ifPresent(topic -> members.offsetsReset(group, topic.name(), offsets));
+                        .ifPresent(topic -> members.notifyOffsetReset(group, topic.name(), offsets));
             }
             callback.accept(outcome);
         });
@@ -542,18 +547,18 @@ public final class LeaderWiring {
 
     /** Returns the topics to warn about; none on a follower. Does not block. */
     public List<TopicAtRisk> topicsAtRisk() {
-        return TopicAtRisk.find(reserves.latest(), retention.gate().logUsed());
+        return TopicAtRisk.find(reserves.latest(), retention.gate().logUsedRatio());
     }
 
-    public UnreadDeletionMonitor deletedUnread() {
-        return deletedUnread;
+    public UnreadDeletionMonitor deletionMonitor() {
+        return deletionMonitor;
     }
 
     public FeatureLevelComponents upgrade() {
         return upgrade;
     }
 
-    public TransactionResolver transactionEnds() {
-        return transactionEnds;
+    public TransactionResolver transactionResolver() {
+        return transactionResolver;
     }
 }

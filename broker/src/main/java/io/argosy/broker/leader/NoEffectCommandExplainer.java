@@ -31,7 +31,7 @@ public final class NoEffectCommandExplainer {
     private static final int CLIENTS_MAX = 50_000;
 
     /** The maximum number of client IDs listed in one error message. */
-    private static final int NAMED_MAX = 3;
+    private static final int LISTED_CLIENTS_MAX = 3;
 
     /**
      * The type of a consumer that uses RocketMQ's remoting protocol. Only a push consumer picks up an operator's offset
@@ -60,7 +60,7 @@ public final class NoEffectCommandExplainer {
      * The type (push, pull or broadcast) of each RocketMQ remoting consumer, keyed by user, consumer group and client
      * ID.
      */
-    private final PerUserLruCache<Admission> kinds = new PerUserLruCache<>(CLIENTS_MAX);
+    private final PerUserLruCache<Admission> consumerKinds = new PerUserLruCache<>(CLIENTS_MAX);
 
     private final AtomicLong admissions = new AtomicLong();
 
@@ -78,7 +78,7 @@ public final class NoEffectCommandExplainer {
     public void remotingConsumerAdmitted(Caller caller, String group, ConsumerMode mode) {
         String user = caller.identity().user();
         Kind kind = mode.getBroadcasting() ? Kind.BROADCAST : mode.getPulling() ? Kind.PULL : Kind.PUSH;
-        kinds.put(keyOfUser(user, group, caller.clientId()), new Admission(kind, admissions.incrementAndGet()));
+        consumerKinds.put(keyOfUser(user, group, caller.clientId()), new Admission(kind, admissions.incrementAndGet()));
         consumeModes.setBroadcasts(user, group, kind == Kind.BROADCAST);
         consumeModes.onConnected(user, group);
     }
@@ -91,7 +91,7 @@ public final class NoEffectCommandExplainer {
         Set<String> remotingGroups = remoting.names();
         Map<String, String> byOffset = new HashMap<>(clients.usersByGroup((type, library) -> type == PULL_CONSUMER));
         remotingGroups.forEach(group -> remoting.user(group).ifPresent(user -> byOffset.put(group, user)));
-        consumeModes.onlyConnected(byOffset);
+        consumeModes.retainConnected(byOffset);
         clients.usersByGroup((type, library) -> type != PULL_CONSUMER || library.isArgosy())
                 .forEach((group, user) -> {
                     if (!remotingGroups.contains(group)) {
@@ -105,22 +105,22 @@ public final class NoEffectCommandExplainer {
      * offsets locally, so this flag may be all that the broker stores about the group.
      */
     public boolean isRecordedAsBroadcast(String group) {
-        return consumeModes.broadcasts(group);
+        return consumeModes.isBroadcast(group);
     }
 
     /**
      * Discards the records of a deleted consumer group, because a new group of the same name may have other consumer
      * types.
      */
-    public void groupDeleted(String group) {
-        consumeModes.forget(group);
+    public void onGroupDeleted(String group) {
+        consumeModes.removeGroup(group);
     }
 
     /**
      * Returns whether the consumer group has neither connected consumers nor offsets in the topic. It may then be in
      * broadcast mode, because broadcast consumers store no offsets on the broker.
      */
-    public boolean areUnknown(String group, TopicView topic) {
+    public boolean areConsumersUnknown(String group, TopicView topic) {
         return !groupTable.hasProgress(group, topic.topicId())
                 && clients.clientsOf(group).isEmpty();
     }
@@ -143,13 +143,13 @@ public final class NoEffectCommandExplainer {
      */
     public Optional<String> seekProblem(String group, TopicView topic) {
         Set<String> connected = connectedConsumers(group, topic, groupTable.hasProgress(group, topic.topicId()));
-        if (broadcasts(group, connected)) {
+        if (isBroadcast(group, connected)) {
             return Optional.of(broadcastProblem(group));
         }
         List<String> pulling = clients.list("", Integer.MAX_VALUE, group).stream()
                 .filter(client -> connected.contains(client.clientId()) && isPullConsumer(client))
                 .map(ClientDescription::clientId)
-                .limit(NAMED_MAX)
+                .limit(LISTED_CLIENTS_MAX)
                 .toList();
         return pulling.isEmpty()
                 ? failoverProblem(group)
@@ -163,9 +163,9 @@ public final class NoEffectCommandExplainer {
      * Checks an operator's request to move a message to the dead-letter queue. Returns an explanation if the consumer
      * group would receive the message anyway, or empty if the move would work.
      */
-    public Optional<String> moveProblem(String group, TopicView topic, int queueId, long offset) {
+    public Optional<String> deadLetterProblem(String group, TopicView topic, int queueId, long offset) {
         Set<String> connected = connectedConsumers(group, topic, false);
-        if (broadcasts(group, connected)) {
+        if (isBroadcast(group, connected)) {
             return Optional.of(broadcastProblem(group));
         }
         if (connected.isEmpty() && !commitsOffsets(group, topic, queueId)) {
@@ -180,8 +180,8 @@ public final class NoEffectCommandExplainer {
      * Returns why the consumer group's consumers would ignore a start position that an operator sets with
      * {@code --from}, or empty if they would use it.
      */
-    public Optional<String> startProblem(String group) {
-        return consumeModes.broadcasts(group)
+    public Optional<String> startPositionProblem(String group) {
+        return consumeModes.isBroadcast(group)
                 ? Optional.of("consumer group " + group + " has broadcast consumers, which ignore --from: call"
                         + " setConsumeFromWhere() in the application" + noLongerBroadcasts(group))
                 : Optional.empty();
@@ -208,9 +208,9 @@ public final class NoEffectCommandExplainer {
         return clients.pullConsumers(topic.name(), any -> includeUndeclared).getOrDefault(group, emptySortedSet());
     }
 
-    private boolean broadcasts(String group, Set<String> connected) {
+    private boolean isBroadcast(String group, Set<String> connected) {
         return connected.isEmpty()
-                ? consumeModes.broadcasts(group)
+                ? consumeModes.isBroadcast(group)
                 : connected.stream().anyMatch(client -> kind(group, client) == Kind.BROADCAST);
     }
 
@@ -219,7 +219,7 @@ public final class NoEffectCommandExplainer {
     }
 
     private Kind kind(String group, String clientId) {
-        return kinds.getOfAllUsers(PerUserLruCache.key(group, clientId).digest()).stream()
+        return consumerKinds.getOfAllUsers(PerUserLruCache.key(group, clientId).digest()).stream()
                 .max(Comparator.comparingLong(Admission::sequence))
                 .map(Admission::kind)
                 .orElse(Kind.PUSH);
@@ -234,7 +234,7 @@ public final class NoEffectCommandExplainer {
         QueueProgress queue = queues.get(queueId);
         return (!queues.isEmpty() && queues.values().stream().noneMatch(QueueProgress::opened))
                 || (queue != null
-                        && queue.followsCommits()
+                        && queue.usesCommittedOffset()
                         && queue.pullOffset().orElse(0) > queue.base());
     }
 }

@@ -59,8 +59,8 @@ public final class MessageLog {
     }
 
     /** Returns the log entry if it is in Raft's in-memory cache of recent entries. Does not block. */
-    public Optional<LogEntry> cached(long index) {
-        return raftLog.get().cached(index);
+    public Optional<LogEntry> cachedEntry(long index) {
+        return raftLog.get().cachedEntry(index);
     }
 
     /** Reads consecutive entries on Raft's reader threads: at least one, and more until {@code bytesMax} is reached. */

@@ -17,7 +17,7 @@ import java.util.Optional;
 public final class RemotingMessageProperties {
 
     /** The protobuf field number of the {@link ClassicPart} extension, which is stored as an unknown field. */
-    private static final int FIELD = 1000;
+    private static final int FIELD_NUMBER = 1000;
 
     private RemotingMessageProperties() {}
 
@@ -26,7 +26,8 @@ public final class RemotingMessageProperties {
      * instance if it has none.
      */
     public static ClassicPart of(Message message) {
-        List<ByteString> parts = message.getUnknownFields().getField(FIELD).getLengthDelimitedList();
+        List<ByteString> parts =
+                message.getUnknownFields().getField(FIELD_NUMBER).getLengthDelimitedList();
         try {
             return parts.isEmpty() ? ClassicPart.getDefaultInstance() : ClassicPart.parseFrom(parts.get(0));
         } catch (InvalidProtocolBufferException e) {
@@ -39,8 +40,9 @@ public final class RemotingMessageProperties {
     /** Replaces the message's remoting-only attributes, and returns the builder. */
     public static Message.Builder set(Message.Builder message, ClassicPart part) {
         Field field = Field.newBuilder().addLengthDelimited(part.toByteString()).build();
-        return message.setUnknownFields(
-                message.getUnknownFields().toBuilder().addField(FIELD, field).build());
+        return message.setUnknownFields(message.getUnknownFields().toBuilder()
+                .addField(FIELD_NUMBER, field)
+                .build());
     }
 
     /** Returns the value of a property among the message's remoting-only attributes. */

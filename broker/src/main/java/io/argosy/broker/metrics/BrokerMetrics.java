@@ -50,7 +50,7 @@ import java.util.function.ToDoubleFunction;
 public final class BrokerMetrics implements ProtocolMetrics {
 
     /** The bucket boundaries of latency histograms, from a fast fsync to a client timeout. */
-    private static final Duration[] LATENCIES = {
+    private static final Duration[] LATENCY_BUCKETS = {
         Duration.ofNanos(100_000),
         Duration.ofNanos(250_000),
         Duration.ofNanos(500_000),
@@ -124,7 +124,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     /** Returns a recorder for the latency from proposal to apply, in nanoseconds. */
-    public LongConsumer commits() {
+    public LongConsumer commitLatencyRecorder() {
         Timer latency = latency(
                 "argosy.raft.commit.latency",
                 "Time from proposing an entry to applying it (leader only)",
@@ -144,7 +144,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     @Override
-    public RequestMeter requests(String method) {
+    public RequestMeter requestMeter(String method) {
         Timer latency = callLatency(method);
         return (code, tookNanos) -> {
             latency.record(tookNanos, TimeUnit.NANOSECONDS);
@@ -156,7 +156,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     /** Returns a meter that counts the requests throttled or rejected by user quotas. */
-    public QuotaMeter quotas() {
+    public QuotaMeter quotaMeter() {
         return (user, quota) -> new QuotaMeter.Counts(
                 quotaCounter("argosy.user.slowed", "Requests and batches that were throttled by a quota", user, quota)
                         ::increment,
@@ -173,7 +173,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     private Timer callLatency(String method) {
-        BROKER_ERRORS.forEach(reason -> rejections(method, reason.name()));
+        BROKER_ERRORS.forEach(reason -> rejectionCounter(method, reason.name()));
         return latency(
                 "argosy.call.latency",
                 "Time from the arrival of a request to the end of its response, including long polling (leader"
@@ -182,10 +182,10 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     public void countRejection(String method, String reason) {
-        rejections(method, reason).increment();
+        rejectionCounter(method, reason).increment();
     }
 
-    private Counter rejections(String method, String reason) {
+    private Counter rejectionCounter(String method, String reason) {
         return Counter.builder("argosy.refused")
                 .description("Requests that did not succeed. Followers count only sends")
                 .tag("method", method)
@@ -209,7 +209,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
      * @param peers the configured peers, used until this replica has joined a Raft group
      * @return a task to run twice a second, which samples the log end for follower lag and tracks membership changes
      */
-    public Runnable raft(Supplier<RaftStatus> status, Collection<ReplicaId> peers) {
+    public Runnable registerRaft(Supplier<RaftStatus> status, Collection<ReplicaId> peers) {
         for (RaftRole role : RaftRole.values()) {
             gauge(
                     "argosy.raft.role",
@@ -261,7 +261,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     /** Registers the gauges for this replica's registration with each name server. */
-    public void registration(
+    public void registerNameServers(
             Collection<String> nameServers, Predicate<String> accepts, Predicate<String> rejectsSecret) {
         for (String nameServer : nameServers) {
             gauge(
@@ -278,7 +278,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     /** Registers the metrics of the scrubber, which verifies all stored files. */
-    public void scrub(Supplier<ScrubStatus> status) {
+    public void registerScrubber(Supplier<ScrubStatus> status) {
         gauge(
                 "argosy.scrub.running",
                 "1 while a scrub (a checksum verification of all files) is running",
@@ -294,16 +294,16 @@ public final class BrokerMetrics implements ProtocolMetrics {
         total(
                 "argosy.scrub.damaged",
                 "Corrupt locations found",
-                () -> status.get().corrupt());
+                () -> status.get().corruptCount());
         total(
                 "argosy.scrub.repaired",
                 "Corrupt locations repaired",
-                () -> status.get().repaired());
+                () -> status.get().repairedCount());
         gauge(
                 "argosy.scrub.open",
                 "Corrupt locations not repaired yet",
                 status,
-                now -> now.open().size());
+                now -> now.openIssues().size());
     }
 
     /** Registers the gauge for the free space on the data directory's file system. */
@@ -316,7 +316,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     /** Registers the metrics for the use of log space, and returns a task to run before each scrape. */
-    public Runnable space(SpaceReporter reporter, TopicCatalog topics) {
+    public Runnable registerLogSpace(SpaceReporter reporter, TopicCatalog topics) {
         SpaceMetrics space = new SpaceMetrics(registry);
         return () -> space.refresh(reporter, topics);
     }
@@ -329,7 +329,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
     }
 
     /** Registers the metrics about topics that lose unread messages, and returns a task to run before each scrape. */
-    public Runnable unreadMessages(UnreadMessageMetrics.Sources sources) {
+    public Runnable registerUnread(UnreadMessageMetrics.Sources sources) {
         return new UnreadMessageMetrics(registry, sources)::update;
     }
 
@@ -357,12 +357,12 @@ public final class BrokerMetrics implements ProtocolMetrics {
                 "argosy.transactions.parked",
                 "Transactions that are still open after all status checks (leader only), counted up to "
                         + OverdueMessageGauges.PARKED_MAX,
-                () -> leading.getAsBoolean() ? issue.parked() : 0);
+                () -> leading.getAsBoolean() ? issue.countParkedTransactions() : 0);
     }
 
     /** Registers the gauges for the heap used by in-flight messages and backlogs, by purpose. */
-    public void workingMemory(LeaderMemoryBudget memory) {
-        for (LeaderMemoryBudget.Use use : LeaderMemoryBudget.Use.values()) {
+    public void registerMemory(LeaderMemoryBudget memory) {
+        for (LeaderMemoryBudget.Category use : LeaderMemoryBudget.Category.values()) {
             gauge(
                     "argosy.working.memory.bytes",
                     "Estimated heap used to track in-flight messages and backlogs",
@@ -426,7 +426,7 @@ public final class BrokerMetrics implements ProtocolMetrics {
         return Timer.builder(name)
                 .description(description)
                 .tags(tags)
-                .serviceLevelObjectives(LATENCIES)
+                .serviceLevelObjectives(LATENCY_BUCKETS)
                 .register(registry);
     }
 }

@@ -37,20 +37,20 @@ public final class ConsumerGroupMetrics {
     private static final Logger log = LoggerFactory.getLogger(ConsumerGroupMetrics.class);
 
     /** The maximum number of (consumer group, topic) pairs for which a scrape reports metrics. */
-    static final int PAIRS_MAX = 10_000;
+    static final int GROUP_TOPICS_MAX = 10_000;
 
     private final Sources sources;
     private final MultiGauge lag;
     private final MultiGauge lagSeconds;
     private final MultiGauge inFlight;
-    private final MultiGauge allFail;
+    private final MultiGauge backoffGauge;
     private final MultiGauge paused;
     private final MultiGauge pendingRetries;
     private final MultiGauge filterRejected;
     private final TaggedCounterFamily deletedUnread;
     private final TaggedCounterFamily deadLetters;
     private final TaggedCounterFamily retries;
-    private final AtomicInteger omitted = new AtomicInteger();
+    private final AtomicInteger omittedGroups = new AtomicInteger();
 
     /**
      * The data sources of the consumer group metrics.
@@ -59,7 +59,7 @@ public final class ConsumerGroupMetrics {
      *     limit on the number of metrics leaves out
      * @param deadLetters returns the total number of a group's dead-letter messages
      * @param retries returns the counts of a group's retry topic, given its name and progress; empty if unknown
-     * @param rejected the groups in which a consumer's filter was rejected; they may have no stored state yet
+     * @param invalidFilterGroups the groups in which a consumer's filter was rejected; they may have no stored state yet
      * @param backsOff tests, by group name and topic ID, whether the group is backing off because all messages fail
      */
     public record Sources(
@@ -69,7 +69,7 @@ public final class ConsumerGroupMetrics {
             Supplier<List<Loss>> losses,
             ToLongFunction<String> deadLetters,
             BiFunction<String, List<QueueView>, Optional<RetryCounts>> retries,
-            Supplier<Set<String>> rejected,
+            Supplier<Set<String>> invalidFilterGroups,
             BiPredicate<String, Integer> backsOff,
             InstantSource clock) {}
 
@@ -86,7 +86,7 @@ public final class ConsumerGroupMetrics {
         this.inFlight = MultiGauge.builder("argosy.group.inflight")
                 .description("Messages delivered to the consumer group and not acknowledged yet")
                 .register(registry);
-        this.allFail = MultiGauge.builder("argosy.group.all.fail")
+        this.backoffGauge = MultiGauge.builder("argosy.group.all.fail")
                 .description(
                         "1 while the consumer group is backing off because all its messages of the topic fail (leader"
                                 + " only)")
@@ -120,7 +120,7 @@ public final class ConsumerGroupMetrics {
                 "argosy.group.retries",
                 "Retries for remoting consumers that have become due",
                 (before, now) -> now);
-        Gauge.builder("argosy.group.omitted", omitted, AtomicInteger::get)
+        Gauge.builder("argosy.group.omitted", omittedGroups, AtomicInteger::get)
                 .description("Consumer groups without metrics of their own, because there are more than 10,000 pairs of"
                         + " group and topic")
                 .strongReference(true)
@@ -145,7 +145,7 @@ public final class ConsumerGroupMetrics {
         long nowMillis = sources.clock.millis();
         List<String> names = sources.groups.groups();
         int told = 0;
-        for (; told < names.size() && Math.max(told, lags.size()) < PAIRS_MAX; told++) {
+        for (; told < names.size() && Math.max(told, lags.size()) < GROUP_TOPICS_MAX; told++) {
             String name = names.get(told);
             Tags group = Tags.of("group", name);
             boolean isPaused = sources.groups
@@ -162,7 +162,7 @@ public final class ConsumerGroupMetrics {
                 enqueuedRetries.put(group, counts.enqueued());
             });
             for (TopicProgress progress : TopicProgress.of(queues, sources.storeTimes)) {
-                Tags tags = pair(name, sources.topicName.apply(progress.topicId()));
+                Tags tags = groupTopicTags(name, sources.topicName.apply(progress.topicId()));
                 long oldestMillis = progress.oldestMillis().orElse(nowMillis);
                 lags.add(MultiGauge.Row.of(tags, progress.lag()));
                 ages.add(MultiGauge.Row.of(tags, Math.max(0, nowMillis - oldestMillis) / 1e3));
@@ -172,35 +172,35 @@ public final class ConsumerGroupMetrics {
                 losses.merge(tags, progress.deletedUnread(), Long::sum);
             }
         }
-        leaveOut(names.size() - told, told);
+        recordOmitted(names.size() - told, told);
         if (told < names.size()) {
             sources.losses.get().stream()
-                    .limit(PAIRS_MAX)
-                    .forEach(loss ->
-                            losses.putIfAbsent(pair(loss.group(), loss.topic().name()), loss.messages()));
+                    .limit(GROUP_TOPICS_MAX)
+                    .forEach(loss -> losses.putIfAbsent(
+                            groupTopicTags(loss.group(), loss.topic().name()), loss.messages()));
         }
         lag.register(lags, true);
         lagSeconds.register(ages, true);
         inFlight.register(inFlights, true);
-        allFail.register(waiting, true);
+        backoffGauge.register(waiting, true);
         paused.register(pauses, true);
-        filterRejected.register(rejections(names.subList(0, told)), true);
+        filterRejected.register(rejectedFilterRows(names.subList(0, told)), true);
         deletedUnread.update(losses);
         deadLetters.update(letters);
         pendingRetries.register(pending, true);
         retries.update(enqueuedRetries);
     }
 
-    private List<MultiGauge.Row<?>> rejections(List<String> told) {
-        Set<String> rejected = sources.rejected.get();
-        return Stream.concat(told.stream(), rejected.stream().limit(PAIRS_MAX))
+    private List<MultiGauge.Row<?>> rejectedFilterRows(List<String> told) {
+        Set<String> rejected = sources.invalidFilterGroups.get();
+        return Stream.concat(told.stream(), rejected.stream().limit(GROUP_TOPICS_MAX))
                 .distinct()
                 .<MultiGauge.Row<?>>map(
                         name -> MultiGauge.Row.of(Tags.of("group", name), rejected.contains(name) ? 1 : 0))
                 .toList();
     }
 
-    private static Tags pair(String group, String topic) {
+    private static Tags groupTopicTags(String group, String topic) {
         return Tags.of("group", group, "topic", topic);
     }
 
@@ -208,12 +208,12 @@ public final class ConsumerGroupMetrics {
      * Records how many consumer groups are left out of the metrics because there are too many. Logs a warning when that
      * number rises from 0.
      */
-    private void leaveOut(int count, int told) {
-        if (omitted.getAndSet(count) == 0 && count > 0) {
+    private void recordOmitted(int count, int told) {
+        if (omittedGroups.getAndSet(count) == 0 && count > 0) {
             log.warn(
                     "more than {} pairs of consumer group and topic: metrics cover only the first groups by"
                             + " name; use 'argosy group describe' for the others reported={} omitted={}",
-                    PAIRS_MAX,
+                    GROUP_TOPICS_MAX,
                     told,
                     count);
         }

@@ -17,7 +17,11 @@ import java.util.function.LongSupplier;
  * response.
  */
 record MeteredCall(
-        LeaderRpcHandler call, Timer latency, Consumer<String> rejected, Counter delivered, LongSupplier nanoClock)
+        LeaderRpcHandler call,
+        Timer latency,
+        Consumer<String> onRejected,
+        Counter deliveredCounter,
+        LongSupplier nanoClock)
         implements LeaderRpcHandler {
 
     /**
@@ -78,12 +82,12 @@ record MeteredCall(
         @Override
         public void next(ByteString response) {
             if (!response.isEmpty() && response.byteAt(0) == MESSAGE_FIELD) {
-                delivered.increment();
+                deliveredCounter.increment();
             }
             int code = code(response);
             if (code != 0 && code != Code.OK_VALUE && code != Code.MESSAGE_NOT_FOUND_VALUE) {
                 Code named = Code.forNumber(code);
-                rejected.accept(named == null ? Integer.toString(code) : named.name());
+                onRejected.accept(named == null ? Integer.toString(code) : named.name());
             }
             super.next(response);
         }

@@ -42,7 +42,7 @@ final class OverdueMessageGauges {
             return 0;
         }
         long nowMillis = clock.millis();
-        long nextMillis = pendingTable.nextTime(dueFromMillis).orElse(nowMillis);
+        long nextMillis = pendingTable.nextDueTime(dueFromMillis).orElse(nowMillis);
         dueFromMillis = Math.max(dueFromMillis, Math.min(nextMillis, nowMillis) - CLOCK_SKEW_MILLIS);
         return Math.max(0, nowMillis - nextMillis) / 1e3;
     }
@@ -50,12 +50,12 @@ final class OverdueMessageGauges {
     /**
      * Counts the open transactions that are so old that the broker has stopped asking their producers for the outcome.
      */
-    synchronized int parked() {
+    synchronized int countParkedTransactions() {
         AtomicInteger parked = new AtomicInteger();
         if (pendingTable.totals().messages() > 0) {
             long nowMillis = clock.millis();
             AtomicLong firstMillis = new AtomicLong(nowMillis);
-            pendingTable.scanHalves(halvesFromMillis, nowMillis, half -> {
+            pendingTable.scanHalfMessages(halvesFromMillis, nowMillis, half -> {
                 firstMillis.accumulateAndGet(half.millis(), Math::min);
                 return TransactionCheckScheduler.isParked(nowMillis - half.millis())
                         && parked.incrementAndGet() < PARKED_MAX;

@@ -26,7 +26,7 @@ final class PeerMetrics implements Runnable {
 
     private final MeterRegistry registry;
     private final Supplier<RaftStatus> status;
-    private final Set<ReplicaId> configured;
+    private final Set<ReplicaId> configuredPeers;
     private final LongSupplier nanoClock;
     private final FollowerLagEstimator followerLag = new FollowerLagEstimator();
     private final Map<ReplicaId, List<Gauge>> gaugesByPeer = new HashMap<>();
@@ -34,18 +34,18 @@ final class PeerMetrics implements Runnable {
     /**
      * Registers the initial gauges.
      *
-     * @param configured the peers to report until this replica has joined a Raft group
+     * @param configuredPeers the peers to report until this replica has joined a Raft group
      */
     PeerMetrics(
             MeterRegistry registry,
             Supplier<RaftStatus> status,
-            Collection<ReplicaId> configured,
+            Collection<ReplicaId> configuredPeers,
             LongSupplier nanoClock) {
         this.registry = registry;
         this.status = status;
-        this.configured = Set.copyOf(configured);
+        this.configuredPeers = Set.copyOf(configuredPeers);
         this.nanoClock = nanoClock;
-        updateGauges(this.configured);
+        updateGauges(this.configuredPeers);
     }
 
     @Override
@@ -57,7 +57,7 @@ final class PeerMetrics implements Runnable {
                         .map(RaftMember::id)
                         .filter(id -> !id.equals(now.self()))
                         .collect(Collectors.toSet()))
-                .orElse(configured));
+                .orElse(configuredPeers));
     }
 
     private void updateGauges(Set<ReplicaId> peers) {

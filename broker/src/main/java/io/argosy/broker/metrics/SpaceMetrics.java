@@ -34,7 +34,7 @@ final class SpaceMetrics {
                     .thenComparing(Map.Entry::getKey);
 
     private final MeterRegistry registry;
-    private final Map<String, TopicGauges> byTopic = new HashMap<>();
+    private final Map<String, TopicGauges> gaugesByTopic = new HashMap<>();
     private volatile LogSpace logSpace = LogSpace.getDefaultInstance();
 
     private final class TopicGauges {
@@ -87,8 +87,8 @@ final class SpaceMetrics {
     /** Measures the values for the next scrape. Call it from one thread at a time. */
     void refresh(SpaceReporter reporter, TopicCatalog topics) {
         try {
-            SpaceReporter.Report report = reporter.recent();
-            update(report.log(), report.byName(topics.all()));
+            SpaceReporter.Report report = reporter.recentReport();
+            update(report.log(), report.spaceByTopic(topics.all()));
         } catch (UncheckedIOException e) {
             // The scrape must not fail, because the other metrics are what shows that the disk has a problem.
             log.warn("the metrics for log space keep their previous values cause={}", e.getMessage());
@@ -105,15 +105,15 @@ final class SpaceMetrics {
                         .limit(TOPICS_MAX)
                         .map(Map.Entry::getKey)
                         .collect(Collectors.toSet());
-        byTopic.forEach((name, topic) -> {
+        gaugesByTopic.forEach((name, topic) -> {
             if (!shown.contains(name)) {
                 topic.gauges.forEach(registry::remove);
             }
         });
-        byTopic.keySet().retainAll(shown);
+        gaugesByTopic.keySet().retainAll(shown);
         topics.forEach((name, space) -> {
             if (shown.contains(name)) {
-                byTopic.computeIfAbsent(name, TopicGauges::new).space = space;
+                gaugesByTopic.computeIfAbsent(name, TopicGauges::new).space = space;
             }
         });
     }

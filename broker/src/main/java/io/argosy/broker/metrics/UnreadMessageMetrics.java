@@ -41,7 +41,7 @@ public final class UnreadMessageMetrics {
 
     void update() {
         // After a restart, a sample of 0 would make the stored count look like a new loss.
-        boolean counted = sources.deletions.hasCounted();
+        boolean counted = sources.deletions.hasLoadedCounts();
         Map<Tags, Long> counts = new HashMap<>();
         Map<String, MultiGauge.Row<?>> risks = new HashMap<>();
         sources.topics.all().stream().limit(TOPICS_MAX).forEach(topic -> {
@@ -53,7 +53,7 @@ public final class UnreadMessageMetrics {
                 .forEach(loss -> counts.put(Tags.of("topic", loss.topic().name()), loss.messages()));
         sources.atRisk.get().stream().limit(TOPICS_MAX).forEach(risk -> {
             String topic = risk.topic().name();
-            risks.put(topic, riskRow(topic, risk.largest().topic().name(), 1));
+            risks.put(topic, riskRow(topic, risk.largestBacklog().topic().name(), 1));
         });
         deleted.update(counted ? counts : Map.of());
         atRisk.register(List.copyOf(risks.values()), true);

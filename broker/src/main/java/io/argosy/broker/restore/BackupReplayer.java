@@ -40,8 +40,8 @@ final class BackupReplayer implements Closeable {
     /** An idle primary writes an entry every minute, so it has stopped if none arrives for this long. */
     private static final Duration PRIMARY_IDLE_MAX = Duration.ofMinutes(3);
 
-    private static final Duration POLL = Duration.ofSeconds(1);
-    private static final Duration RETRY = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
     private static final long REPORT_NANOS = Duration.ofSeconds(10).toNanos();
     private static final long FLUSH_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -73,7 +73,7 @@ final class BackupReplayer implements Closeable {
      *
      * @param partlyTrimmed whether the first segment includes entries that the primary has trimmed
      */
-    record LogSize(long bytes, long spareBytes, boolean partlyTrimmed) {}
+    record LogSize(long bytes, long reclaimableBytes, boolean partlyTrimmed) {}
 
     /** A running replay, and the indexes against which its progress is measured. */
     private record Pass(EntryReader reader, long fromIndex, long endIndex) {}
@@ -83,7 +83,7 @@ final class BackupReplayer implements Closeable {
     private final RestoreFile file;
     private final ReplayStorage storage;
     private final String group;
-    private final Duration silenceMax;
+    private final Duration idleTimeMax;
     private final InstantSource clock;
     private final Executor readAhead;
     private final LongSupplier nanoClock;
@@ -99,7 +99,7 @@ final class BackupReplayer implements Closeable {
     private Optional<Timeline> followedTimeline = Optional.empty();
 
     /** When the replay last found entries that were uploaded while it followed the backup. */
-    private OptionalLong grownNanos = OptionalLong.empty();
+    private OptionalLong lastNewEntryNanos = OptionalLong.empty();
 
     /** Why the last attempt to start again from a checkpoint has failed; empty once a pass has begun. */
     private Optional<String> installFailure = Optional.empty();
@@ -118,11 +118,12 @@ final class BackupReplayer implements Closeable {
 
     BackupReplayer(RestoringReplica.Dependencies dependencies, RestoreFile file) {
         this.config = dependencies.config();
-        this.archive = config.salvage() ? () -> dependencies.archive().open().salvaging() : dependencies.archive();
+        this.archive =
+                config.salvage() ? () -> dependencies.archive().open().withSalvageMode() : dependencies.archive();
         this.file = file;
         this.storage = dependencies.storage();
         this.group = dependencies.raft().groupName();
-        this.silenceMax = PRIMARY_IDLE_MAX.plus(dependencies.backupInterval());
+        this.idleTimeMax = PRIMARY_IDLE_MAX.plus(dependencies.backupInterval());
         this.clock = dependencies.clock();
         this.readAhead = dependencies.readAhead();
         this.nanoClock = dependencies.nanoClock();
@@ -145,19 +146,19 @@ final class BackupReplayer implements Closeable {
         lock.lock();
         try {
             if (paused || file.record().hasPromotion()) {
-                return POLL;
+                return POLL_INTERVAL;
             }
             if (pass.isEmpty()) {
                 startPass(true);
             }
-            if (advance()) {
+            if (replayNextChunk()) {
                 return Duration.ZERO;
             }
             flushPeriodically();
-            return pass.isPresent() ? POLL : RETRY;
+            return pass.isPresent() ? POLL_INTERVAL : RETRY_DELAY;
         } catch (IOException | RuntimeException e) {
             failed(e);
-            return RETRY;
+            return RETRY_DELAY;
         } finally {
             lock.unlock();
         }
@@ -175,7 +176,7 @@ final class BackupReplayer implements Closeable {
             try {
                 if (progress.state != RestoreState.RESTORE_STATE_READY) {
                     Optional<Pass> begun = startPass(false);
-                    while (begun.isPresent() && advance() && openStore().lastIndex() < begun.get().endIndex) {
+                    while (begun.isPresent() && replayNextChunk() && openStore().lastIndex() < begun.get().endIndex) {
                         requireRunning();
                     }
                 }
@@ -214,7 +215,7 @@ final class BackupReplayer implements Closeable {
     }
 
     /** Returns whether a promotion at this replica is choosing the last entry. Does not block. */
-    boolean isHeld() {
+    boolean isPausedForPromotion() {
         return paused;
     }
 
@@ -256,19 +257,19 @@ final class BackupReplayer implements Closeable {
             passEndsAtPromotion = true;
             pass = Optional.empty();
             if (!hasDataUpTo(endIndex)
-                    || (isOn(promotion.getTimeline()) && openStore().lastIndex() == endIndex)) {
+                    || (isOnTimeline(promotion.getTimeline()) && openStore().lastIndex() == endIndex)) {
                 return false;
             }
             Timeline timeline = timeline(UUID.fromString(promotion.getTimeline()));
-            if (continues(timeline)) {
+            if (storeMatchesTimeline(timeline)) {
                 read(timeline, endIndex, endIndex);
             }
         }
-        return pass.isPresent() && advance();
+        return pass.isPresent() && replayNextChunk();
     }
 
     private void finish(Promotion promotion) throws IOException {
-        boolean usable = isOn(promotion.getTimeline())
+        boolean usable = isOnTimeline(promotion.getTimeline())
                 && file.record().getLostList().equals(promotion.getLostList())
                 && hasDataUpTo(promotion.getEndIndex())
                 && openStore().isConsistent();
@@ -298,7 +299,7 @@ final class BackupReplayer implements Closeable {
         long limit = lastIndexToReplay(plan);
         if (!hasDataUpTo(limit)
                 || (!config.salvage() && file.record().getLostCount() > 0)
-                || !continues(timeline)
+                || !storeMatchesTimeline(timeline)
                 || !containsRange(
                         timeline.head(), openStore().lastIndex(), plan.end().index())) {
             // The promotion checks do not run during a replay, but a rejection must still report the seal.
@@ -314,7 +315,7 @@ final class BackupReplayer implements Closeable {
                 return Optional.empty();
             }
             try {
-                install(timeline, plan, 0);
+                installCheckpoint(timeline, plan, 0);
             } catch (IOException | RuntimeException e) {
                 installFailure = Optional.of(reason(e));
                 throw e;
@@ -330,7 +331,9 @@ final class BackupReplayer implements Closeable {
     }
 
     private RestorePlan plan(Timeline timeline) throws IOException {
-        return config.to().isPresent() ? timeline.planAt(config.to().get().toEpochMilli()) : timeline.planNewest();
+        return config.to().isPresent()
+                ? timeline.planRestoreAt(config.to().get().toEpochMilli())
+                : timeline.planLatestRestore();
     }
 
     /** Starts again from a checkpoint that contains the effects of a lost entry. */
@@ -345,7 +348,7 @@ final class BackupReplayer implements Closeable {
                                     ? ": set restore.to to an earlier time, or to one after the next checkpoint"
                                     : ""));
         }
-        install(timeline, plan, lostIndex);
+        installCheckpoint(timeline, plan, lostIndex);
         read(timeline, lastIndexToReplay(plan), plan.end().index());
     }
 
@@ -383,7 +386,7 @@ final class BackupReplayer implements Closeable {
                 .filter(timeline -> timeline.head().createdMillis() <= toMillis)
                 .toList();
         Optional<Timeline> containing = begun.stream()
-                .filter(timeline -> timeline.head().periods().stream()
+                .filter(timeline -> timeline.head().restorablePeriods().stream()
                         .anyMatch(period -> period.from().timeMillis() <= toMillis
                                 && toMillis <= period.to().timeMillis()))
                 .max(Comparator.comparingLong(timeline -> timeline.head().createdMillis()));
@@ -393,7 +396,7 @@ final class BackupReplayer implements Closeable {
         // The current timeline stands in for the one of that time only if it has inherited all of its entries.
         // Otherwise the plan of the earlier one fails, and names the nearest restorable time.
         Timeline earlier = begun.get(begun.size() - 1);
-        return current.planAt(toMillis).end().timeMillis()
+        return current.planRestoreAt(toMillis).end().timeMillis()
                         < earlier.head().last().timeMillis()
                 ? earlier
                 : current;
@@ -401,11 +404,11 @@ final class BackupReplayer implements Closeable {
 
     /** Names the newest restorable timeline if the current one has no checkpoint yet, as after a reset of the backup. */
     private void requireCheckpoint(Timeline current) throws IOException {
-        if (!current.head().periods().isEmpty()) {
+        if (!current.head().restorablePeriods().isEmpty()) {
             return;
         }
         Optional<Timeline> earlier = archive.open().timelines().stream()
-                .filter(timeline -> !timeline.head().periods().isEmpty())
+                .filter(timeline -> !timeline.head().restorablePeriods().isEmpty())
                 .max(Comparator.comparingLong(timeline -> timeline.head().createdMillis()));
         if (earlier.isPresent()) {
             throw new ArchiveException(
@@ -431,14 +434,14 @@ final class BackupReplayer implements Closeable {
         return true;
     }
 
-    private boolean isOn(String timeline) {
+    private boolean isOnTimeline(String timeline) {
         return file.record().getTimeline().equals(timeline);
     }
 
     /** Returns whether the store's entries belong to the timeline. */
-    private boolean continues(Timeline timeline) throws IOException {
+    private boolean storeMatchesTimeline(Timeline timeline) throws IOException {
         ReplayTarget open = openStore();
-        if (isOn(timeline.id().toString())) {
+        if (isOnTimeline(timeline.id().toString())) {
             return true;
         }
         long lastIndex = open.lastIndex();
@@ -461,7 +464,7 @@ final class BackupReplayer implements Closeable {
      *
      * @param lostIndex a lost entry that the checkpoint must contain, or 0
      */
-    private void install(Timeline timeline, RestorePlan wanted, long lostIndex) throws IOException {
+    private void installCheckpoint(Timeline timeline, RestorePlan wanted, long lostIndex) throws IOException {
         RestorePlan plan = wanted;
         while (true) {
             try {
@@ -520,7 +523,7 @@ final class BackupReplayer implements Closeable {
     }
 
     /** Replays the next chunk, and returns whether there was one. */
-    private boolean advance() throws IOException {
+    private boolean replayNextChunk() throws IOException {
         Pass current = pass.orElseThrow();
         EntryReader.Result result = current.reader.next();
         if (result instanceof EntryReader.Entries chunk) {
@@ -531,8 +534,8 @@ final class BackupReplayer implements Closeable {
                 return true;
             }
             loadedMillis = chunk.entries().get(chunk.entries().size() - 1).timeMillis();
-            if (openStore().lastIndex() > current.endIndex || grownNanos.isPresent()) {
-                grownNanos = OptionalLong.of(nanoClock.getAsLong());
+            if (openStore().lastIndex() > current.endIndex || lastNewEntryNanos.isPresent()) {
+                lastNewEntryNanos = OptionalLong.of(nanoClock.getAsLong());
             }
             reportReplayed(current);
             return true;
@@ -567,10 +570,10 @@ final class BackupReplayer implements Closeable {
                     + (config.timeline().isPresent() ? "restore.timeline selects it" : "no other one continues it yet");
         }
         // The wall clock may differ from the primary's, so it is used only until the first upload is observed.
-        Duration silence = grownNanos.isPresent()
-                ? Duration.ofNanos(nanoClock.getAsLong() - grownNanos.getAsLong())
+        Duration silence = lastNewEntryNanos.isPresent()
+                ? Duration.ofNanos(nanoClock.getAsLong() - lastNewEntryNanos.getAsLong())
                 : Duration.ofMillis(clock.millis() - head.writtenMillis());
-        return silence.compareTo(silenceMax) > 0
+        return silence.compareTo(idleTimeMax) > 0
                 ? "the backup has no entry after " + head.last().time()
                         + ": the primary is down, its backup is off or failing, or it writes to another store"
                 : "";
@@ -669,7 +672,9 @@ final class BackupReplayer implements Closeable {
             ReplayTarget open = openStore();
             change.applyTo(open);
             logSize = new LogSize(
-                    open.logBytes(), open.spareBytes(), open.state().queues().trimIndex() >= open.firstIndex());
+                    open.logBytes(),
+                    open.reclaimableBytes(),
+                    open.state().queues().trimIndex() >= open.firstIndex());
         } catch (IOException | RuntimeException e) {
             closeStore();
             throw e;

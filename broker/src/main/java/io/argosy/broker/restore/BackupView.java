@@ -12,12 +12,12 @@ import java.util.UUID;
 /**
  * The timelines of a backup, as read for one run of the promotion checks.
  *
- * @param restored the timeline that the replica has replayed
+ * @param restoredTimeline the timeline that the replica has replayed
  * @param current the timeline that the original broker group writes or last wrote, which a take-over seals
  * @param highestTerm the highest Raft term in any readable timeline
- * @param uncertain why another timeline could be the current one; empty if none can
+ * @param ambiguityReason why another timeline could be the current one; empty if none can
  */
-record BackupView(Timeline restored, Timeline current, long highestTerm, Optional<String> uncertain) {
+record BackupView(Timeline restoredTimeline, Timeline current, long highestTerm, Optional<String> ambiguityReason) {
 
     /** Reads the backup for the restored broker group {@code self}. */
     static BackupView read(Archive archive, UUID restoredId, UUID self) throws IOException {
@@ -62,7 +62,7 @@ record BackupView(Timeline restored, Timeline current, long highestTerm, Optiona
     }
 
     boolean restoresCurrent() {
-        return restored.id().equals(current.id());
+        return restoredTimeline.id().equals(current.id());
     }
 
     /**
@@ -71,15 +71,15 @@ record BackupView(Timeline restored, Timeline current, long highestTerm, Optiona
      * @param self the restored broker group
      */
     Optional<ReplaceClusterSettings> usersAfter(long index, UUID self) throws IOException {
-        JournalHead head = restored.head();
-        if (uncertain.isPresent() && head.seal().isPresent() && !isSealedBy(head, self)) {
-            throw new ArchiveException(uncertain.get());
+        JournalHead head = restoredTimeline.head();
+        if (ambiguityReason.isPresent() && head.seal().isPresent() && !isSealedBy(head, self)) {
+            throw new ArchiveException(ambiguityReason.get());
         }
         // The users that a timeline inherits enter its log with the second entry after the fork.
         long containedFrom = Math.max(
                 head.usersIndex().orElse(0),
                 head.parent().map(fork -> fork.index() + 2).orElse(0L));
-        Timeline source = current.head().usersIndex().isPresent() ? current : restored;
+        Timeline source = current.head().usersIndex().isPresent() ? current : restoredTimeline;
         try {
             return source.newestUsers().map(ReplaceClusterSettings::decode);
         } catch (ArchiveException e) {

@@ -14,7 +14,7 @@ import java.util.function.LongConsumer;
 public final class DiskReplayStorage implements ReplayStorage {
 
     /** The directory into which a checkpoint is downloaded. */
-    private static final String DOWNLOAD = "restore-checkpoint";
+    private static final String DOWNLOAD_DIR = "restore-checkpoint";
 
     private final ReplayedStore.Location location;
 
@@ -30,17 +30,17 @@ public final class DiskReplayStorage implements ReplayStorage {
 
     @Override
     public void download(Timeline timeline, Checkpoint checkpoint, LongConsumer doneBytes) throws IOException {
-        timeline.downloadCheckpoint(checkpoint, location.resolve(DOWNLOAD), doneBytes);
+        timeline.downloadCheckpoint(checkpoint, location.resolve(DOWNLOAD_DIR), doneBytes);
     }
 
     @Override
     public ReplayTarget create(Membership membership, LogPosition base, boolean fromDownload) throws IOException {
         return ReplayedStore.create(
-                location, membership, base, fromDownload ? Optional.of(DOWNLOAD) : Optional.empty());
+                location, membership, base, fromDownload ? Optional.of(DOWNLOAD_DIR) : Optional.empty());
     }
 
     @Override
     public void deleteDownload() throws IOException {
-        location.deleteDirectory(DOWNLOAD);
+        location.deleteDirectory(DOWNLOAD_DIR);
     }
 }

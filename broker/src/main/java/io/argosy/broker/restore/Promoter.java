@@ -1,6 +1,6 @@
 package io.argosy.broker.restore;
 
-import static io.argosy.broker.restore.PromotionReports.FENCED;
+import static io.argosy.broker.restore.PromotionReports.FENCED_NOTICE;
 
 import com.google.protobuf.ByteString;
 import io.argosy.archive.Archive;
@@ -56,7 +56,7 @@ record Promoter(
      * original group may have reached higher terms than the backup shows. Receipt handles contain the term, and all
      * handles of the original group must count as older than the new ones.
      */
-    private static final long TERM_DISTANCE = 1 << 16;
+    private static final long TERM_INCREMENT = 1 << 16;
 
     /**
      * The bounds of a random shift that is applied to tickets after a restore. A ticket identifies a delayed or
@@ -70,9 +70,9 @@ record Promoter(
 
     /** Runs the checks without promoting. */
     PromotionReport check(PromoteStandbyRequest request) throws PromotionRejectedException, IOException {
-        List<Peer> peers = poll();
+        List<Peer> peers = pollPeers();
         if (file.record().hasPromotion()) {
-            requireSame(request);
+            requireSamePromotion(request);
             return PromotionReport.getDefaultInstance();
         }
         PromotionReport report = runChecks(request, () -> peers).report();
@@ -88,7 +88,7 @@ record Promoter(
      * @param caller the operator, for the audit log
      */
     Promotion promote(PromoteStandbyRequest request, PassedOnBy caller) throws PromotionRejectedException, IOException {
-        List<Peer> peers = poll();
+        List<Peer> peers = pollPeers();
         if (!file.record().hasPromotion()) {
             try {
                 if (request.getTakeOver()) {
@@ -97,18 +97,18 @@ record Promoter(
                 checkAndPropose(request, caller);
             } catch (IOException | RuntimeException e) {
                 if (file.record().getFenced()) {
-                    throw new IOException(BackupReplayer.reason(e) + "; " + FENCED, e);
+                    throw new IOException(BackupReplayer.reason(e) + "; " + FENCED_NOTICE, e);
                 }
                 throw e;
             }
         }
-        requireSame(request);
+        requireSamePromotion(request);
         return file.record().getPromotion();
     }
 
-    private List<Peer> poll() throws PromotionRejectedException, IOException {
+    private List<Peer> pollPeers() throws PromotionRejectedException, IOException {
         if (file.membership().isEmpty()) {
-            throw new PromotionRejectedException(agreement.waitingFor());
+            throw new PromotionRejectedException(agreement.waitReason());
         }
         List<Peer> peers = dependencies.peers().queryState(false);
         agreement.update(peers);
@@ -116,7 +116,7 @@ record Promoter(
     }
 
     /** Rejects a request that differs from the promotion that this replica has accepted. */
-    private void requireSame(PromoteStandbyRequest request) throws PromotionRejectedException {
+    private void requireSamePromotion(PromoteStandbyRequest request) throws PromotionRejectedException {
         Promotion accepted = file.record().getPromotion();
         if (accepted.getTakeOver() != request.getTakeOver()) {
             throw new PromotionRejectedException("the broker group was already promoted with "
@@ -169,11 +169,11 @@ record Promoter(
         if (progress.state() == RestoreState.RESTORE_STATE_FAILED
                 && (dependencies.config().to().isPresent()
                         || progress.position().map(LogPosition::index).orElse(0L) == 0)) {
-            throw rejected("the replay has stopped: " + progress.problem(), false);
+            throw rejection("the replay has stopped: " + progress.problem(), false);
         }
         if (progress.state() == RestoreState.RESTORE_STATE_REPLAYING
                 || progress.position().isEmpty()) {
-            throw rejected(
+            throw rejection(
                     "the replay is at " + progress.percent() + " %: wait until 'argosy backup status' shows its end",
                     false);
         }
@@ -182,13 +182,14 @@ record Promoter(
     private Result requirePassed(Result checked) throws PromotionRejectedException {
         Optional<String> failures = PromotionReports.failures(checked.report());
         if (failures.isPresent()) {
-            throw rejected(failures.get(), checked.report().getFenced());
+            throw rejection(failures.get(), checked.report().getFenced());
         }
         return checked;
     }
 
-    private PromotionRejectedException rejected(String reason, boolean fenced) {
-        return new PromotionRejectedException(fenced || file.record().getFenced() ? reason + "; " + FENCED : reason);
+    private PromotionRejectedException rejection(String reason, boolean fenced) {
+        return new PromotionRejectedException(
+                fenced || file.record().getFenced() ? reason + "; " + FENCED_NOTICE : reason);
     }
 
     /**
@@ -253,7 +254,7 @@ record Promoter(
                 .setTerm(Math.max(
                                 end.term(),
                                 checked.backup().map(BackupView::highestTerm).orElse(0L))
-                        + TERM_DISTANCE)
+                        + TERM_INCREMENT)
                 .addAllCommands(commands.stream()
                         .map(command -> ByteString.copyFrom(command.encode()))
                         .toList())
@@ -276,9 +277,9 @@ record Promoter(
             PassedOnBy caller,
             long nowMillis) {
         List<Command> commands = new ArrayList<>();
-        commands.add(
-                new ReplaceClusterSettings(nowMillis, ReplaceClusterSettings.COPY, newest.version(), newest.content()));
-        for (String changes : ClusterSettingsDiff.parts(restored, ClusterSettingsConverter.toProto(newest))) {
+        commands.add(new ReplaceClusterSettings(
+                nowMillis, ReplaceClusterSettings.NO_BASE_VERSION, newest.version(), newest.content()));
+        for (String changes : ClusterSettingsDiff.describeChanges(restored, ClusterSettingsConverter.toProto(newest))) {
             ChangeNote event = ChangeNote.newBuilder()
                     .setKind(NoteKind.NOTE_KIND_RIGHTS)
                     .setBy(caller)

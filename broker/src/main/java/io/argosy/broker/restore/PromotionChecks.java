@@ -44,7 +44,7 @@ import java.util.stream.Collectors;
  */
 final class PromotionChecks {
 
-    static final String REPLAY = "replay";
+    static final String REPLAY_CHECK = "replay";
 
     /**
      * The report, and the checked values from which the promotion is built.
@@ -106,20 +106,20 @@ final class PromotionChecks {
         } catch (IOException e) {
             backupFailure = Optional.of(e);
         }
-        PromotionCheck.Builder users = users();
+        PromotionCheck.Builder users = checkUsers();
         Optional<ReplaceClusterSettings> effective = newerUsers.or(replayed::users);
         ClusterSettings settings = effective.isPresent()
                 ? ClusterSettings.parseFrom(effective.get().content().duplicate())
                 : ClusterSettings.getDefaultInstance();
         var inspection = InspectStandbyRequest.newBuilder().addAllLockedKeys(settings.getLockedKeysList());
-        PromotionCheck.Builder owner = storeOwner(inspection.build());
+        PromotionCheck.Builder owner = checkStoreOwner(inspection.build());
         if (replicas.isEmpty()) {
             inspectAll(inspection.build());
         }
         PromotionReport.Builder report = PromotionReport.newBuilder()
                 .addChecks(replicas(peers).setName("replicas"))
-                .addChecks(checkReplay().setName(REPLAY))
-                .addChecks(checkMark().setName("hand-over-mark"))
+                .addChecks(checkReplay().setName(REPLAY_CHECK))
+                .addChecks(checkHandOverMark().setName("hand-over-mark"))
                 .addChecks(owner.setName("store-owner"))
                 .addChecks(secret(settings).setName("cluster-secret"))
                 .addChecks(users.setName("users"))
@@ -130,7 +130,7 @@ final class PromotionChecks {
                 .setEndMillis(end.timeMillis())
                 .setFenced(isFenced());
         checkSalvage().ifPresent(check -> report.addChecks(check.setName("salvage")));
-        config.to().ifPresent(time -> report.addChecks(restoreTime(time).setName("restore-time")));
+        config.to().ifPresent(time -> report.addChecks(checkRestoreTime(time).setName("restore-time")));
         return new Result(report.build(), replayed, end, backup, newerUsers, nowMillis());
     }
 
@@ -201,7 +201,7 @@ final class PromotionChecks {
     }
 
     private String uncheckedReason(Peer peer) {
-        if (peer.restoring().filter(members::contains).isPresent()) {
+        if (peer.restoreState().filter(members::contains).isPresent()) {
             return "runs an older version";
         }
         return peer.failure().isEmpty() ? "is not part of this restore" : peer.failure();
@@ -229,7 +229,7 @@ final class PromotionChecks {
             return passed("restored to " + reached + "; everything later is discarded");
         }
         if (backup.isEmpty()) {
-            var check = loss(
+            var check = dataLossResult(
                     PromotionLoss.NEWER_ENTRIES,
                     "the broker group may lack newer entries than " + reached + ", because " + unreadableReason());
             return isCopyWithoutStore() && replayed.knownEndIndex() <= end.index()
@@ -239,24 +239,24 @@ final class PromotionChecks {
         // A copy of a chosen timeline replaces nothing, so newer timelines do not matter.
         boolean chosen = config.timeline().isPresent() && !request.getTakeOver();
         BackupView view = backup.get();
-        JournalHead head = (chosen ? view.restored() : view.current()).head();
+        JournalHead head = (chosen ? view.restoredTimeline() : view.current()).head();
         // Before the seal, the primary may have uploaded more since the replay caught up.
         boolean follows = !isFenced()
                 && !hasReplayFailed()
                 && BackupReplayer.containsRange(head, end.index(), head.last().index());
         if ((chosen || view.restoresCurrent()) && (end.index() >= head.last().index() || follows)) {
-            return !chosen && view.uncertain().isPresent()
-                    ? loss(
+            return !chosen && view.ambiguityReason().isPresent()
+                    ? dataLossResult(
                             PromotionLoss.NEWER_ENTRIES,
                             "another timeline may have entries after " + reached + ": "
-                                    + view.uncertain().get())
+                                    + view.ambiguityReason().get())
                     : passed("the backup reaches " + reached
                             + (request.getExpectedMark().isEmpty()
                                     ? "; anything that the original has not uploaded is lost"
                                     : ""));
         }
         String problem = replayed.progress().problem();
-        return loss(
+        return dataLossResult(
                 PromotionLoss.NEWER_ENTRIES,
                 "the replay ends at " + reached + ", but the backup ends at "
                         + head.last().time() + " (entry "
@@ -265,7 +265,7 @@ final class PromotionChecks {
     }
 
     /** A missing mark is not a loss that can be accepted, because the primary still has the data. */
-    private PromotionCheck.Builder checkMark() {
+    private PromotionCheck.Builder checkHandOverMark() {
         if (request.getExpectedMark().isEmpty()) {
             return passed("no mark is expected, so this promotion is not a planned hand-over");
         }
@@ -302,7 +302,7 @@ final class PromotionChecks {
     }
 
     /** For a take-over, also inspects the replicas, because they must look for a test object while it exists. */
-    private PromotionCheck.Builder storeOwner(InspectStandbyRequest inspection) {
+    private PromotionCheck.Builder checkStoreOwner(InspectStandbyRequest inspection) {
         if (!request.getTakeOver()) {
             return passed("a copy neither fences the original nor writes to the store");
         }
@@ -330,7 +330,7 @@ final class PromotionChecks {
                     source.writeProbe(probe);
                     source.deleteProbe(probe);
                 }
-                return targetOwner(target, current, sameStore);
+                return checkTargetOwner(target, current, sameStore);
             } finally {
                 target.deleteProbe(probe);
             }
@@ -350,7 +350,7 @@ final class PromotionChecks {
     }
 
     /** Checks that nobody else writes to {@code backup.url} once the current timeline in restore.from is sealed. */
-    private PromotionCheck.Builder targetOwner(Archive target, JournalHead current, boolean sameStore)
+    private PromotionCheck.Builder checkTargetOwner(Archive target, JournalHead current, boolean sameStore)
             throws IOException {
         for (var replica : replicas.entrySet()) {
             if (!replica.getValue().getStoreProblem().isEmpty()) {
@@ -358,9 +358,9 @@ final class PromotionChecks {
                         + replica.getValue().getStoreProblem());
             }
         }
-        Optional<String> uncertain = backup.orElseThrow().uncertain();
+        Optional<String> uncertain = backup.orElseThrow().ambiguityReason();
         if (sameStore && uncertain.isPresent()) {
-            return loss(
+            return dataLossResult(
                     PromotionLoss.NEWER_ENTRIES,
                     "the writer of another timeline may not be fenced: " + uncertain.get());
         }
@@ -376,11 +376,11 @@ final class PromotionChecks {
                 + (sameStore ? "" : "; the backup continues in another store, because backup.url differs"));
     }
 
-    private PromotionCheck.Builder users() {
+    private PromotionCheck.Builder checkUsers() {
         String outdated = "the users, permissions and access mode of " + end.time()
                 + " apply, even if they were changed later, because ";
         if (backup.isEmpty()) {
-            var check = loss(PromotionLoss.NEWER_USERS, outdated + unreadableReason());
+            var check = dataLossResult(PromotionLoss.NEWER_USERS, outdated + unreadableReason());
             return isCopyWithoutStore() ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
         }
         try {
@@ -391,7 +391,8 @@ final class PromotionChecks {
                             .orElse(true));
             return passed("the newest users and permissions in the backup apply");
         } catch (IOException e) {
-            return loss(PromotionLoss.NEWER_USERS, outdated + "the newest are unreadable: " + BackupReplayer.reason(e));
+            return dataLossResult(
+                    PromotionLoss.NEWER_USERS, outdated + "the newest are unreadable: " + BackupReplayer.reason(e));
         }
     }
 
@@ -405,7 +406,7 @@ final class PromotionChecks {
                 .collect(Collectors.joining(", "));
         return locked.isEmpty()
                 ? passed("the cluster secret decrypts the users' secrets")
-                : loss(
+                : dataLossResult(
                         PromotionLoss.USER_SECRETS,
                         "no user can log in, because the cluster secret of replica " + locked + " does not decrypt the"
                                 + " users' secrets. Install the original cluster's secret file on all replicas");
@@ -429,7 +430,7 @@ final class PromotionChecks {
         return Optional.of(
                 lost.queues().isEmpty()
                         ? passed("the replayed entries lack no retained message" + level)
-                        : loss(PromotionLoss.DAMAGED_MESSAGES, lost.describe(self) + level));
+                        : dataLossResult(PromotionLoss.DAMAGED_MESSAGES, lost.describe(self) + level));
     }
 
     private PromotionCheck.Builder checkSpace() {
@@ -440,7 +441,7 @@ final class PromotionChecks {
                         .mapToLong(ReplicaFacts::getLogBytes)
                         .max()
                         .orElseThrow();
-        long neededBytes = (long) (logBytes / RetentionConfig.TRIM_SHARE) + 1;
+        long neededBytes = (long) (logBytes / RetentionConfig.TRIM_RATIO) + 1;
         List<String> remedies = new ArrayList<>();
         replicas.forEach((id, facts) -> {
             long missingBytes = neededBytes - facts.getCapacityBytes();
@@ -448,18 +449,19 @@ final class PromotionChecks {
                 remedies.add("replica " + id + " needs "
                         + (facts.getCapacityFixed()
                                 ? "a raft.maxBytes of at least " + mebibytes(neededBytes)
-                                : mebibytes((long) (missingBytes / LogCapacity.FREE_SHARE)) + " more free disk space"));
+                                : mebibytes((long) (missingBytes / LogCapacity.FREE_DISK_RATIO))
+                                        + " more free disk space"));
             }
         });
         String log = "the log of " + mebibytes(logBytes);
         if (remedies.isEmpty()) {
             return passed(log + " is below the size at which retention deletes messages");
         }
-        var check = loss(
+        var check = dataLossResult(
                 PromotionLoss.OLDEST_MESSAGES,
                 log + " is so full that retention deletes the oldest messages at once, even unread ones: "
                         + String.join("; ", remedies));
-        return continuesRetention(logBytes) ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
+        return isExcessAlreadyTrimmed(logBytes) ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED) : check;
     }
 
     /**
@@ -467,11 +469,11 @@ final class PromotionChecks {
      * size stays just below the threshold, so a standby of the same size, whose segments begin elsewhere, is often just
      * above it. That must not prevent a failover.
      */
-    private boolean continuesRetention(long logBytes) {
+    private boolean isExcessAlreadyTrimmed(long logBytes) {
         long untrimmedBytes = logBytes - Math.min(dependencies.raft().storage().segmentBytes(), logBytes / 10);
         return inspector.replayer().logSize().partlyTrimmed()
                 && replicas.values().stream()
-                        .allMatch(facts -> untrimmedBytes < RetentionConfig.TRIM_SHARE * facts.getCapacityBytes());
+                        .allMatch(facts -> untrimmedBytes < RetentionConfig.TRIM_RATIO * facts.getCapacityBytes());
     }
 
     /** Rounds up, so that following the advice is enough. */
@@ -480,32 +482,32 @@ final class PromotionChecks {
     }
 
     /** Returns the median. Of two clocks it is the earlier one, because the time of the log can only advance. */
-    private long agreedOffset() {
+    private long medianClockOffset() {
         return clockOffsets.values().stream().sorted().toList().get((clockOffsets.size() - 1) / 2);
     }
 
     private long nowMillis() {
-        return agreedOffset()
+        return medianClockOffset()
                 + TimeUnit.NANOSECONDS.toMillis(dependencies.nanoClock().getAsLong());
     }
 
     private PromotionCheck.Builder checkClocks() {
-        long agreed = agreedOffset();
+        long agreed = medianClockOffset();
         List<String> wrong = clockOffsets.entrySet().stream()
-                .filter(clock -> Math.abs(clock.getValue() - agreed) > MajorityWallClock.WRONG_MILLIS)
+                .filter(clock -> Math.abs(clock.getValue() - agreed) > MajorityWallClock.SKEW_MILLIS_MAX)
                 .map(clock ->
                         "; the clock of replica " + clock.getKey() + " is " + Math.abs(clock.getValue() - agreed) / 1000
                                 + (clock.getValue() > agreed ? " s ahead" : " s behind"))
                 .toList();
         String now = Instant.ofEpochMilli(nowMillis()) + String.join("", wrong);
         if (2 * wrong.size() >= clockOffsets.size()) {
-            return loss(
+            return dataLossResult(
                     PromotionLoss.RESTORE_TIMES,
                     "new entries may be misdated, because no majority of the clocks agrees with " + now
                             + ". Correct the clocks");
         }
-        if (nowMillis() + MajorityWallClock.WRONG_MILLIS < end.timeMillis()) {
-            return loss(
+        if (nowMillis() + MajorityWallClock.SKEW_MILLIS_MAX < end.timeMillis()) {
+            return dataLossResult(
                     PromotionLoss.RESTORE_TIMES,
                     "new entries are misdated until " + end.time()
                             + ", the time of the last restored entry, because the" + " clocks show " + now
@@ -514,21 +516,24 @@ final class PromotionChecks {
         return passed("the agreed time is " + now);
     }
 
-    private PromotionCheck.Builder restoreTime(Instant time) {
+    private PromotionCheck.Builder checkRestoreTime(Instant time) {
         String unknown = "entries from before " + time + " may be missing, because ";
         if (backup.isEmpty()) {
-            return loss(PromotionLoss.NEWER_ENTRIES, unknown + unreadableReason());
+            return dataLossResult(PromotionLoss.NEWER_ENTRIES, unknown + unreadableReason());
         }
         try {
             return ClampedPeriod.containing(
-                            backup.get().restored(), time.toEpochMilli(), end, MajorityWallClock.WRONG_MILLIS)
-                    .map(period -> loss(
+                            backup.get().restoredTimeline(),
+                            time.toEpochMilli(),
+                            end,
+                            MajorityWallClock.SKEW_MILLIS_MAX)
+                    .map(period -> dataLossResult(
                             PromotionLoss.NEWER_ENTRIES,
                             unknown + "a wrong clock has misdated the entries between " + period.after() + " and "
                                     + period.until() + ". Set restore.to to one of these two times"))
                     .orElseGet(() -> passed("the backup shows no wrong clock at " + time));
         } catch (IOException e) {
-            return loss(
+            return dataLossResult(
                     PromotionLoss.NEWER_ENTRIES,
                     unknown + "their times cannot be checked: " + BackupReplayer.reason(e));
         }
@@ -546,7 +551,7 @@ final class PromotionChecks {
                 .setDetail(detail);
     }
 
-    private PromotionCheck.Builder loss(PromotionLoss loss, String detail) {
+    private PromotionCheck.Builder dataLossResult(PromotionLoss loss, String detail) {
         var check = failed(detail).setLoss(loss.label());
         return request.getAcceptedLossesList().contains(loss.label())
                 ? check.setResult(CheckResult.CHECK_RESULT_ACCEPTED)

@@ -10,8 +10,9 @@ import java.util.Optional;
 public final class PromotionReports {
 
     /** Part of every failure after the seal. */
-    public static final String FENCED = "the backup is already sealed, so the primary is fenced, and no site serves"
-            + " clients until the promotion is repeated successfully";
+    public static final String FENCED_NOTICE =
+            "the backup is already sealed, so the primary is fenced, and no site serves"
+                    + " clients until the promotion is repeated successfully";
 
     private PromotionReports() {}
 
@@ -32,10 +33,10 @@ public final class PromotionReports {
     }
 
     /** Returns what an operator must be told before the promotion: how far the data reaches, and each accepted loss. */
-    public static List<String> announcements(PromotionReport report) {
+    public static List<String> operatorNotices(PromotionReport report) {
         return report.getChecksList().stream()
                 .filter(check -> check.getResult() == CheckResult.CHECK_RESULT_ACCEPTED
-                        || check.getName().equals(PromotionChecks.REPLAY))
+                        || check.getName().equals(PromotionChecks.REPLAY_CHECK))
                 .map(check -> (check.getLoss().isEmpty() ? "" : "accepted loss " + check.getLoss() + ": ")
                         + check.getDetail())
                 .toList();

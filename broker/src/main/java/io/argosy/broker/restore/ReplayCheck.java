@@ -41,7 +41,7 @@ public record ReplayCheck(Checkpoint from, Checkpoint to, List<String> differenc
         for (int i = checkpoints.size() - 1; i > 0; i--) {
             Checkpoint from = checkpoints.get(i - 1);
             Checkpoint to = checkpoints.get(i);
-            if (head.periods().stream()
+            if (head.restorablePeriods().stream()
                     .anyMatch(period -> period.from().index() <= from.index()
                             && to.index() <= period.to().index())) {
                 SortedMap<String, String> replayed =
@@ -62,7 +62,7 @@ public record ReplayCheck(Checkpoint from, Checkpoint to, List<String> differenc
             while (reader.next() instanceof EntryReader.Entries chunk) {
                 state.machine()
                         .apply(chunk.entries().stream()
-                                .map(ReplayedStore::imported)
+                                .map(ReplayedStore::toLogEntry)
                                 .toList());
                 percent.accept(100 * (store.appliedIndex() - from.index()) / (toIndex - from.index()));
             }

@@ -22,7 +22,7 @@ public interface ReplayTarget extends Closeable {
     long logBytes();
 
     /** Returns the size of trimmed files whose space can be reclaimed. */
-    long spareBytes();
+    long reclaimableBytes();
 
     long appliedIndex();
 

@@ -37,7 +37,7 @@ import java.util.UUID;
  */
 final class ReplayedStore implements ReplayTarget {
 
-    private static final String STATE = "state";
+    private static final String STATE_DIR = "state";
 
     /**
      * The state is flushed after this many bytes of log entries. This limits how much is applied again after a crash.
@@ -99,9 +99,9 @@ final class ReplayedStore implements ReplayTarget {
         DiskReplicaStore store = ImportedStores.create(
                 location.disk, location.raft, membership, base.index(), base.term(), UUID::randomUUID);
         try {
-            location.deleteDirectory(STATE);
+            location.deleteDirectory(STATE_DIR);
             if (checkpoint.isPresent()) {
-                location.disk.rename(location.resolve(checkpoint.get()), location.resolve(STATE));
+                location.disk.rename(location.resolve(checkpoint.get()), location.resolve(STATE_DIR));
             }
             location.disk.syncDirectory(location.raft.dataDir());
         } catch (IOException | RuntimeException e) {
@@ -114,7 +114,8 @@ final class ReplayedStore implements ReplayTarget {
     private static ReplayedStore open(Location location, DiskReplicaStore store) throws IOException {
         RocksStateStore stateStore = null;
         try {
-            stateStore = RocksStateStore.open(location.resolve(STATE), location.stateBytes, StateCorruptionPolicy.FAIL);
+            stateStore =
+                    RocksStateStore.open(location.resolve(STATE_DIR), location.stateBytes, StateCorruptionPolicy.FAIL);
             ReplayedStore opened = new ReplayedStore(store, stateStore);
             OptionalLong corrupt = store.log().corruptRanges().stream()
                     .mapToLong(CorruptRange::fromIndex)
@@ -159,7 +160,7 @@ final class ReplayedStore implements ReplayTarget {
     }
 
     @Override
-    public long spareBytes() {
+    public long reclaimableBytes() {
         return log.spareBytes();
     }
 
@@ -195,7 +196,8 @@ final class ReplayedStore implements ReplayTarget {
 
     @Override
     public void append(List<ArchivedEntry> archived) throws IOException {
-        List<LogEntry> entries = archived.stream().map(ReplayedStore::imported).toList();
+        List<LogEntry> entries =
+                archived.stream().map(ReplayedStore::toLogEntry).toList();
         log.append(entries);
         unsynced = true;
         apply(entries);
@@ -220,7 +222,7 @@ final class ReplayedStore implements ReplayTarget {
      * Converts a backed-up entry into a Raft log entry. A membership change becomes a no-op, because the restored Raft
      * group has its own members.
      */
-    static LogEntry imported(ArchivedEntry entry) {
+    static LogEntry toLogEntry(ArchivedEntry entry) {
         EntryType type = EntryType.ofCode(entry.type());
         return type == EntryType.CONFIG
                 ? LogEntry.of(entry.index(), entry.term(), EntryType.NOOP, ByteBuffer.allocate(0))

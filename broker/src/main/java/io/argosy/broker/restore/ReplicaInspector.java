@@ -23,7 +23,7 @@ record ReplicaInspector(RestoringReplica.Dependencies dependencies, BackupReplay
         return ReplicaFacts.newBuilder()
                 .setStoreProblem(request.getProbe().isEmpty() ? "" : storeProblem(UUID.fromString(request.getProbe())))
                 .setLogBytes(size.bytes())
-                .setCapacityBytes(dependencies.capacity().logBytesMax(size.bytes(), size.spareBytes()))
+                .setCapacityBytes(dependencies.capacity().logBytesMax(size.bytes(), size.reclaimableBytes()))
                 .setCapacityFixed(dependencies.capacity().isFixed())
                 .setUnlocksUsers(
                         UserSecretCipher.of(keys, dependencies.secret()).isPresent())

@@ -40,7 +40,7 @@ final class RestoreAgreement {
     private final RaftConfig config;
     private final RestoreFile file;
     private final Supplier<UUID> uuids;
-    private volatile String waitingFor = "the other replicas have not responded yet";
+    private volatile String waitReason = "the other replicas have not responded yet";
     private volatile boolean groupExists;
 
     RestoreAgreement(RaftConfig config, RestoreFile file, Supplier<UUID> uuids) {
@@ -50,8 +50,8 @@ final class RestoreAgreement {
     }
 
     /** Returns why this replica does not know the members of the restored broker group yet. */
-    String waitingFor() {
-        return waitingFor;
+    String waitReason() {
+        return waitReason;
     }
 
     /** Returns whether this replica is empty and its broker group exists already, so that there is nothing to restore. */
@@ -82,33 +82,33 @@ final class RestoreAgreement {
                 .flatMap(peer -> notRestoringReason(peer).map(reason -> peer.name() + " " + reason).stream())
                 .collect(Collectors.joining("; "));
         Optional<Membership> existing = peers.stream()
-                .flatMap(peer -> peer.restoring().stream())
+                .flatMap(peer -> peer.restoreState().stream())
                 .flatMap(response -> RestoreFile.membershipOf(response.getRecord()).stream())
                 .findFirst();
         ReplicaId first = Collections.min(config.peers().keySet());
         if (!missing.isEmpty()) {
-            waitFor("a restore begins when all replicas run with restore.from: " + missing);
+            setWaitReason("a restore begins when all replicas run with restore.from: " + missing);
         } else if (existing.isPresent() && existing.get().voter(config.self()).isEmpty()) {
-            waitFor("the restore began without this replica: it can be added after the promotion");
+            setWaitReason("the restore began without this replica: it can be added after the promotion");
         } else if (existing.isPresent() || first.equals(config.self())) {
             Membership membership = existing.orElseGet(this::newMembership);
             file.update(record -> record.setMembership(ByteString.copyFrom(membership.encode())));
             log.info("restoring broker group name={} groupUuid={}", config.groupName(), membership.groupUuid());
         } else {
-            waitFor("replica " + first + " has not created the broker group yet");
+            setWaitReason("replica " + first + " has not created the broker group yet");
         }
     }
 
-    private void waitFor(String reason) {
-        if (!reason.equals(waitingFor)) {
-            waitingFor = reason;
+    private void setWaitReason(String reason) {
+        if (!reason.equals(waitReason)) {
+            waitReason = reason;
             log.info("the restore waits: {}", reason);
         }
     }
 
     /** Returns the peer's status if the peer runs as an ordinary broker with the data of this broker group. */
-    private Optional<DescribeReplicaResponse> withData(Peer peer) {
-        return peer.running()
+    private Optional<DescribeReplicaResponse> statusIfHasData(Peer peer) {
+        return peer.brokerStatus()
                 .filter(broker -> broker.getGroupName().equals(config.groupName()))
                 .filter(broker -> !broker.getGroupUuid().isEmpty());
     }
@@ -118,22 +118,22 @@ final class RestoreAgreement {
      * leader does not count, because that is what a forgotten data directory looks like.
      */
     private boolean hasRunningGroup(Peer peer) {
-        return withData(peer).filter(broker -> broker.getLeaderId() != 0).isPresent()
-                || peer.restoring()
+        return statusIfHasData(peer).filter(broker -> broker.getLeaderId() != 0).isPresent()
+                || peer.restoreState()
                         .filter(response -> response.getGroupName().equals(config.groupName()))
                         .filter(response -> response.getRecord().hasPromotion())
                         .isPresent();
     }
 
     private Optional<String> notRestoringReason(Peer peer) {
-        if (withData(peer).isPresent()) {
+        if (statusIfHasData(peer).isPresent()) {
             return Optional.of("still has the data of the broker group, which has no leader (to restore, stop that"
                     + " replica, move its data directory aside, and start it again)");
         }
-        if (peer.restoring().isEmpty()) {
-            return Optional.of(peer.running().isPresent() ? "runs without restore.from" : peer.failure());
+        if (peer.restoreState().isEmpty()) {
+            return Optional.of(peer.brokerStatus().isPresent() ? "runs without restore.from" : peer.failure());
         }
-        SyncStandbyResponse response = peer.restoring().get();
+        SyncStandbyResponse response = peer.restoreState().get();
         return response.getGroupName().equals(config.groupName()) && response.getReplicaId() == peer.id()
                 ? Optional.empty()
                 : Optional.of("is replica " + response.getReplicaId() + " of broker group " + response.getGroupName());
@@ -150,7 +150,7 @@ final class RestoreAgreement {
     List<SyncStandbyResponse> members(List<Peer> peers) {
         return peers.stream()
                 .filter(peer -> notRestoringReason(peer).isEmpty())
-                .flatMap(peer -> peer.restoring().stream())
+                .flatMap(peer -> peer.restoreState().stream())
                 .filter(response -> response.getRecord()
                         .getMembership()
                         .equals(file.record().getMembership()))
@@ -180,7 +180,7 @@ final class RestoreAgreement {
                 .map(RestoreRecord::getPromotion)
                 .findFirst()
                 .or(() -> peers.stream()
-                        .flatMap(peer -> peer.running().stream())
+                        .flatMap(peer -> peer.brokerStatus().stream())
                         .filter(broker ->
                                 broker.getGroupUuid().equals(DescribeClusterService.bytes(membership.groupUuid())))
                         .map(DescribeReplicaResponse::getRestore)
@@ -203,7 +203,7 @@ final class RestoreAgreement {
                 List<Promotion> all = Stream.concat(
                                 Stream.of(own), promoting.stream().map(RestoreRecord::getPromotion))
                         .toList();
-                decide(winner(all, membership.majority()));
+                decide(choosePromotion(all, membership.majority()));
             }
         }
     }
@@ -212,7 +212,7 @@ final class RestoreAgreement {
      * Chooses among the promotions that all replicas have accepted, which no longer change. If simultaneous promotions
      * have left each one without a majority, a take-over comes first, because it has sealed the backup.
      */
-    private static Promotion winner(List<Promotion> all, int majority) {
+    private static Promotion choosePromotion(List<Promotion> all, int majority) {
         Map<Long, Long> accepted = all.stream().collect(Collectors.groupingBy(Promotion::getId, Collectors.counting()));
         return Collections.max(
                 all,

@@ -55,7 +55,7 @@ public final class RestoreListener implements AutoCloseable {
             throws IOException {
         this.replica = replica;
         NettyServerBuilder builder = PeerEndpoints.listener(listen, REQUEST_BYTES_MAX);
-        authenticator.secure(builder);
+        authenticator.secureListener(builder);
         server = builder.addService(adminService())
                 .addService(new StandbyService())
                 .build()
@@ -92,12 +92,12 @@ public final class RestoreListener implements AutoCloseable {
 
         @Override
         public void inspect(InspectStandbyRequest request, StreamObserver<ReplicaFacts> caller) {
-            inBackground(caller, () -> replica.inspect(request));
+            runInBackground(caller, () -> replica.inspect(request));
         }
 
         @Override
         public void checkPromotion(PromoteStandbyRequest request, StreamObserver<PromoteStandbyResponse> caller) {
-            runAlone(caller, response -> response.setReport(replica.check(request)));
+            runExclusively(caller, response -> response.setReport(replica.check(request)));
         }
 
         @Override
@@ -119,23 +119,23 @@ public final class RestoreListener implements AutoCloseable {
                     request.getTakeOver(),
                     operator.getPrincipal(),
                     operator.getAddress());
-            runAlone(caller, response -> response.setPromotion(replica.promote(request, operator)));
+            runExclusively(caller, response -> response.setPromotion(replica.promote(request, operator)));
         }
     }
 
     private interface PromotionCall {
-        void fill(PromoteStandbyResponse.Builder response) throws PromotionRejectedException, IOException;
+        void fillResponse(PromoteStandbyResponse.Builder response) throws PromotionRejectedException, IOException;
     }
 
-    private void runAlone(StreamObserver<PromoteStandbyResponse> caller, PromotionCall call) {
+    private void runExclusively(StreamObserver<PromoteStandbyResponse> caller, PromotionCall call) {
         if (promoting.compareAndSet(false, true)) {
-            inBackground(caller, () -> run(call));
+            runInBackground(caller, () -> run(call));
         } else {
             respond(caller, failure(AdminCode.ADMIN_CODE_NO_LEADER, "an earlier promotion request is still running"));
         }
     }
 
-    private static <A> void inBackground(StreamObserver<A> caller, Supplier<A> response) {
+    private static <A> void runInBackground(StreamObserver<A> caller, Supplier<A> response) {
         Runnable task = () -> {
             try {
                 respond(caller, response.get());
@@ -149,7 +149,7 @@ public final class RestoreListener implements AutoCloseable {
     private PromoteStandbyResponse run(PromotionCall call) {
         try {
             var response = PromoteStandbyResponse.newBuilder().setStatus(AdminResponses.OK);
-            call.fill(response);
+            call.fillResponse(response);
             return response.build();
         } catch (PromotionRejectedException e) {
             return failure(AdminCode.ADMIN_CODE_FAILED_PRECONDITION, String.valueOf(e.getMessage()));

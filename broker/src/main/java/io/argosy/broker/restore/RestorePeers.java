@@ -12,16 +12,16 @@ import java.util.Optional;
 public interface RestorePeers {
 
     /**
-     * The response of another replica. Both {@code restoring} and {@code running} are empty if it is unreachable.
+     * The response of another replica. Both {@code restoreState} and {@code brokerStatus} are empty if it is unreachable.
      *
-     * @param restoring the response if that replica is being restored
-     * @param running the response if that replica is an ordinary broker
+     * @param restoreState the response if that replica is being restored
+     * @param brokerStatus the response if that replica is an ordinary broker
      */
     record Peer(
             int id,
             HostPort address,
-            Optional<SyncStandbyResponse> restoring,
-            Optional<DescribeReplicaResponse> running,
+            Optional<SyncStandbyResponse> restoreState,
+            Optional<DescribeReplicaResponse> brokerStatus,
             String failure) {
 
         String name() {

@@ -44,14 +44,14 @@ public final class RestoringReplica implements Closeable {
 
     private static final Logger log = LoggerFactory.getLogger(RestoringReplica.class);
 
-    private static final Duration POLL = Duration.ofMillis(250);
-    private static final Duration RETRY = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
 
     /**
      * How long this replica pauses its replay of the backup when another replica asks it to. That replica is preparing
      * to end the restore (a promotion). The pause ends earlier if all other replicas report that they do not need it.
      */
-    private static final Duration PAUSE = Duration.ofSeconds(30);
+    private static final Duration REPLAY_PAUSE = Duration.ofSeconds(30);
 
     /**
      * The settings and components that a restore from a backup needs.
@@ -152,7 +152,7 @@ public final class RestoringReplica implements Closeable {
             return step.run();
         } catch (IOException e) {
             log.error("the restore cannot write to the data directory, and will retry reason={}", e.toString());
-            return RETRY;
+            return RETRY_DELAY;
         }
     }
 
@@ -162,7 +162,7 @@ public final class RestoringReplica implements Closeable {
         long pauseBeforePoll = pausedUntilNanos.get();
         // While this replica is preparing to end the restore, each poll asks the other replicas to keep their replay
         // paused.
-        var responses = dependencies.peers.queryState(replayer.isHeld());
+        var responses = dependencies.peers.queryState(replayer.isPausedForPromotion());
         synchronized (agreement) {
             // Do not write to the data directory after close(), because the broker may be using it by then.
             if (closed.getCount() > 0) {
@@ -170,7 +170,7 @@ public final class RestoringReplica implements Closeable {
             }
         }
         if (responses.stream()
-                .allMatch(peer -> peer.restoring()
+                .allMatch(peer -> peer.restoreState()
                         .map(SyncStandbyResponse::getAllowsReplay)
                         .orElse(false))) {
             // Keep a pause that was requested during the poll, because the responses may be older than the request.
@@ -179,7 +179,7 @@ public final class RestoringReplica implements Closeable {
         if (agreement.groupExists()) {
             done.complete(null);
         }
-        return POLL;
+        return POLL_INTERVAL;
     }
 
     /** Takes one step of the replay, and returns the time until the next step is due. */
@@ -192,7 +192,7 @@ public final class RestoringReplica implements Closeable {
             return Duration.ZERO;
         }
         boolean paused = dependencies.nanoClock.getAsLong() - pausedUntilNanos.get() < 0;
-        return record.getMembership().isEmpty() || record.hasPromotion() || paused ? POLL : replayer.step();
+        return record.getMembership().isEmpty() || record.hasPromotion() || paused ? POLL_INTERVAL : replayer.step();
     }
 
     /**
@@ -246,7 +246,7 @@ public final class RestoringReplica implements Closeable {
         }
         dependencies.adminAddresses.forEach((id, address) -> info.putAdminAddresses(id, address.toString()));
         if (record.getMembership().isEmpty()) {
-            info.setState(RestoreState.RESTORE_STATE_WAITING).setProblem(agreement.waitingFor());
+            info.setState(RestoreState.RESTORE_STATE_WAITING).setProblem(agreement.waitReason());
         } else if (record.hasPromotion()) {
             info.setState(RestoreState.RESTORE_STATE_PROMOTING)
                     .setPromotion(RestoreFile.withoutCommands(record.getPromotion()));
@@ -290,10 +290,10 @@ public final class RestoringReplica implements Closeable {
     /** Responds to {@link RestorePeers#queryState}. Does not block. */
     public SyncStandbyResponse sync(boolean pause) {
         if (pause) {
-            pausedUntilNanos.set(dependencies.nanoClock.getAsLong() + PAUSE.toNanos());
+            pausedUntilNanos.set(dependencies.nanoClock.getAsLong() + REPLAY_PAUSE.toNanos());
         }
         // Read this before the record, so that a response that ends the pause includes a successful promotion.
-        boolean allowsReplay = !replayer.isHeld();
+        boolean allowsReplay = !replayer.isPausedForPromotion();
         Progress progress = replayer.progress();
         return SyncStandbyResponse.newBuilder()
                 .setGroupName(dependencies.raft.groupName())

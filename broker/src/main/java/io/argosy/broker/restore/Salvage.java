@@ -40,13 +40,13 @@ final class Salvage {
     static void append(List<ArchivedEntry> entries, ReplayTarget store, RestoreFile file) throws IOException {
         long placeholderIndexMax = store.firstIndex() <= BASE_INDEX ? 0 : store.appliedIndex();
         // After a crash, the file can list entries that the log lacks, and these may be readable by now.
-        List<LostEntries> lost = upTo(file.record().getLostList(), store.lastIndex());
+        List<LostEntries> lost = lostRangesUpTo(file.record().getLostList(), store.lastIndex());
         List<ArchivedEntry> accepted = new ArrayList<>();
         for (ArchivedEntry entry : entries) {
             if ((entry.isLost() || isPlaceholder(entry)) && entry.index() > placeholderIndexMax) {
                 break;
             }
-            accepted.add(entry.isLost() ? replace(entry, lost) : entry);
+            accepted.add(entry.isLost() ? replaceWithPlaceholder(entry, lost) : entry);
         }
         file.update(record -> record.clearLost().addAllLost(lost));
         if (!accepted.isEmpty()) {
@@ -61,7 +61,7 @@ final class Salvage {
                 && MarkLost.decode(entry.payload()).lastIndex() == entry.index();
     }
 
-    private static List<LostEntries> upTo(List<LostEntries> ranges, long index) {
+    private static List<LostEntries> lostRangesUpTo(List<LostEntries> ranges, long index) {
         return ranges.stream()
                 .filter(range -> range.getFirstIndex() <= index)
                 .map(range -> range.toBuilder()
@@ -71,7 +71,7 @@ final class Salvage {
     }
 
     /** Adds the entry to the ranges, and returns its placeholder. Equal ranges imply equal placeholders. */
-    private static ArchivedEntry replace(ArchivedEntry entry, List<LostEntries> ranges) {
+    private static ArchivedEntry replaceWithPlaceholder(ArchivedEntry entry, List<LostEntries> ranges) {
         int last = ranges.size() - 1;
         boolean continues = last >= 0
                 && ranges.get(last).getLastIndex() == entry.index() - 1

@@ -50,21 +50,21 @@ public record ReplicatedState(
         TopicTable topics = new TopicTable(store);
         QueueIndex queues = new QueueIndex(store, topics);
         PendingMessageTable pendingTable = new PendingMessageTable(store, features);
-        queues.limitTrims(pendingTable::trimmable);
+        queues.limitTrims(pendingTable::maxTrimIndex);
         PublishApplier publishApplier = new PublishApplier(store, topics, queues, pendingTable, features);
         CompactBatchApplier compact = new CompactBatchApplier(store, topics, queues, pendingTable, features);
         ConsumerGroupTable progress = new ConsumerGroupTable(
                 store,
-                topicId -> topics.stored(topicId).isPresent(),
+                topicId -> topics.topicOrDeleted(topicId).isPresent(),
                 topicId -> topics.topic(topicId).isPresent(),
                 queues,
                 new DeletionCounts(topics, queues, () -> features.isOn(Feature.DELETION_COUNTS)),
                 () -> features.isOn(Feature.ACK_TIMEOUT));
         features.onEnable(Feature.DELETION_COUNTS, progress::restartDeletionCounts);
         queues.expireExactlyWhen(() -> features.isOn(Feature.DELETION_COUNTS));
-        topics.onDelete(progress::topicDeleted);
-        topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.topicRestored(topicId, entryTimeMillis));
-        topics.onSpread(progress::topicSpread);
+        topics.onDelete(progress::onTopicDeleted);
+        topics.onRestore((topicId, renamed, entryTimeMillis) -> progress.onTopicRestored(topicId, entryTimeMillis));
+        topics.onTopicExtended(progress::onTopicExtended);
         var enqueueApplier =
                 new ConditionalEnqueueApplier(topics, queues, progress, pendingTable, publishApplier, features);
         ClusterSettingsApplier settings = new ClusterSettingsApplier(store);
@@ -73,7 +73,7 @@ public record ReplicatedState(
         BackupTable backup = new BackupTable(store, features);
         queues.onTrim(backup::onTrimmed);
         RestoreApplier restores = new RestoreApplier(store, progress, backup);
-        pendingTable.numberTicketsWith(restores::tickets);
+        pendingTable.setTicketNumbering(restores::tickets);
         queues.suspendExpiryWhile(restores::suspendsExpiry);
         BrokerStateMachine machine = new BrokerStateMachine(
                 store,

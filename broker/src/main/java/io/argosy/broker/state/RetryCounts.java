@@ -44,7 +44,7 @@ public record RetryCounts(long waiting, long due, long enqueued) {
         long due = 0;
         long enqueued = 0;
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
-            long done = done(state, topicId, queueId, progress);
+            long done = completedCount(state, topicId, queueId, progress);
             long end = state.queues().maxOffset(topicId, queueId);
             due += Math.max(0, end - done); // The topic may be deleted concurrently.
             enqueued += end;
@@ -53,7 +53,7 @@ public record RetryCounts(long waiting, long due, long enqueued) {
     }
 
     /** Returns how many messages of the queue are acknowledged or deleted. The consumer group may have no offset in it. */
-    private static long done(ReplicatedState state, int topicId, int queueId, List<QueueView> progress) {
+    private static long completedCount(ReplicatedState state, int topicId, int queueId, List<QueueView> progress) {
         return progress.stream()
                 .filter(queue -> queue.topicId() == topicId && queue.queueId() == queueId)
                 .mapToLong(queue -> queue.end() - queue.lag())

@@ -54,7 +54,7 @@ final class LimitsTable {
                     Unit.BYTES,
                     "broker.leader.publish.MessageValidator#MESSAGE_GROUP_BYTES_MAX"),
             new Limit("Message ID length", Unit.BYTES, "broker.leader.publish.MessageValidator#MESSAGE_ID_BYTES_MAX"),
-            new Limit("Delay of a delayed message", Unit.TIME, "broker.leader.timer.DelayedMessageAdmission#MAX"),
+            new Limit("Delay of a delayed message", Unit.TIME, "broker.leader.timer.DelayedMessageAdmission#DELAY_MAX"),
             new Limit(
                     "Waiting delayed and half messages per broker group",
                     Unit.COUNT,
@@ -93,7 +93,7 @@ final class LimitsTable {
             new Limit(
                     "In-flight messages per consumer group and topic",
                     Unit.COUNT,
-                    "broker.leader.leases.ConsumeConfig#PENDING_MAX"),
+                    "broker.leader.leases.ConsumeConfig#PENDING_UPDATES_MAX"),
             new Limit(
                     "Invisible duration",
                     Unit.TIME,
@@ -107,7 +107,7 @@ final class LimitsTable {
             new Limit(
                     "Time for which an Argosy push consumer renews a lease",
                     Unit.TIME,
-                    "wire.protocol.LeaseRenewalTerms#TOTAL_MAX"),
+                    "wire.protocol.LeaseRenewalTerms#TOTAL_LEASE_MAX"),
             new Limit("Topics per consumer", Unit.COUNT, "server.session.ClientSettingsNegotiator#SUBSCRIPTIONS_MAX"),
             new Limit(
                     "Characters in all filters of a consumer",

@@ -32,7 +32,7 @@ final class ReferencePagesTest {
                                         "`" + metric.name() + "`",
                                         metric.kind().name().toLowerCase(Locale.ROOT),
                                         String.join(", ", metric.labels()),
-                                        metric.meaning())),
+                                        metric.description())),
                         "Metric",
                         "Type",
                         "Labels",

@@ -14,7 +14,7 @@ class HostConnectionsTest {
                 .withDescription("the cluster secrets of the two sides differ")
                 .augmentDescription("Channel Pipeline: [SslHandler#0, DefaultChannelPipeline$TailContext#0]");
 
-        assertThat(HostConnections.describe(new ExecutionException(failure.asRuntimeException())))
+        assertThat(HostConnections.describeFailure(new ExecutionException(failure.asRuntimeException())))
                 .isEqualTo("the cluster secrets of the two sides differ");
     }
 }

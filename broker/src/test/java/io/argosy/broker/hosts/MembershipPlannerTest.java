@@ -36,10 +36,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** In these tests, a group has three hosts, and the original store of replica N is {@code store(N)}. */
 final class MembershipPlannerTest {
 
-    private static final Instant AT = Instant.parse("2027-01-15T09:00:00Z");
+    private static final Instant BOOTSTRAP_TIME = Instant.parse("2027-01-15T09:00:00Z");
     private static final UUID GROUP = new UUID(7, 7);
     private static final UUID NEW_DISK = new UUID(9, 9);
-    private static final List<Member> FOUNDERS = List.of(voter(1), voter(2), voter(3));
+    private static final List<Member> INITIAL_VOTERS = List.of(voter(1), voter(2), voter(3));
     private static final Optional<ReplicaReport> DOWN = Optional.empty();
     private static final List<ReplicaAddresses> ADDRESSES = Stream.of("mq1", "mq2", "mq3")
             .map(host -> new ReplicaAddresses(new HostPort(host, 1), new HostPort(host, 2), new HostPort(host, 3)))
@@ -48,24 +48,29 @@ final class MembershipPlannerTest {
     @ParameterizedTest
     @CsvSource({"-301, Wait", "-300, Bootstrap", "0, Bootstrap", "3599, Bootstrap", "3600, Blocked"})
     void emptyHostsBootstrapOnlyInTheHourAfterTheConfiguredTime(long seconds, String step) {
-        MembershipStep next = plan(1, allEmpty(), Optional.of(AT), History.NEW, AT.plusSeconds(seconds));
+        MembershipStep next =
+                plan(1, allEmpty(), Optional.of(BOOTSTRAP_TIME), History.NEW, BOOTSTRAP_TIME.plusSeconds(seconds));
 
         assertThat(next.getClass().getSimpleName()).isEqualTo(step);
     }
 
     @Test
     void suggestedBootstrapCommandNamesTheConfiguredSecretFile() {
-        assertThat(plan(1, allEmpty(), Optional.empty(), History.NEW, AT).toString())
+        assertThat(plan(1, allEmpty(), Optional.empty(), History.NEW, BOOTSTRAP_TIME)
+                        .toString())
                 .contains("argosy raft bootstrap --admin mq1:3 --secret-file \"/etc/my cluster/secret\"");
     }
 
     @Test
     void everyObstacleToTheBootstrapIsReported() {
-        assertThat(plan(1, allEmpty(), Optional.empty(), History.NEW, AT).toString())
+        assertThat(plan(1, allEmpty(), Optional.empty(), History.NEW, BOOTSTRAP_TIME)
+                        .toString())
                 .contains("bootstrap.at is not set", "argosy raft bootstrap --admin mq1:3");
-        assertThat(plan(1, allEmpty(), Optional.of(AT), History.EXISTED, AT).toString())
+        assertThat(plan(1, allEmpty(), Optional.of(BOOTSTRAP_TIME), History.EXISTED, BOOTSTRAP_TIME)
+                        .toString())
                 .contains("g1 has existed before", "argosy raft bootstrap");
-        assertThat(plan(1, allEmpty(), Optional.of(AT), History.UNKNOWN, AT).toString())
+        assertThat(plan(1, allEmpty(), Optional.of(BOOTSTRAP_TIME), History.UNKNOWN, BOOTSTRAP_TIME)
+                        .toString())
                 .contains("waiting for a name server");
         assertThat(plan(2, allEmpty()).toString()).contains("waiting for the broker at mq1:3");
         assertThat(plan(1, List.of(empty(1), DOWN, empty(3))))
@@ -73,68 +78,70 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void founderFinishesAnInterruptedBootstrapEvenIfAnotherHostIsDown() {
-        Optional<ReplicaReport> first = report(1, store(1), view(false, 1, FOUNDERS));
+    void initialMemberFinishesAnInterruptedBootstrapEvenIfAnotherHostIsDown() {
+        Optional<ReplicaReport> first = report(1, store(1), view(false, 1, INITIAL_VOTERS));
 
         assertThat(plan(2, List.of(first, empty(2), DOWN))).isEqualTo(new FinishBootstrap(1));
-        assertThat(plan(3, List.of(DOWN, leader(2, FOUNDERS), empty(3)))).isEqualTo(new FinishBootstrap(2));
+        assertThat(plan(3, List.of(DOWN, leader(2, INITIAL_VOTERS), empty(3)))).isEqualTo(new FinishBootstrap(2));
     }
 
     @Test
     void lostDiskIsReplacedInFourStepsAndTheOldVoterLeavesBeforeTheNewOneVotes() {
         Member lagging = new Member(12, NEW_DISK, false, false);
         Member caughtUp = new Member(12, NEW_DISK, false, true);
-        Optional<ReplicaReport> joiner = report(12, NEW_DISK, view(false, 50, FOUNDERS));
+        Optional<ReplicaReport> joiner = report(12, NEW_DISK, view(false, 50, INITIAL_VOTERS));
 
-        assertThat(inSlotTwo(wiped(2), FOUNDERS)).isEqualTo(new ChangeId(12));
-        assertThat(inSlotTwo(wiped(12), FOUNDERS)).isEqualTo(new Join(1));
-        assertThat(inSlotTwo(joiner, with(FOUNDERS, lagging))).isInstanceOf(Wait.class);
-        assertThat(inSlotTwo(joiner, with(FOUNDERS, caughtUp))).isEqualTo(new Remove(1, 2));
-        assertThat(inSlotTwo(joiner, List.of(voter(1), voter(3), caughtUp), 2)).isEqualTo(new Promote(1));
-        assertThat(inSlotTwo(joiner, List.of(voter(1), voter(3), new Member(12, NEW_DISK, true, false)), 2))
+        assertThat(planForSecondHost(wipedHost(2), INITIAL_VOTERS)).isEqualTo(new ChangeId(12));
+        assertThat(planForSecondHost(wipedHost(12), INITIAL_VOTERS)).isEqualTo(new Join(1));
+        assertThat(planForSecondHost(joiner, with(INITIAL_VOTERS, lagging))).isInstanceOf(Wait.class);
+        assertThat(planForSecondHost(joiner, with(INITIAL_VOTERS, caughtUp))).isEqualTo(new Remove(1, 2));
+        assertThat(planForSecondHost(joiner, List.of(voter(1), voter(3), caughtUp), 2))
+                .isEqualTo(new Promote(1));
+        assertThat(planForSecondHost(joiner, List.of(voter(1), voter(3), new Member(12, NEW_DISK, true, false)), 2))
                 .isEqualTo(new None());
     }
 
     @Test
     void storeThatWasAssignedToTheGroupButNeverAddedMayStillChangeItsId() {
-        Optional<ReplicaReport> assigned = report(12, NEW_DISK, view(false, 1, FOUNDERS));
+        Optional<ReplicaReport> assigned = report(12, NEW_DISK, view(false, 1, INITIAL_VOTERS));
 
-        assertThat(inSlotTwo(assigned, FOUNDERS)).isEqualTo(new Join(1));
-        assertThat(inSlotTwo(assigned, FOUNDERS, 12)).isEqualTo(new ChangeId(22));
+        assertThat(planForSecondHost(assigned, INITIAL_VOTERS)).isEqualTo(new Join(1));
+        assertThat(planForSecondHost(assigned, INITIAL_VOTERS, 12)).isEqualTo(new ChangeId(22));
     }
 
     @Test
-    void appendedHostJoinsUnderItsSlot() {
+    void appendedHostJoinsWithItsListPositionAsReplicaId() {
         assertThat(plan(3, List.of(leader(1, List.of(voter(1))), DOWN, empty(3))))
                 .isEqualTo(new Join(1));
     }
 
     @Test
-    void twoLostDisksWaitForTheOperator() {
-        Optional<ReplicaReport> survivor = report(1, store(1), view(false, 50, FOUNDERS));
+    void lossOfTwoDisksRequiresManualRecovery() {
+        Optional<ReplicaReport> survivor = report(1, store(1), view(false, 50, INITIAL_VOTERS));
 
-        assertThat(plan(2, List.of(survivor, wiped(2), empty(3))).toString())
+        assertThat(plan(2, List.of(survivor, wipedHost(2), empty(3))).toString())
                 .contains("Wait", "To restore a backup", "argosy raft recover");
     }
 
     @Test
     void oldDiskThatReturnsNeitherRejoinsNorEvictsItsReplacement() {
-        Optional<ReplicaReport> old = report(2, store(2), view(false, 50, FOUNDERS));
+        Optional<ReplicaReport> old = report(2, store(2), view(false, 50, INITIAL_VOTERS));
 
-        assertThat(inSlotTwo(old, with(FOUNDERS, voter(12)))).isEqualTo(new None());
-        assertThat(inSlotTwo(old, List.of(voter(1), voter(3), voter(12)), 2).toString())
+        assertThat(planForSecondHost(old, with(INITIAL_VOTERS, voter(12)))).isEqualTo(new None());
+        assertThat(planForSecondHost(old, List.of(voter(1), voter(3), voter(12)), 2)
+                        .toString())
                 .contains("Blocked", "replica 2 was removed");
     }
 
     @Test
     void memberThatRespondsToTheLeaderIsNotReplaced() {
-        List<Member> members = with(FOUNDERS, new Member(12, NEW_DISK, false, true));
-        var beforeJoin = new GroupView(GROUP, true, 1, 5, 50, FOUNDERS, List.of(), List.of(2, 3));
+        List<Member> members = with(INITIAL_VOTERS, new Member(12, NEW_DISK, false, true));
+        var beforeJoin = new GroupView(GROUP, true, 1, 5, 50, INITIAL_VOTERS, List.of(), List.of(2, 3));
         var beforeRemoval = new GroupView(GROUP, true, 1, 5, 50, members, List.of(), List.of(2, 3, 12));
         var afterStop = new GroupView(GROUP, true, 1, 5, 50, members, List.of(), List.of(3, 12));
         Optional<ReplicaReport> learner = report(12, NEW_DISK, view(false, 50, members));
 
-        assertThat(plan(2, List.of(report(1, store(1), beforeJoin), wiped(12), DOWN))
+        assertThat(plan(2, List.of(report(1, store(1), beforeJoin), wipedHost(12), DOWN))
                         .toString())
                 .contains("Blocked", "replica 2 is still running");
         assertThat(plan(2, List.of(report(1, store(1), beforeRemoval), learner, DOWN))
@@ -146,7 +153,7 @@ final class MembershipPlannerTest {
 
     @Test
     void leaderOutsideTheHostListIsNoReasonToForceARecovery() {
-        List<Member> members = with(with(FOUNDERS, voter(4)), new Member(12, NEW_DISK, false, false));
+        List<Member> members = with(with(INITIAL_VOTERS, voter(4)), new Member(12, NEW_DISK, false, false));
         var follower = new GroupView(GROUP, false, 4, 5, 50, members, List.of(), List.of());
         var wipedAgain = Optional.of(new ReplicaReport("g1", 2, store(22), Optional.empty()));
 
@@ -159,40 +166,43 @@ final class MembershipPlannerTest {
     }
 
     @Test
-    void leaderWithTheHighestTermDecides() {
+    void planUsesTheLeaderWithTheHighestTerm() {
         var current =
                 new GroupView(GROUP, true, 3, 6, 60, List.of(voter(1), voter(3), voter(12)), List.of(2), List.of());
 
-        assertThat(plan(2, List.of(leader(1, FOUNDERS), wiped(2), report(3, store(3), current))))
+        assertThat(plan(2, List.of(leader(1, INITIAL_VOTERS), wipedHost(2), report(3, store(3), current))))
                 .isEqualTo(new ChangeId(22));
     }
 
     @Test
-    void slotWithoutUnusedIdsWaitsForTheOperator() {
-        assertThat(inSlotTwo(wiped(2), FOUNDERS, 1012)).isEqualTo(new ChangeId(1022));
-        assertThat(inSlotTwo(wiped(2), FOUNDERS, 1022).toString()).contains("Blocked", "has used all its replica IDs");
+    void hostWithExhaustedReplicaIdsRequiresManualAction() {
+        assertThat(planForSecondHost(wipedHost(2), INITIAL_VOTERS, 1012)).isEqualTo(new ChangeId(1022));
+        assertThat(planForSecondHost(wipedHost(2), INITIAL_VOTERS, 1022).toString())
+                .contains("Blocked", "has used all its replica IDs");
     }
 
     @Test
-    void memberReturnsToItsIdOnlyWithinItsSlot() {
-        Optional<ReplicaReport> own = report(2, NEW_DISK, view(false, 50, FOUNDERS));
+    void memberReusesItsReplicaIdOnlyAtTheSameHostListPosition() {
+        Optional<ReplicaReport> own = report(2, NEW_DISK, view(false, 50, INITIAL_VOTERS));
 
-        assertThat(inSlotTwo(own, with(FOUNDERS, new Member(12, NEW_DISK, false, true))))
+        assertThat(planForSecondHost(own, with(INITIAL_VOTERS, new Member(12, NEW_DISK, false, true))))
                 .isEqualTo(new ChangeId(12));
-        assertThat(inSlotTwo(own, with(FOUNDERS, new Member(4, NEW_DISK, false, true))))
+        assertThat(planForSecondHost(own, with(INITIAL_VOTERS, new Member(4, NEW_DISK, false, true))))
                 .isInstanceOf(Blocked.class);
     }
 
     @Test
-    void hostsThatContradictTheListStopEveryStep() {
+    void hostListMismatchBlocksAllMembershipChanges() {
         var otherName = Optional.of(new ReplicaReport("g2", 3, store(3), Optional.empty()));
-        var otherGroup =
-                report(3, store(3), new GroupView(new UUID(8, 8), false, 0, 1, 1, FOUNDERS, List.of(), List.of()));
+        var otherGroup = report(
+                3, store(3), new GroupView(new UUID(8, 8), false, 0, 1, 1, INITIAL_VOTERS, List.of(), List.of()));
 
-        assertThat(plan(1, List.of(wiped(1), leader(1, FOUNDERS), DOWN)).toString())
+        assertThat(plan(1, List.of(wipedHost(1), leader(1, INITIAL_VOTERS), DOWN))
+                        .toString())
                 .contains("Blocked", "the broker at mq2:3 is replica 1, but is at position 2");
         assertThat(plan(1, List.of(empty(1), empty(2), otherName)).toString()).contains("Blocked", "broker group g2");
-        assertThat(plan(2, List.of(leader(1, FOUNDERS), wiped(2), otherGroup)).toString())
+        assertThat(plan(2, List.of(leader(1, INITIAL_VOTERS), wipedHost(2), otherGroup))
+                        .toString())
                 .contains("Blocked", "different broker groups");
     }
 
@@ -215,9 +225,9 @@ final class MembershipPlannerTest {
 
     private static void checkSafety(int slot, List<Optional<ReplicaReport>> hosts, Set<Class<?>> seen) {
         for (History history : History.values()) {
-            for (Instant now : List.of(AT, AT.plus(Duration.ofHours(2)))) {
-                MembershipStep step = plan(slot, hosts, Optional.of(AT), history, now);
-                if (!isSafe(step, slot, hosts, history == History.NEW && now.equals(AT))) {
+            for (Instant now : List.of(BOOTSTRAP_TIME, BOOTSTRAP_TIME.plus(Duration.ofHours(2)))) {
+                MembershipStep step = plan(slot, hosts, Optional.of(BOOTSTRAP_TIME), history, now);
+                if (!isSafe(step, slot, hosts, history == History.NEW && now.equals(BOOTSTRAP_TIME))) {
                     throw new AssertionError(step + " in slot " + slot + " of " + hosts + ", " + history + ", " + now);
                 }
                 seen.add(step.getClass());
@@ -229,24 +239,25 @@ final class MembershipPlannerTest {
     private static List<Optional<ReplicaReport>> states(int slot) {
         int next = slot + 10;
         List<Member> others =
-                FOUNDERS.stream().filter(member -> member.id() != slot).toList();
+                INITIAL_VOTERS.stream().filter(member -> member.id() != slot).toList();
         List<Optional<ReplicaReport>> states = new ArrayList<>(List.of(
                 DOWN,
                 empty(slot),
                 empty(next),
                 Optional.of(new ReplicaReport("g1", slot, store(next), Optional.empty())),
-                report(slot, store(slot), view(false, 1, FOUNDERS)),
-                report(slot, store(slot), view(false, 50, FOUNDERS)),
-                report(next, store(next), view(false, 1, FOUNDERS)),
+                report(slot, store(slot), view(false, 1, INITIAL_VOTERS)),
+                report(slot, store(slot), view(false, 50, INITIAL_VOTERS)),
+                report(next, store(next), view(false, 1, INITIAL_VOTERS)),
                 report(next, store(next), view(false, 50, with(others, voter(next)), slot)),
-                leader(slot, FOUNDERS)));
+                leader(slot, INITIAL_VOTERS)));
         int replaced = slot % 3 + 1;
-        List<Member> rest =
-                FOUNDERS.stream().filter(member -> member.id() != replaced).toList();
+        List<Member> rest = INITIAL_VOTERS.stream()
+                .filter(member -> member.id() != replaced)
+                .toList();
         for (boolean voter : List.of(false, true)) {
             for (boolean caughtUp : List.of(false, true)) {
                 Member joiner = new Member(replaced + 10, store(replaced + 10), voter, caughtUp);
-                states.add(leader(slot, with(FOUNDERS, joiner)));
+                states.add(leader(slot, with(INITIAL_VOTERS, joiner)));
                 states.add(leader(slot, with(rest, joiner), replaced));
             }
         }
@@ -263,17 +274,17 @@ final class MembershipPlannerTest {
         } else if (step instanceof FinishBootstrap finish) {
             return own.group().isEmpty()
                     && viewAt(hosts, finish.sourceSlot())
-                            .memberWith(own.store())
+                            .memberByStore(own.store())
                             .isPresent();
         } else if (step instanceof ChangeId change) {
-            return own.isUnused()
+            return own.wasNeverMember()
                     && change.id() != own.id()
                     && HostList.slotOf(change.id()) == slot
                     && (change.id() != slot || allEmpty);
         } else if (step instanceof Join join) {
             GroupView leader = viewAt(hosts, join.leaderSlot());
             return leader.leading()
-                    && !leader.retired().contains(own.id())
+                    && !leader.retiredIds().contains(own.id())
                     && leader.members().stream()
                             .noneMatch(m -> m.store().equals(own.store())
                                     || (HostList.slotOf(m.id()) == slot && m.id() >= own.id()));
@@ -282,7 +293,7 @@ final class MembershipPlannerTest {
             return leader.leading()
                     && HostList.slotOf(remove.id()) == slot
                     && remove.id() < own.id()
-                    && leader.memberWith(own.store())
+                    && leader.memberByStore(own.store())
                             .filter(self -> self.voter() || self.caughtUp())
                             .isPresent();
         } else if (step instanceof Promote promote) {
@@ -300,12 +311,13 @@ final class MembershipPlannerTest {
         return hosts.get(slot - 1).flatMap(ReplicaReport::group).orElseThrow();
     }
 
-    private static MembershipStep inSlotTwo(Optional<ReplicaReport> own, List<Member> members, Integer... retired) {
+    private static MembershipStep planForSecondHost(
+            Optional<ReplicaReport> own, List<Member> members, Integer... retired) {
         return plan(2, List.of(leader(1, members, retired), own, DOWN));
     }
 
     private static MembershipStep plan(int slot, List<Optional<ReplicaReport>> hosts) {
-        return plan(slot, hosts, Optional.of(AT), History.NEW, AT);
+        return plan(slot, hosts, Optional.of(BOOTSTRAP_TIME), History.NEW, BOOTSTRAP_TIME);
     }
 
     private static MembershipStep plan(
@@ -318,7 +330,7 @@ final class MembershipPlannerTest {
                                 report -> reports.put(each, report), () -> failures.put(each, "cannot connect")));
         Path secretFile = Path.of("/etc/my cluster/secret");
         return new MembershipPlanner(new HostList(ADDRESSES, slot, at), secretFile, reports, failures, history, now)
-                .next();
+                .nextStep();
     }
 
     private static List<Optional<ReplicaReport>> allEmpty() {
@@ -329,7 +341,7 @@ final class MembershipPlannerTest {
         return Optional.of(new ReplicaReport("g1", id, store(id), Optional.empty()));
     }
 
-    private static Optional<ReplicaReport> wiped(int id) {
+    private static Optional<ReplicaReport> wipedHost(int id) {
         return Optional.of(new ReplicaReport("g1", id, NEW_DISK, Optional.empty()));
     }
 

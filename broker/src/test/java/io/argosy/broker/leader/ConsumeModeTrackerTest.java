@@ -57,31 +57,31 @@ class ConsumeModeTrackerTest implements LeadershipView {
             replicator.put("busy", new UUID(1, i), 1);
         }
 
-        assertThat(groups.broadcasts("g")).isTrue();
+        assertThat(groups.isBroadcast("g")).isTrue();
         assertThat(replicator.get(new UUID(1, 0))).isZero();
         assertThat(replicator.get(new UUID(1, 10_999))).isOne();
     }
 
     @Test
     void onlyANewLeaderWaitsForConnectedConsumersAndOnlyOnce() {
-        groups.onlyConnected(Map.of("g", "user"));
+        groups.retainConnected(Map.of("g", "user"));
         assertThat(groups.reconnectTimeLeft("g")).isEmpty();
 
         term++;
-        groups.onlyConnected(Map.of());
+        groups.retainConnected(Map.of());
         advanceTime(Duration.ofSeconds(5));
-        groups.onlyConnected(Map.of());
-        assertThat(groups.reconnectTimeLeft("g")).contains(ClientRegistry.GRACE.minusSeconds(5));
-        advanceTime(ClientRegistry.GRACE);
+        groups.retainConnected(Map.of());
+        assertThat(groups.reconnectTimeLeft("g")).contains(ClientRegistry.NEW_LEADER_GRACE.minusSeconds(5));
+        advanceTime(ClientRegistry.NEW_LEADER_GRACE);
         assertThat(groups.reconnectTimeLeft("g")).isEmpty();
 
-        groups.onlyConnected(Map.of());
+        groups.retainConnected(Map.of());
         term++;
         assertThat(groups.reconnectTimeLeft("g")).isEmpty();
     }
 
     @Test
-    void firstConsumerThatReconnectsDoesNotEndTheWait() {
+    void newLeaderKeepsWaitingAfterTheFirstConsumerReconnects() {
         groups.onConnected("user", "g");
         term++;
 
@@ -93,7 +93,7 @@ class ConsumeModeTrackerTest implements LeadershipView {
     @Test
     void newLeaderDoesNotWaitForConsumersThatHadStopped() {
         groups.onConnected("user", "g");
-        groups.onlyConnected(Map.of());
+        groups.retainConnected(Map.of());
 
         term++;
 
@@ -101,7 +101,7 @@ class ConsumeModeTrackerTest implements LeadershipView {
     }
 
     @Test
-    void unchangedRecordWritesNoEntry() {
+    void unchangedConsumerRecordWritesNoLogEntry() {
         groups.setBroadcasts("user", "g", true);
 
         groups.setBroadcasts("user", "g", true);
@@ -119,7 +119,7 @@ class ConsumeModeTrackerTest implements LeadershipView {
         replicator.flush();
 
         term++;
-        assertThat(groups.broadcasts("g")).isTrue();
+        assertThat(groups.isBroadcast("g")).isTrue();
     }
 
     @Test
@@ -128,9 +128,9 @@ class ConsumeModeTrackerTest implements LeadershipView {
 
         groups.setBroadcasts("user", "g", true);
 
-        assertThat(groups.broadcasts("g")).isTrue();
+        assertThat(groups.isBroadcast("g")).isTrue();
         assertThat(raft.entries()).isEmpty();
         term++;
-        assertThat(groups.broadcasts("g")).isFalse();
+        assertThat(groups.isBroadcast("g")).isFalse();
     }
 }

@@ -24,10 +24,10 @@ public final class AlertRules {
 
     private static final Pattern METRIC = Pattern.compile("\\bargosy_[a-z_]+");
     private static final Pattern LABEL = Pattern.compile("\\$labels\\.([a-z_]+)");
-    private static final Pattern MATCHED = Pattern.compile("([a-z_]+)(?:=~|!~|!=|=)\"");
+    private static final Pattern LABEL_MATCHER = Pattern.compile("([a-z_]+)(?:=~|!~|!=|=)\"");
 
     /** Prometheus adds them itself. */
-    private static final Set<String> OF_PROMETHEUS = Set.of("job", "instance", "alertname");
+    private static final Set<String> BUILT_IN_LABELS = Set.of("job", "instance", "alertname");
 
     /**
      * @param duration how long the expression must hold before the alert fires
@@ -49,16 +49,16 @@ public final class AlertRules {
         for (Map<?, ?> group : maps(load("alerts.yaml"), "groups")) {
             for (Map<?, ?> rule : maps(group, "rules")) {
                 String expression = String.valueOf(rule.get("expr"));
-                Set<String> labels = found(LABEL, String.valueOf(rule.get("annotations")), 1);
-                labels.addAll(found(MATCHED, expression, 1));
-                labels.removeAll(OF_PROMETHEUS);
+                Set<String> labels = findMatches(LABEL, String.valueOf(rule.get("annotations")), 1);
+                labels.addAll(findMatches(LABEL_MATCHER, expression, 1));
+                labels.removeAll(BUILT_IN_LABELS);
                 Map<?, ?> ownLabels = (Map<?, ?>) Objects.requireNonNull(rule.get("labels"));
                 rules.add(new Rule(
                         String.valueOf(rule.get("alert")),
                         String.valueOf(ownLabels.get("severity")),
                         Objects.toString(rule.get("for"), "0s"),
                         expression,
-                        found(METRIC, expression, 0),
+                        findMatches(METRIC, expression, 0),
                         labels));
             }
         }
@@ -77,7 +77,7 @@ public final class AlertRules {
         return maps;
     }
 
-    private static Set<String> found(Pattern pattern, String text, int group) {
+    private static Set<String> findMatches(Pattern pattern, String text, int group) {
         return pattern.matcher(text)
                 .results()
                 .map((MatchResult found) -> found.group(group))

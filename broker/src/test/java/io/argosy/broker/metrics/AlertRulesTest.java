@@ -40,7 +40,7 @@ final class AlertRulesTest {
     }
 
     @Test
-    void operatorsAreToldWhatToDoAboutEachAlert() throws IOException {
+    void everyAlertHasOperatorInstructions() throws IOException {
         String manual = Files.readString(Path.of("../docs/reference/alerts.md"));
 
         assertThat(AlertRules.all())

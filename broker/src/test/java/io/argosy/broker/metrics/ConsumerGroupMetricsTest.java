@@ -70,12 +70,12 @@ final class ConsumerGroupMetricsTest {
                         }
 
                         @Override
-                        public List<FailingMessageView> failing(String name, int maxOfQueue) {
+                        public List<FailingMessageView> failingMessages(String name, int maxOfQueue) {
                             return List.of();
                         }
 
                         @Override
-                        public List<FirstUnreadOffset> unread(int topicId) {
+                        public List<FirstUnreadOffset> firstUnreadOffsets(int topicId) {
                             throw new AssertionError("not asked for these metrics");
                         }
                     },
@@ -158,7 +158,7 @@ final class ConsumerGroupMetricsTest {
     }
 
     @Test
-    void lossesNeverFallAndDeadLettersDoWhenTheirTopicIsDeleted() {
+    void topicDeletionLowersTheDeadLetterCountButNotTheLossCount() {
         names.add("billing");
         deletedUnread = 5;
         deadLetters.put("billing", 2L);
@@ -186,15 +186,15 @@ final class ConsumerGroupMetricsTest {
     }
 
     @Test
-    void pauseShowsUntilItIsOver() {
+    void pausedGaugeIsSetUntilThePauseExpires() {
         names.addAll(List.of("billing", "shipping", "mailing"));
         pauses.put("billing", new Pause(4_001, "bad release"));
         pauses.put("shipping", new Pause(4_000, "over"));
         metrics.update();
 
-        assertThat(paused("billing")).isEqualTo(1);
-        assertThat(paused("shipping")).isZero();
-        assertThat(paused("mailing")).isZero();
+        assertThat(pausedGauge("billing")).isEqualTo(1);
+        assertThat(pausedGauge("shipping")).isZero();
+        assertThat(pausedGauge("mailing")).isZero();
     }
 
     @Test
@@ -213,17 +213,17 @@ final class ConsumerGroupMetricsTest {
         return registry.get(name).tags(tags).functionCounter().count();
     }
 
-    private double paused(String group) {
+    private double pausedGauge(String group) {
         return registry.get("argosy.group.paused").tag("group", group).gauge().value();
     }
 
     @Test
     void groupsBeyondTheMetricLimitAreCounted() {
-        IntStream.range(0, ConsumerGroupMetrics.PAIRS_MAX + 12).forEach(i -> names.add("g" + i));
+        IntStream.range(0, ConsumerGroupMetrics.GROUP_TOPICS_MAX + 12).forEach(i -> names.add("g" + i));
 
         metrics.update();
 
-        assertThat(registry.get("argosy.group.lag.messages").gauges()).hasSize(ConsumerGroupMetrics.PAIRS_MAX);
+        assertThat(registry.get("argosy.group.lag.messages").gauges()).hasSize(ConsumerGroupMetrics.GROUP_TOPICS_MAX);
         assertThat(registry.get("argosy.group.omitted").gauge().value()).isEqualTo(12);
         assertThat(total("argosy.group.deleted.unread", "group", "zzz")).isEqualTo(9);
     }

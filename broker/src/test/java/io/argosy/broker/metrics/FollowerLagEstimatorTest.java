@@ -20,7 +20,7 @@ final class FollowerLagEstimatorTest {
     private final FollowerLagEstimator lag = new FollowerLagEstimator();
 
     @Test
-    void followerThatHasEverythingIsNotBehind() {
+    void caughtUpFollowerHasZeroLag() {
         lag.sample(leader(1, 100, 100), seconds(0));
 
         assertThat(lag.seconds(leader(1, 100, 100), PEER, seconds(50))).isZero();

@@ -19,7 +19,7 @@ final class MeteredCallTest {
     @EnumSource(
             names = {"UNRECOGNIZED", "CODE_UNSPECIFIED"},
             mode = EnumSource.Mode.EXCLUDE)
-    void everyCodeIsReadFromTheFirstBytes(Code code) {
+    void statusCodeIsParsedFromTheResponsePrefix(Code code) {
         Status status = Status.newBuilder()
                 .setCode(code)
                 .setMessage("a text that is long enough to need two bytes for the length of the status ".repeat(3))

@@ -29,11 +29,11 @@ final class OverdueMessageGaugesTest {
     @Test
     void nothingIsOverdueWithoutPendingMessages() {
         assertThat(gauges.overdueSeconds()).isZero();
-        assertThat(gauges.parked()).isZero();
+        assertThat(gauges.countParkedTransactions()).isZero();
     }
 
     @Test
-    void delayedMessageIsLateOnceItsTimeHasCome() {
+    void delayedMessageIsOverdueAfterItsDeliveryTime() {
         long dueSeconds = leader.nowMillis.get() / 1000 + 60;
         send(propertiesWithId("later")
                 .setMessageType(MessageType.DELAY)
@@ -42,7 +42,7 @@ final class OverdueMessageGaugesTest {
         assertThat(gauges.overdueSeconds()).isZero();
         leader.nowMillis.set(dueSeconds * 1000 + 90_000);
         assertThat(gauges.overdueSeconds()).isEqualTo(90);
-        assertThat(gauges.parked()).isZero();
+        assertThat(gauges.countParkedTransactions()).isZero();
     }
 
     @Test
@@ -50,9 +50,9 @@ final class OverdueMessageGaugesTest {
         send(propertiesWithId("half").setMessageType(MessageType.TRANSACTION));
 
         leader.nowMillis.addAndGet(Duration.ofMinutes(7).toMillis());
-        assertThat(gauges.parked()).isZero();
+        assertThat(gauges.countParkedTransactions()).isZero();
         leader.nowMillis.addAndGet(Duration.ofMinutes(1).toMillis());
-        assertThat(gauges.parked()).isEqualTo(1);
+        assertThat(gauges.countParkedTransactions()).isEqualTo(1);
         assertThat(gauges.overdueSeconds()).isZero();
     }
 

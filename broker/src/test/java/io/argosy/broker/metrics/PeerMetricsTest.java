@@ -23,12 +23,12 @@ final class PeerMetricsTest {
             "argosy.raft.follower.lag.entries", "argosy.raft.follower.lag.seconds", "argosy.raft.peer.reachable");
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    private RaftStatus status = leading();
+    private RaftStatus status = leaderStatus();
     private final PeerMetrics metrics =
             new PeerMetrics(registry, () -> status, Set.of(new ReplicaId(2), new ReplicaId(3)), () -> 0);
 
     @Test
-    void configuredPeersAreShownBeforeThereIsAGroup() {
+    void configuredPeersAreExportedBeforeBootstrap() {
         metrics.run();
 
         assertThat(NAMES).allSatisfy(name -> assertThat(peers(name)).containsExactlyInAnyOrder("2", "3"));
@@ -36,8 +36,8 @@ final class PeerMetricsTest {
 
     /** As after {@code argosy raft replace --replica 2 --with 4}. */
     @Test
-    void replacedPeerGivesWayToTheNewOne() {
-        status = leading(1, 3, 4);
+    void replacingAPeerReplacesItsMetrics() {
+        status = leaderStatus(1, 3, 4);
         metrics.run();
 
         assertThat(NAMES).allSatisfy(name -> assertThat(peers(name)).containsExactlyInAnyOrder("3", "4"));
@@ -60,7 +60,7 @@ final class PeerMetricsTest {
     }
 
     /** Its log ends at 100, and each peer has it up to 40. */
-    private static RaftStatus leading(int... members) {
+    private static RaftStatus leaderStatus(int... members) {
         List<RaftMember> voters = Arrays.stream(members)
                 .mapToObj(id -> new RaftMember(new ReplicaId(id), new UUID(1, id), "127.0.0.1:" + id, "", 100))
                 .toList();

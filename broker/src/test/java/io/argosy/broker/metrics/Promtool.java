@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 public final class Promtool {
 
     /** The location of the copy that {@code scripts/setup-tests.sh} downloads. */
-    private static final String DOWNLOADED = "../target/tools/prometheus/usr/bin/promtool";
+    private static final String DOWNLOAD_PATH = "../target/tools/prometheus/usr/bin/promtool";
 
     private final Path program;
 
@@ -27,7 +27,7 @@ public final class Promtool {
     /** Skips the test if there is none. */
     public static Promtool find() {
         Optional<Path> found = Stream.concat(
-                        Stream.of(System.getenv().getOrDefault("PROMTOOL", DOWNLOADED))
+                        Stream.of(System.getenv().getOrDefault("PROMTOOL", DOWNLOAD_PATH))
                                 .map(file -> Path.of(file).toAbsolutePath()),
                         Arrays.stream(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                                 .map(directory -> Path.of(directory, "promtool")))

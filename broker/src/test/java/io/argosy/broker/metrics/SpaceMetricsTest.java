@@ -17,7 +17,7 @@ class SpaceMetricsTest {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     private final SpaceMetrics metrics = new SpaceMetrics(registry);
 
-    private static TopicSpace stored(long bytes) {
+    private static TopicSpace topicSpace(long bytes) {
         return TopicSpace.newBuilder().setStoredBytes(bytes).build();
     }
 
@@ -26,12 +26,12 @@ class SpaceMetricsTest {
     }
 
     @Test
-    void gaugesFollowTheTopics() {
-        metrics.update(LOG, Map.of("orders", stored(1), "clicks", stored(2)));
+    void gaugesAreUpdatedWhenTopicsChange() {
+        metrics.update(LOG, Map.of("orders", topicSpace(1), "clicks", topicSpace(2)));
         assertThat(value("argosy.topic.protected", "orders")).isNaN();
 
         TopicSpace orders =
-                stored(5).toBuilder().setUnreadBytes(3).setIsProtected(true).build();
+                topicSpace(5).toBuilder().setUnreadBytes(3).setIsProtected(true).build();
         metrics.update(LOG, Map.of("orders", orders));
 
         assertThat(registry.get("argosy.log.free.bytes").gauge().value()).isEqualTo(77);
@@ -46,7 +46,7 @@ class SpaceMetricsTest {
     void smallestTopicsAreLeftOutBeyondTheLimit() {
         Map<String, TopicSpace> topics = new HashMap<>();
         for (int bytes = 0; bytes <= SpaceMetrics.TOPICS_MAX; bytes++) {
-            topics.put("topic" + bytes, stored(bytes));
+            topics.put("topic" + bytes, topicSpace(bytes));
         }
 
         metrics.update(LOG, topics);

@@ -85,8 +85,8 @@ final class PromoterTest {
 
     private static final long MILLIS = 1_700_000_000_000L;
     private static final long STATE_BYTES = 32 << 20;
-    private static final UUID FIRST = new UUID(1, 1);
-    private static final UUID SECOND = new UUID(1, 2);
+    private static final UUID TIMELINE_1 = new UUID(1, 1);
+    private static final UUID TIMELINE_2 = new UUID(1, 2);
     private static final TimelineOwner PRIMARY = new TimelineOwner(new UUID(2, 1), 0);
     private static final Seal RESET = new Seal(Seal.Reason.RESET, PRIMARY.groupUuid(), MILLIS);
     private static final ClusterSecret SECRET =
@@ -116,7 +116,7 @@ final class PromoterTest {
     @BeforeEach
     void writeBackup() throws IOException {
         file = RestoreFile.open(new FileSystemDisk(), directory.resolve("standby"));
-        primary = openWriter(FIRST, MILLIS);
+        primary = openWriter(TIMELINE_1, MILLIS);
         commitCheckpoint(append(), append());
     }
 
@@ -150,7 +150,7 @@ final class PromoterTest {
     }
 
     private LogEntry appendAt(long timeMillis) {
-        return appendCommand(new RecordAuditEvent(timeMillis, RecordAuditEvent.NEW, ByteBuffer.allocate(0)));
+        return appendCommand(new RecordAuditEvent(timeMillis, RecordAuditEvent.NEW_EVENT, ByteBuffer.allocate(0)));
     }
 
     private LogEntry appendCommand(Command command) {
@@ -177,7 +177,7 @@ final class PromoterTest {
         return standby(Optional.empty(), 1 + others.length, new FakePeers(List.of(others)));
     }
 
-    private static ReplicaFacts.Builder healthy() {
+    private static ReplicaFacts.Builder healthyReplica() {
         return ReplicaFacts.newBuilder()
                 .setClockMillis(MILLIS)
                 .setCapacityBytes(1 << 30)
@@ -271,7 +271,7 @@ final class PromoterTest {
         } while (wait.isZero());
     }
 
-    private static PromoteStandbyRequest accepting(PromoteStandbyRequest request, PromotionLoss loss) {
+    private static PromoteStandbyRequest acceptingLoss(PromoteStandbyRequest request, PromotionLoss loss) {
         return request.toBuilder().addAcceptedLosses(loss.label()).build();
     }
 
@@ -288,7 +288,7 @@ final class PromoterTest {
     /** Checks that a take-over succeeds only if it accepts the loss. */
     private Promotion takeOverWith(Promoter promoter, PromotionLoss loss, String reason) throws Exception {
         assertRejected(promoter, TAKE_OVER, reason, "--accept-loss " + loss.label());
-        Promotion promotion = promoter.promote(accepting(TAKE_OVER, loss), OPERATOR);
+        Promotion promotion = promoter.promote(acceptingLoss(TAKE_OVER, loss), OPERATOR);
         assertThat(promotion.getWarning()).contains(reason);
         return promotion;
     }
@@ -297,18 +297,18 @@ final class PromoterTest {
     private void commitUsers(int count) throws IOException {
         SecureRandom random = new SecureRandom();
         var settings = ClusterSettings.newBuilder()
-                .addAllLockedKeys(UserSecretCipher.withRandomKey(random).wrappedWith(SECRET, random));
+                .addAllLockedKeys(UserSecretCipher.withRandomKey(random).wrapKey(SECRET, random));
         IntStream.range(0, count)
                 .forEach(i -> settings.addUsersBuilder().setName("user" + i).addSecrets(ByteString.EMPTY));
         var users = new ReplaceClusterSettings(
                 MILLIS,
                 0,
-                new SettingsVersion(FIRST, 1, "g1", 1),
+                new SettingsVersion(TIMELINE_1, 1, "g1", 1),
                 settings.build().toByteString().asReadOnlyByteBuffer());
         primary.commitUsers(primary.head().last().index() + 1, users.encode(), MILLIS);
     }
 
-    private static PromoteStandbyRequest expecting(UUID timeline, long index) {
+    private static PromoteStandbyRequest takeOverWithMark(UUID timeline, long index) {
         return TAKE_OVER.toBuilder()
                 .setExpectedMark(new HandOverMark("g1", timeline, index).toString())
                 .build();
@@ -317,7 +317,7 @@ final class PromoterTest {
     private PromoteStandbyRequest handOver() throws IOException {
         long index = append().index();
         primary.commitHandOverMark(MILLIS);
-        return expecting(FIRST, index);
+        return takeOverWithMark(TIMELINE_1, index);
     }
 
     private interface PrimaryAction {
@@ -361,7 +361,7 @@ final class PromoterTest {
         var peers = new GrpcRestorePeers(new TreeMap<>(Map.of(2, address)), prover, this::nanos);
         Promoter promoter = standby(Optional.empty(), 2, peers);
         NettyServerBuilder builder = PeerEndpoints.listener(address.resolve(), 1 << 20);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secure(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
         builder.addService(new StandbyGrpc.StandbyImplBase() {
             @Override
             public void sync(SyncStandbyRequest request, StreamObserver<SyncStandbyResponse> caller) {
@@ -385,7 +385,7 @@ final class PromoterTest {
     }
 
     @Test
-    void replayDoesNotPassTheEndOfACopyWhileThePrimaryWrites() throws Exception {
+    void copyModePromotionStopsReplayAtItsEndIndexDespiteNewWrites() throws Exception {
         Promoter promoter = standby(Optional.empty());
         // Whenever the promotion lists the timelines, the primary writes and the replay thread gets a turn.
         FaultPolicy interleave = new FaultPolicy() {
@@ -434,7 +434,7 @@ final class PromoterTest {
 
     @Test
     void pauseEndsWhenAllOtherReplicasAllowTheReplay() throws Exception {
-        FakePeers peers = new FakePeers(List.of(healthy(), healthy()));
+        FakePeers peers = new FakePeers(List.of(healthyReplica(), healthyReplica()));
         try (RestoringReplica replica = replicaWith(peers)) {
             append();
             replica.sync(true);
@@ -457,7 +457,7 @@ final class PromoterTest {
 
     @Test
     void replicaForbidsTheReplayFromItsPauseRequestUntilTheRejection() throws Exception {
-        FakePeers peers = new FakePeers(List.of(healthy().setCapacityBytes(1)));
+        FakePeers peers = new FakePeers(List.of(healthyReplica().setCapacityBytes(1)));
         try (RestoringReplica replica = replicaWith(peers)) {
             peers.onQuery =
                     pause -> assertThat(replica.sync(false).getAllowsReplay()).isEqualTo(!pause);
@@ -484,8 +484,8 @@ final class PromoterTest {
 
     /** Begins a timeline that does not continue the standby's data. */
     private void resetBackup() throws IOException {
-        archive.seal(FIRST, RESET);
-        primary = openWriter(SECOND, MILLIS + 1);
+        archive.seal(TIMELINE_1, RESET);
+        primary = openWriter(TIMELINE_2, MILLIS + 1);
         commitCheckpoint(appendAt(MILLIS + 1), appendAt(MILLIS + 1), appendAt(MILLIS + 1));
     }
 
@@ -494,7 +494,7 @@ final class PromoterTest {
         Promoter promoter = standby(Optional.empty());
         resetBackup();
 
-        assertRejected(promoter, accepting(TAKE_OVER, PromotionLoss.NEWER_ENTRIES), "wait until");
+        assertRejected(promoter, acceptingLoss(TAKE_OVER, PromotionLoss.NEWER_ENTRIES), "wait until");
         replay();
 
         assertThat(promoter.promote(TAKE_OVER, OPERATOR).getEndIndex()).isEqualTo(3);
@@ -505,7 +505,7 @@ final class PromoterTest {
         Promoter promoter = standby(Optional.empty());
         resetBackup();
         UUID self = file.membership().orElseThrow().groupUuid();
-        archive.seal(SECOND, new Seal(Seal.Reason.TAKE_OVER, self, MILLIS));
+        archive.seal(TIMELINE_2, new Seal(Seal.Reason.TAKE_OVER, self, MILLIS));
 
         assertRejected(promoter, TAKE_OVER, "wait until", "the primary is fenced");
     }
@@ -527,7 +527,7 @@ final class PromoterTest {
     @Test
     void takeOverIsRejectedWhileThePrimaryIsBetweenTwoTimelines() throws Exception {
         Promoter promoter = standby(Optional.empty());
-        archive.seal(FIRST, RESET);
+        archive.seal(TIMELINE_1, RESET);
 
         assertThatThrownBy(() -> promoter.promote(TAKE_OVER, OPERATOR))
                 .isInstanceOf(PromotionRejectedException.class)
@@ -554,23 +554,24 @@ final class PromoterTest {
     }
 
     @Test
-    void plannedHandOverNeedsItsOwnActiveMark() throws Exception {
+    void plannedTakeOverRequiresTheMatchingActiveHandOverMark() throws Exception {
         Promoter promoter = standby(Optional.empty());
-        assertRejected(promoter, expecting(SECOND, 2), "hand-over-mark", "Copy the mark", "set restore.from");
-        assertRejected(promoter, expecting(FIRST, 2), "does not have the mark", "mistyped");
+        assertRejected(
+                promoter, takeOverWithMark(TIMELINE_2, 2), "hand-over-mark", "Copy the mark", "set restore.from");
+        assertRejected(promoter, takeOverWithMark(TIMELINE_1, 2), "does not have the mark", "mistyped");
         PromoteStandbyRequest request = handOver();
         store.setFaults((operation, key) -> key.contains("/log/") ? Fault.DROP_REQUEST : Fault.NONE);
-        assertRejected(promoter, accepting(request, PromotionLoss.NEWER_ENTRIES), "before the mark");
+        assertRejected(promoter, acceptingLoss(request, PromotionLoss.NEWER_ENTRIES), "before the mark");
         store.setFaults(FaultPolicy.NONE);
         assertRejected(promoter, request.toBuilder().setTakeOver(false).build(), "needs --take-over");
 
         assertThat(promoter.promote(request, OPERATOR).getEndIndex()).isEqualTo(3);
-        assertThatThrownBy(() -> promoter.promote(expecting(FIRST, 4), OPERATOR))
+        assertThatThrownBy(() -> promoter.promote(takeOverWithMark(TIMELINE_1, 4), OPERATOR))
                 .hasMessageContaining("already promoted without");
     }
 
     @Test
-    void restoreToATimeBeforeTheMarkNamesBothRemedies() throws Exception {
+    void restoreTimeBeforeTheHandOverMarkIsRejectedWithRemedies() throws Exception {
         appendAt(MILLIS + 2_000);
         PromoteStandbyRequest request = handOver();
         restoreTo = Optional.of(Instant.ofEpochMilli(MILLIS + 1_000));
@@ -582,7 +583,7 @@ final class PromoterTest {
     void handOverThatIsCancelledDuringTheChecksIsNotSealed() throws Exception {
         Promoter promoter = standby(Optional.empty());
         PromoteStandbyRequest request = handOver();
-        beforeTheSeal(() -> archive.withdrawHandOverMark(FIRST, MILLIS));
+        beforeTheSeal(() -> archive.withdrawHandOverMark(TIMELINE_1, MILLIS));
 
         assertThatThrownBy(() -> promoter.promote(request, OPERATOR))
                 .hasMessageContaining("cancelled")
@@ -591,7 +592,7 @@ final class PromoterTest {
     }
 
     @Test
-    void anotherClusterSecretIsALoss() throws Exception {
+    void differentClusterSecretIsReportedAsDataLoss() throws Exception {
         commitUsers(1);
         secret = ClusterSecret.of("another secret for this test".getBytes(StandardCharsets.UTF_8));
 
@@ -621,9 +622,9 @@ final class PromoterTest {
     }
 
     @Test
-    void everyReplicaNeedsSpaceAndTheStore() throws Exception {
-        ReplicaFacts.Builder third = healthy().setStoreProblem("read-only");
-        Promoter promoter = standbyWith(healthy(), third);
+    void promotionRequiresDiskSpaceAndStoreAccessOnEveryReplica() throws Exception {
+        ReplicaFacts.Builder third = healthyReplica().setStoreProblem("read-only");
+        Promoter promoter = standbyWith(healthyReplica(), third);
         long logBytes = replayer().logSize().bytes();
         capacityBytes = logBytes * 100 / 76;
         assertRejected(promoter, TAKE_OVER, "replica 1 needs 1MiB more free disk space", "replica 3: read-only");
@@ -631,12 +632,12 @@ final class PromoterTest {
         capacityBytes = logBytes * 100 / 74;
         third.clearStoreProblem().setCapacityBytes(logBytes).setCapacityFixed(true);
 
-        assertRejected(promoter, accepting(COPY, PromotionLoss.NEWER_ENTRIES), "free-space");
+        assertRejected(promoter, acceptingLoss(COPY, PromotionLoss.NEWER_ENTRIES), "free-space");
         takeOverWith(promoter, PromotionLoss.OLDEST_MESSAGES, "ones: replica 3 needs a raft.maxBytes");
     }
 
     @Test
-    void standbyOfAPrimaryThatTrimsMayBeJustAboveTheThreshold() throws Exception {
+    void standbyLogMaySlightlyExceedTheSizeThresholdIfThePrimaryTrims() throws Exception {
         appendCommand(new TrimLog(MILLIS, 1));
         Promoter promoter = standby(Optional.empty());
         capacityBytes = replayer().logSize().bytes() * 100 / 85;
@@ -644,7 +645,7 @@ final class PromoterTest {
 
         capacityBytes = replayer().logSize().bytes() * 100 / 76;
 
-        assertThat(PromotionReports.announcements(promoter.check(TAKE_OVER)))
+        assertThat(PromotionReports.operatorNotices(promoter.check(TAKE_OVER)))
                 .anyMatch(text -> text.contains("oldest-messages"));
         assertThat(promoter.promote(TAKE_OVER, OPERATOR).getEndIndex()).isEqualTo(3);
     }
@@ -666,8 +667,8 @@ final class PromoterTest {
 
     private void restoreBetweenTimelinesThatForkAt(long forkIndex) throws IOException {
         appendAt(MILLIS + 1_000);
-        archive.seal(FIRST, RESET);
-        primary = archive.fork(SECOND, PRIMARY, FIRST, forkIndex, MILLIS + 3_000);
+        archive.seal(TIMELINE_1, RESET);
+        primary = archive.forkTimeline(TIMELINE_2, PRIMARY, TIMELINE_1, forkIndex, MILLIS + 3_000);
         appendAt(MILLIS + 3_000);
         restoreTo = Optional.of(Instant.ofEpochMilli(MILLIS + 2_000));
     }
@@ -682,10 +683,10 @@ final class PromoterTest {
     }
 
     @Test
-    void majorityOfTheClocksDatesTheEntriesAndTheSeal() throws Exception {
+    void promotionEntriesAndSealUseTheMajorityClockTime() throws Exception {
         nowMillis += HOUR;
 
-        Promotion promotion = standbyWith(healthy(), healthy()).promote(TAKE_OVER, OPERATOR);
+        Promotion promotion = standbyWith(healthyReplica(), healthyReplica()).promote(TAKE_OVER, OPERATOR);
 
         assertThat(promotion.getCommandsList())
                 .map(command -> Command.timestampMillisOf(command.asReadOnlyByteBuffer()))
@@ -695,7 +696,7 @@ final class PromoterTest {
 
     @Test
     void clocksMustAgreeWithEachOtherAndWithTheBackup() throws Exception {
-        ReplicaFacts.Builder second = healthy().setClockMillis(MILLIS - HOUR);
+        ReplicaFacts.Builder second = healthyReplica().setClockMillis(MILLIS - HOUR);
         Promoter promoter = standbyWith(second);
         assertRejected(promoter, COPY, "no majority of the clocks");
 
@@ -723,12 +724,13 @@ final class PromoterTest {
         for (long minute = 1; minute < 400; minute++) {
             appendAt(MILLIS + minute * 60_000 + (minute >= 10 && minute < 200 ? HOUR : 0));
         }
-        Timeline timeline = archive.timeline(FIRST).orElseThrow();
+        Timeline timeline = archive.timeline(TIMELINE_1).orElseThrow();
 
         List<Integer> rejected = new ArrayList<>();
         for (int minute : List.of(5, 9, 200, 230, 258, 259, 300)) {
             long time = MILLIS + minute * 60_000L;
-            ClampedPeriod.containing(timeline, time, timeline.planAt(time).end(), 5_000)
+            ClampedPeriod.containing(
+                            timeline, time, timeline.planRestoreAt(time).end(), 5_000)
                     .ifPresent(period -> rejected.add(minute));
         }
 
@@ -739,9 +741,9 @@ final class PromoterTest {
     void takeOverIsRejectedIfAnotherClusterWritesToItsBackupUrl() throws Exception {
         backupStore = new InMemoryStore();
         new Archive(backupStore, ArchiveKeys.NONE, "g1")
-                .openWriter(SECOND, new TimelineOwner(SECOND, 0), new LogPosition(0, 0, MILLIS, 0), MILLIS);
+                .openWriter(TIMELINE_2, new TimelineOwner(TIMELINE_2, 0), new LogPosition(0, 0, MILLIS, 0), MILLIS);
 
-        assertRejected(standby(Optional.empty()), TAKE_OVER, "store-owner", SECOND.toString());
+        assertRejected(standby(Optional.empty()), TAKE_OVER, "store-owner", TIMELINE_2.toString());
     }
 
     @Test
@@ -763,12 +765,12 @@ final class PromoterTest {
     }
 
     @Test
-    void copyAcceptsAnUnreachableStoreButNotEntriesThatAreKnownToBeMissing() throws Exception {
+    void copyModePromotionToleratesAnUnreachableStoreButNotMissingEntries() throws Exception {
         Promoter promoter = standby(Optional.empty());
         store.setFaults((operation, key) -> Fault.DROP_REQUEST);
         PromotionReport report = promoter.check(COPY);
         assertThat(PromotionReports.failures(report)).isEmpty();
-        assertThat(PromotionReports.announcements(report).get(0)).contains("may lack newer entries");
+        assertThat(PromotionReports.operatorNotices(report).get(0)).contains("may lack newer entries");
 
         append();
         store.setFaults((operation, key) -> key.contains("/log/") ? Fault.DROP_REQUEST : Fault.NONE);
@@ -777,7 +779,7 @@ final class PromoterTest {
     }
 
     @Test
-    void standbyReportsThatItGetsNothingNew() throws Exception {
+    void standbyReportsThatTheBackupHasNoNewEntries() throws Exception {
         standby(Optional.empty());
         nowMillis += HOUR;
         replay();
@@ -789,24 +791,24 @@ final class PromoterTest {
                 .as("an upload, dated by another clock")
                 .isEmpty();
 
-        archive.seal(FIRST, RESET);
+        archive.seal(TIMELINE_1, RESET);
         replay();
         assertThat(replayer().progress().problem()).contains("is sealed");
     }
 
     @Test
-    void takeOverOfAChosenTimelineNamesAnotherOneThatIsUnreadable() throws Exception {
-        openWriter(SECOND, MILLIS - 1);
-        String record = keyContaining(SECOND + "/journal/");
+    void takeOverOfAnExplicitTimelineReportsAnotherUnreadableTimeline() throws Exception {
+        openWriter(TIMELINE_2, MILLIS - 1);
+        String record = keyContaining(TIMELINE_2 + "/journal/");
         store.overwrite(record, new byte[1]);
 
-        takeOverWith(standby(Optional.of(FIRST)), PromotionLoss.NEWER_ENTRIES, record);
+        takeOverWith(standby(Optional.of(TIMELINE_1)), PromotionLoss.NEWER_ENTRIES, record);
     }
 
     @Test
-    void unreadableTimelineStopsAStandbyWithBothRemedies() throws Exception {
-        openWriter(SECOND, MILLIS - 1);
-        String record = keyContaining(SECOND + "/journal/");
+    void unreadableTimelineStopsAStandbyAndReportsRemedies() throws Exception {
+        openWriter(TIMELINE_2, MILLIS - 1);
+        String record = keyContaining(TIMELINE_2 + "/journal/");
         store.overwrite(record, new byte[1]);
 
         assertThatThrownBy(() -> standby(Optional.empty()).promote(COPY, OPERATOR))
@@ -814,16 +816,16 @@ final class PromoterTest {
     }
 
     @Test
-    void takeOverIsALossIfTheStandbyFollowsAnOlderTimeline() throws Exception {
-        Promoter promoter = standby(Optional.of(FIRST));
-        archive.seal(FIRST, RESET);
-        openWriter(SECOND, MILLIS + 1);
+    void takeOverReportsDataLossIfTheStandbyFollowsAnOlderTimeline() throws Exception {
+        Promoter promoter = standby(Optional.of(TIMELINE_1));
+        archive.seal(TIMELINE_1, RESET);
+        openWriter(TIMELINE_2, MILLIS + 1);
 
-        takeOverWith(promoter, PromotionLoss.NEWER_ENTRIES, SECOND.toString());
+        takeOverWith(promoter, PromotionLoss.NEWER_ENTRIES, TIMELINE_2.toString());
     }
 
     @Test
-    void takeOverIsALossIfEntriesFollowAGapThatNoCheckpointHasClosed() throws Exception {
+    void takeOverReportsDataLossIfNoCheckpointCoversABackupGap() throws Exception {
         Promoter promoter = standby(Optional.empty());
         append();
         primary.commitGap(new LogPosition(10, 1, MILLIS, 0), MILLIS);
@@ -854,7 +856,7 @@ final class PromoterTest {
     }
 
     @Test
-    void takeOverOfEverythingHasNoWarning() throws Exception {
+    void losslessTakeOverHasNoWarning() throws Exception {
         Promoter promoter = standby(Optional.empty());
         append();
 
@@ -866,10 +868,10 @@ final class PromoterTest {
 
     @Test
     void restoreNamesTheEarlierTimelineWhileTheCurrentOneHasNoCheckpoint() throws Exception {
-        archive.seal(FIRST, RESET);
-        openWriter(SECOND, MILLIS + 1);
+        archive.seal(TIMELINE_1, RESET);
+        openWriter(TIMELINE_2, MILLIS + 1);
 
         assertThatThrownBy(() -> standby(Optional.empty()).promote(COPY, OPERATOR))
-                .hasMessageContainingAll("no checkpoint", "restore.timeline", FIRST.toString());
+                .hasMessageContainingAll("no checkpoint", "restore.timeline", TIMELINE_1.toString());
     }
 }

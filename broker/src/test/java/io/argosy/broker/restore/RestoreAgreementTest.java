@@ -113,14 +113,14 @@ final class RestoreAgreementTest {
     }
 
     @Test
-    void oneForgottenDataDirectoryIsReportedAndOnlyDelaysTheRestore() throws IOException {
+    void leftoverDataDirectoryIsReportedAndOnlyDelaysTheRestore() throws IOException {
         RaftConfig raft = config(1, "empty");
         RestoreFile file = RestoreFile.open(new FileSystemDisk(), raft.dataDir());
         RestoreAgreement agreement = new RestoreAgreement(raft, file, UUID::randomUUID);
 
         agreement.update(List.of(runningBroker(0), peer(3, true)));
         assertThat(agreement.groupExists()).isFalse();
-        assertThat(agreement.waitingFor()).contains("replica 2", "move its data directory aside");
+        assertThat(agreement.waitReason()).contains("replica 2", "move its data directory aside");
         assertThat(file.membership()).isEmpty();
 
         agreement.update(List.of(peer(2, true), peer(3, true)));

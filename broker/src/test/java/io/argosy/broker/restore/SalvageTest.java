@@ -71,7 +71,7 @@ final class SalvageTest {
 
     private final InMemoryStore store = new InMemoryStore();
     private final Archive archive = new Archive(store, ArchiveKeys.NONE, "g1");
-    private final List<LogEntry> original = new ArrayList<>();
+    private final List<LogEntry> originalEntries = new ArrayList<>();
     private final FileSystemDisk disk = new FileSystemDisk();
     private int topicId;
 
@@ -85,7 +85,7 @@ final class SalvageTest {
             for (int index = 1; index <= 16; index++) {
                 LogEntry entry = LogEntry.of(
                         index, 1 + index / 7, EntryType.COMMAND, command(index).encode());
-                original.add(entry);
+                originalEntries.add(entry);
                 state.machine().apply(List.of(entry));
                 state.topics().topic("orders").ifPresent(topic -> topicId = topic.topicId());
                 chunk.add(new ArchivedEntry(
@@ -106,7 +106,7 @@ final class SalvageTest {
 
     private Command command(int index) {
         return switch (index) {
-            case 1 -> new RecordAuditEvent(MILLIS, RecordAuditEvent.NEW, ByteBuffer.allocate(0));
+            case 1 -> new RecordAuditEvent(MILLIS, RecordAuditEvent.NEW_EVENT, ByteBuffer.allocate(0));
             case 2 -> new CreateTopic(MILLIS, "orders", 1, Duration.ofDays(1));
             default ->
                 new PublishBatch.Builder(topicId, 0, MILLIS + index, PublishBatch.ClientHash.NONE, 1, 2)
@@ -205,20 +205,20 @@ final class SalvageTest {
     }
 
     @Test
-    void damageInAChunkCostsOnlyItsListedMessages() throws IOException {
-        damageInTurn(keys("/log/"), new Random(SEED));
+    void corruptChunkLosesOnlyTheReportedMessages() throws IOException {
+        corruptEachObject(keys("/log/"), new Random(SEED));
     }
 
     @Test
     @LongRun
-    void damageInAnyObjectCostsOnlyItsListedMessages() throws IOException {
+    void anyCorruptObjectLosesOnlyTheReportedMessages() throws IOException {
         Random random = new Random(SEED);
         for (int round = 0; round < 3; round++) {
-            damageInTurn(store.keys(), random);
+            corruptEachObject(store.keys(), random);
         }
     }
 
-    private void damageInTurn(List<String> keys, Random random) throws IOException {
+    private void corruptEachObject(List<String> keys, Random random) throws IOException {
         for (String key : keys) {
             byte[] intact = remove(key);
             int kind = random.nextInt(3);
@@ -254,14 +254,15 @@ final class SalvageTest {
                     .allMatch(entry -> (entry.index() >= first && entry.index() < first + 4)
                             ? MarkLost.matches(entry.payload())
                             : entry.payload()
-                                    .equals(original.get((int) entry.index() - 1)
+                                    .equals(originalEntries
+                                            .get((int) entry.index() - 1)
                                             .payload()));
             store.overwrite(key, intact);
         }
     }
 
     @Test
-    void ordinaryRestoreNamesTheSalvageAndUndoesItAfterARepair() throws IOException {
+    void normalRestoreSuggestsSalvageAndRevertsItAfterARepair() throws IOException {
         String chunk = keys("/log/").get(1);
         byte[] intact = remove(chunk);
         assertThat(replay("a", false).progress().problem()).contains(chunk, "restore.salvage");

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class AttemptMutantsTest {
 
     /** As the mutated ones are loaded, so that nothing else differs. */
-    private static Optional<ClassLoader> unchanged = Optional.empty();
+    private static Optional<ClassLoader> baselineLoader = Optional.empty();
 
     /**
      * One place of the sources with one rule broken.
@@ -51,7 +51,7 @@ class AttemptMutantsTest {
                         "state/group/ConsumerGroupTable.java",
                         ".filter(lease -> lease.nonce() == settled.nonce())",
                         "",
-                        "state.release.ConditionalEnqueueApplierTest.moveBasedOnAStaleAttemptHasNoEffect"),
+                        "state.release.ConditionalEnqueueApplierTest.deadLetterMoveWithAStaleAttemptHasNoEffect"),
                 new Mutant(
                         "the message of a letter stays unacknowledged",
                         "state/group/ConsumerGroupTable.java",
@@ -87,7 +87,7 @@ class AttemptMutantsTest {
                         "leader/deadletter/RetentionDeadLetterJob.java",
                         ".filter(known -> !known.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));",
                         ".filter(known -> !known.name().isEmpty());",
-                        "leader.consume.FailedMessageExpiryTest.deadLettersThemselvesAreDeleted"),
+                        "leader.consume.FailedMessageExpiryTest.retentionAlsoDeletesDeadLetters"),
                 new Mutant(
                         "there is one attempt more than allowed",
                         "leader/leases/DeliverySettingsResolver.java",
@@ -99,11 +99,11 @@ class AttemptMutantsTest {
                         "leader/leases/LeaseTable.java",
                         "rejected ? \"\" : clientId",
                         "clientId",
-                        "leader.consume.LostResponsesTest.nackedMessageIsNotBlamedForItsConsumersCrash"),
+                        "leader.consume.LostResponsesTest.consumerCrashCountsNoAttemptForANackedMessage"),
                 new Mutant(
                         "a group passes over what a consumer works on",
                         "leader/leases/SubscriptionDispatcher.java",
-                        "if (queue.due.containsKey(offset)) {",
+                        "if (queue.redeliverable.containsKey(offset)) {",
                         "if (queue.deliveries.containsKey(offset)) {",
                         "leader.leases.LongBacklogsTest.inFlightMessageIsNotSkippedEvenIfNoFilterMatchesItAnyMore"),
                 new Mutant(
@@ -111,7 +111,7 @@ class AttemptMutantsTest {
                         "leader/leases/LeaderSubscriptions.java",
                         "merge(queueId, maxOffset, Math::max)",
                         "merge(queueId, maxOffset, Math::min)",
-                        "leader.consume.ConsumeServiceTest.messagesThatComeWhileAGroupIsOpenedAreDeliveredAtOnce"),
+                        "leader.consume.ConsumeServiceTest.messagesPublishedDuringGroupInitializationAreDeliveredImmediately"),
                 new Mutant(
                         "dead letters become dead letters",
                         "leader/leases/LeaderSubscriptions.java",
@@ -121,7 +121,7 @@ class AttemptMutantsTest {
                 new Mutant(
                         "an old handle acknowledges what comes again",
                         "state/group/QueueProgress.java",
-                        "handlesFrom = Math.max(handlesFrom, newHandlesFrom);",
+                        "minValidNonce = Math.max(minValidNonce, newHandlesFrom);",
                         "",
                         "leader.consume.SeekTest.oldReceiptHandleCannotAcknowledgeAMessageThatWillBeRedelivered"),
                 new Mutant(
@@ -133,38 +133,38 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a message is given out while somebody has one before it",
                         "leader/leases/FifoDeliveryScheduler.java",
-                        "return group.out == 0 && ",
+                        "return group.inFlightCount == 0 && ",
                         "return ",
                         "leader.consume.MessageOrderTest.failingMessageBlocksOnlyItsMessageGroup"),
                 new Mutant(
                         "a consumer gets messages in order before the log knows that it has them",
                         "leader/consume/ReceiveOperation.java",
-                        "if (active.orElseThrow().subscription.isInOrder())",
+                        "if (active.orElseThrow().subscription.isFifo())",
                         "if (active.isEmpty())",
                         "leader.consume.MessageOrderTest.newLeaderDoesNotDeliverTheSuccessorOfAnInFlightMessage"),
                 new Mutant(
                         "message groups move to queues that are added",
                         "state/topic/TopicTable.java",
-                        "before.groupQueues() == 0 ? before.queueCount()",
-                        "before.groupQueues() == 0 ? 0",
+                        "before.fifoQueues() == 0 ? before.queueCount()",
+                        "before.fifoQueues() == 0 ? 0",
                         "leader.consume.MessageOrderTest.groupsStayInTheirQueuesWhenQueuesAreAdded"),
                 new Mutant(
                         "a message survives the rollback of its transaction",
                         "leader/timer/TransactionResolver.java",
                         "propose(found.get().cancelCommand(nowMillis), List.of(decision));",
-                        "commits.add(pendingReader.withBytes(found.get()).orElseThrow()); answer(decision, EndResult.DONE);",
-                        "leader.timer.DelayedMessagesTest.halfMessageIsSeenOnceItsTransactionIsCommittedAndElseNever"),
+                        "commits.add(pendingReader.withBytes(found.get()).orElseThrow()); respond(decision, EndResult.DONE);",
+                        "leader.timer.DelayedMessagesTest.halfMessageIsVisibleOnlyAfterCommit"),
                 new Mutant(
                         "a delayed message is delivered early",
                         "leader/timer/DelayedMessageScheduler.java",
                         "pendingTable.scan(scanStart, nowMillis + 1,",
                         "pendingTable.scan(scanStart, nowMillis + 1000,",
-                        "leader.timer.DelayedMessagesTest.messageComesAtItsTimeAndNotBefore"),
+                        "leader.timer.DelayedMessagesTest.delayedMessageIsDeliveredWhenDueAndNotEarlier"),
                 new Mutant(
                         "questions that a replica took before it died are not asked for hours",
                         "leader/timer/TransactionCheckScheduler.java",
-                        "GIVEN_MILLIS = TimeUnit.SECONDS",
-                        "GIVEN_MILLIS = TimeUnit.HOURS",
+                        "CONFIRM_TIMEOUT_MILLIS = TimeUnit.SECONDS",
+                        "CONFIRM_TIMEOUT_MILLIS = TimeUnit.HOURS",
                         "leader.timer.DelayedMessagesTest.onlyDeliveredTransactionChecksAreCounted"),
                 new Mutant(
                         "a commit right after an election hears that there is no such transaction",
@@ -175,8 +175,8 @@ class AttemptMutantsTest {
                 new Mutant(
                         "a replica that leads again does not look for what a snapshot brought",
                         "leader/timer/DelayedMessageScheduler.java",
-                        "scanStart = BEGINNING;\n            comparisonsLeft",
-                        "comparisonsLeft",
+                        "scanStart = BEGINNING;\n            clockChecksLeft",
+                        "clockChecksLeft",
                         "leader.timer.DelayedMessagesTest.messagesFromASnapshotAreDeliveredWhenTheReplicaLeadsAgain"),
                 new Mutant(
                         "receipt handles from before a restore stay valid",
@@ -189,7 +189,7 @@ class AttemptMutantsTest {
                         "state/restore/RestoreApplier.java",
                         "tickets = tickets.with(new TicketNumbering.Skip(lastRestoredIndex, command.ticketShift()));",
                         "",
-                        "state.restore.RestoreApplierTest.ticketsFromAfterEachRestorePointIdentifyNoMessage"),
+                        "state.restore.RestoreApplierTest.ticketsIssuedAfterARestorePointMatchNoMessage"),
                 new Mutant(
                         "retention deletes restored messages at once",
                         "state/restore/RestoreApplier.java",
@@ -219,10 +219,10 @@ class AttemptMutantsTest {
         String test = "io.argosy.broker." + mutant.test.substring(0, dot);
         String method = mutant.test.substring(dot + 1);
 
-        if (unchanged.isEmpty()) {
-            unchanged = Optional.of(change.loadUnchanged());
+        if (baselineLoader.isEmpty()) {
+            baselineLoader = Optional.of(change.loadUnchanged());
         }
-        assertThat(passes(unchanged.get(), test, method, directory.resolve("unchanged")))
+        assertThat(passes(baselineLoader.get(), test, method, directory.resolve("unchanged")))
                 .as("without the mutant")
                 .isTrue();
         assertThat(passes(change.load(), test, method, directory.resolve("changed")))

@@ -17,12 +17,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ReplicaLogSilencer.class)
 class BrokerSeedsTest {
 
-    private static final long FIRST = Long.getLong("argosy.firstSeed", 1);
+    private static final long FIRST_SEED = Long.getLong("argosy.firstSeed", 1);
 
     @Test
     @Tag("R59")
     void replicasReachEqualStateUnderFaults() {
-        for (long seed = FIRST; seed < FIRST + (LongRun.ENABLED ? 30 : 8); seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + (LongRun.ENABLED ? 30 : 8); seed++) {
             assertThatSeed(seed, BrokerWorkload.inMemory());
         }
     }
@@ -30,7 +30,7 @@ class BrokerSeedsTest {
     /** More of them: {@code scripts/simulate.sh --state rocksdb}. */
     @Test
     void rocksDbMatchesTheInMemoryStoreUnderFaults() {
-        for (long seed = FIRST; seed < FIRST + (LongRun.ENABLED ? 4 : 1); seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + (LongRun.ENABLED ? 4 : 1); seed++) {
             assertThatSeed(seed, BrokerWorkload.onRocksDb());
         }
     }

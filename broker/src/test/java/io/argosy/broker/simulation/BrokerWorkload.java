@@ -78,7 +78,7 @@ final class BrokerWorkload implements Workload {
     private static final int MESSAGE_IDS = 300;
 
     /** Days of deletions end at so few times that entries which name one are often right; 0 is for good. */
-    private static final int DAY_ENDS = 3;
+    private static final int PURGE_DEADLINES = 3;
 
     /** Of the stores of this run; empty if they are in memory alone. */
     private final Optional<Path> directory;
@@ -146,7 +146,8 @@ final class BrokerWorkload implements Workload {
             return new ExtendTopicToBrokerGroup(operation, name, settings, readers).encode();
         }
         if (roll < 8) {
-            return new DeleteTopic(operation, "topic" + random.nextInt(TOPICS), random.nextInt(DAY_ENDS)).encode();
+            return new DeleteTopic(operation, "topic" + random.nextInt(TOPICS), random.nextInt(PURGE_DEADLINES))
+                    .encode();
         }
         if (roll < 10) {
             return new TrimLog(operation, random.nextLong(operation)).encode();
@@ -184,25 +185,27 @@ final class BrokerWorkload implements Workload {
             String group = "g" + random.nextInt(3);
             int number = random.nextInt(1000);
             return number % 2 == 0
-                    ? new DeleteConsumerGroup(operation, group, number, number % DAY_ENDS).encode()
+                    ? new DeleteConsumerGroup(operation, group, number, number % PURGE_DEADLINES).encode()
                     : new DeleteTopicProgress(operation, group, 1 + number % 3).encode();
         }
         if (roll == 13) {
             return new ConfigureConsumerGroup(
                             operation,
                             "g" + random.nextInt(3),
-                            settings(random).ifAllFail(ifAllFail(operation)).changedAt(changedMillis(operation)),
+                            settings(random)
+                                    .ifAllFail(randomAllFailPolicy(operation))
+                                    .withChangeTime(changedMillis(operation)),
                             operation % 3 == 0)
                     .encode();
         }
         if (roll == 14) {
-            return ConsumerProgressWorkload.filters(operation, random);
+            return ConsumerProgressWorkload.randomFilterCommand(operation, random);
         }
         if (roll < 25) {
             return ConsumerProgressWorkload.command(operation, random);
         }
         if (roll < 32) {
-            return release(operation, random);
+            return releaseCommand(operation, random);
         }
         if (roll < 38) {
             return pendingCommand(operation, random);
@@ -211,7 +214,7 @@ final class BrokerWorkload implements Workload {
             return atomicSend(operation, random);
         }
         if (roll < 49) {
-            return afterDeletion(operation, random);
+            return restoreOrPurgeCommand(operation, random);
         }
         if (random.nextBoolean()) {
             ByteBuffer compact = compactBatch(operation, payloadBytesMax, random);
@@ -233,10 +236,10 @@ final class BrokerWorkload implements Workload {
     }
 
     /** Ids are guessed; some come back under another name, some in place of another one, some are gone for good. */
-    private static ByteBuffer afterDeletion(long operation, SplittableRandom random) {
+    private static ByteBuffer restoreOrPurgeCommand(long operation, SplittableRandom random) {
         List<UndoWindow.Action> steps = List.of(UndoWindow.Action.values());
         UndoWindow.Action step = steps.get(random.nextInt(steps.size()));
-        long untilMillis = 1L + random.nextInt(DAY_ENDS - 1);
+        long untilMillis = 1L + random.nextInt(PURGE_DEADLINES - 1);
         return random.nextInt(3) > 0
                 ? RestoreOrPurgeDeleted.ofTopic(
                                 operation,
@@ -263,7 +266,7 @@ final class BrokerWorkload implements Workload {
         return operation % 5 * (operation / 100);
     }
 
-    private static Optional<ConsumerGroupSettings.AllFailPolicy> ifAllFail(long operation) {
+    private static Optional<ConsumerGroupSettings.AllFailPolicy> randomAllFailPolicy(long operation) {
         ConsumerGroupSettings.AllFailPolicy[] all = ConsumerGroupSettings.AllFailPolicy.values();
         return operation % 7 < all.length ? Optional.of(all[(int) (operation % 7)]) : Optional.empty();
     }
@@ -279,7 +282,7 @@ final class BrokerWorkload implements Workload {
     }
 
     /** The leases of {@link ConsumerProgressWorkload} have few nonces: many of these hold, and some come again. */
-    private static ByteBuffer release(long operation, SplittableRandom random) {
+    private static ByteBuffer releaseCommand(long operation, SplittableRandom random) {
         byte[] message = Message.newBuilder()
                 .setBody(ByteString.copyFrom(new byte[1 + random.nextInt(20)]))
                 .build()
@@ -343,10 +346,10 @@ final class BrokerWorkload implements Workload {
                 .state
                 .pending();
         List<Long> known = new ArrayList<>(List.of(PendingMessage.ticket(operation, 0)));
-        pendingTable.scanHalves(0, Long.MAX_VALUE, due -> known.add(due.ticket()));
+        pendingTable.scanHalfMessages(0, Long.MAX_VALUE, due -> known.add(due.ticket()));
         pendingTable.scan(0, Long.MAX_VALUE, due -> known.add(due.ticket()));
         if (operation % 3 == 0) {
-            return waitingInBatch(operation, known.get(random.nextInt(known.size())), random);
+            return pendingBatchCommand(operation, known.get(random.nextInt(known.size())), random);
         }
         int count = 1 + random.nextInt(3);
         PublishBatch.Builder batch = new PublishBatch.Builder(
@@ -406,7 +409,7 @@ final class BrokerWorkload implements Workload {
     }
 
     /** The same in compact batches, of which some come again. */
-    private static ByteBuffer waitingInBatch(long operation, long ticket, SplittableRandom random) {
+    private static ByteBuffer pendingBatchCommand(long operation, long ticket, SplittableRandom random) {
         boolean half = random.nextBoolean();
         long[] times = random.longs(1 + random.nextInt(4), 1, 1000)
                 .map(later -> half ? 0 : operation + later)
@@ -532,7 +535,7 @@ final class BrokerWorkload implements Workload {
         }
 
         @Override
-        public long neededFromIndex() {
+        public long firstNeededIndex() {
             return state.queues().trimIndex() + 1;
         }
 

@@ -33,18 +33,18 @@ final class TwinStateStore implements StateStore {
     /** RocksDB's own, among those of the family META. */
     private static final byte[] APPLIED_KEY = "applied-index".getBytes(StandardCharsets.US_ASCII);
 
-    private static final byte[] LOWEST = {};
-    private static final byte[] HIGHEST = new byte[64];
+    private static final byte[] MIN_KEY = {};
+    private static final byte[] MAX_KEY = new byte[64];
 
     static {
-        Arrays.fill(HIGHEST, (byte) 0xff);
+        Arrays.fill(MAX_KEY, (byte) 0xff);
     }
 
     private final Path directory;
     private final Disk disk;
     private final InMemoryStateStore memory;
     private final RocksStateStore rocks;
-    private int copies;
+    private int copyCount;
 
     /** @param directory real and of its own; what RocksDB holds there must be what the map holds */
     private TwinStateStore(Path directory, Disk disk, InMemoryStateStore memory) {
@@ -75,7 +75,7 @@ final class TwinStateStore implements StateStore {
         require(rocks.appliedIndex() == memory.appliedIndex(), "applied index after " + after);
         require(rocks.durableAppliedIndex() == memory.durableAppliedIndex(), "durable index after " + after);
         for (Family family : Family.values()) {
-            scan(family, LOWEST, HIGHEST, (key, value) -> true);
+            scan(family, MIN_KEY, MAX_KEY, (key, value) -> true);
         }
     }
 
@@ -92,7 +92,7 @@ final class TwinStateStore implements StateStore {
 
     @FunctionalInterface
     private interface Scan {
-        void over(StateStore store, BiPredicate<byte[], byte[]> visitor);
+        void scan(StateStore store, BiPredicate<byte[], byte[]> visitor);
     }
 
     @SuppressWarnings("ArrayRecordComponent") // compared as arrays
@@ -101,14 +101,14 @@ final class TwinStateStore implements StateStore {
     private void scanBoth(String what, Scan scan, BiPredicate<byte[], byte[]> visitor) {
         List<Pair> seen = new ArrayList<>();
         boolean[] stopped = new boolean[1];
-        scan.over(memory, (key, value) -> {
+        scan.scan(memory, (key, value) -> {
             seen.add(new Pair(key.clone(), value.clone()));
             boolean on = visitor.test(key, value);
             stopped[0] |= !on;
             return on;
         });
         int[] next = new int[1];
-        scan.over(rocks, (key, value) -> {
+        scan.scan(rocks, (key, value) -> {
             if (Arrays.equals(key, APPLIED_KEY)) {
                 return true;
             }
@@ -167,7 +167,7 @@ final class TwinStateStore implements StateStore {
     @Override
     public long snapshot(Path target) throws IOException {
         long index = memory.snapshot(target);
-        Path copy = directory.resolve("copy" + copies++);
+        Path copy = directory.resolve("copy" + copyCount++);
         long onDisk = rocks.snapshot(copy);
         require(onDisk == index, "index of a snapshot");
         // A checkpoint flushes what it copies.
@@ -187,7 +187,7 @@ final class TwinStateStore implements StateStore {
 
     @Override
     public void restore(Path source) throws IOException {
-        Path copy = directory.resolve("copy" + copies++);
+        Path copy = directory.resolve("copy" + copyCount++);
         Files.createDirectories(copy);
         for (String name : disk.list(source)) {
             if (name.startsWith(PREFIX)) {

@@ -71,9 +71,9 @@ final class UndoTest {
 
     private static final long NOW = 1_700_000_000_000L;
     private static final long MINUTE = 60_000;
-    private static final long UNTIL = NOW + UndoWindow.DELETION.toMillis();
-    private static final Duration DAYS = Duration.ofDays(3);
-    private static final int ORDERS = 1;
+    private static final long UNDO_DEADLINE = NOW + UndoWindow.DELETION.toMillis();
+    private static final Duration THREE_DAYS = Duration.ofDays(3);
+    private static final int ORDERS_ID = 1;
 
     private InMemoryStateStore store = new InMemoryStateStore();
     private LeaderFixture leader = new LeaderFixture(store);
@@ -84,7 +84,7 @@ final class UndoTest {
     }
 
     private TopicCommandOutcome create(String name, int queues) {
-        return leader.commit(new CreateTopic(NOW, name, queues, DAYS), TopicCommandOutcome.class);
+        return leader.commit(new CreateTopic(NOW, name, queues, THREE_DAYS), TopicCommandOutcome.class);
     }
 
     /** From what is stored, without an entry that is applied again. */
@@ -102,7 +102,7 @@ final class UndoTest {
         return batch.build();
     }
 
-    private void change(String group, int topicId, ProgressChange... changes) {
+    private void updateProgress(String group, int topicId, ProgressChange... changes) {
         GroupQueueKey queue = new GroupQueueKey(group, topicId, 0);
         leader.commit(new UpdateConsumerProgress(
                 NOW,
@@ -111,7 +111,7 @@ final class UndoTest {
     }
 
     private void read(String group, int count) {
-        change(group, ORDERS, new ProgressChange.Opened(0), new ProgressChange.Acked(0, count));
+        updateProgress(group, ORDERS_ID, new ProgressChange.Opened(0), new ProgressChange.Acked(0, count));
     }
 
     private long lag(String group) {
@@ -125,15 +125,15 @@ final class UndoTest {
     }
 
     private void delete(String topic) {
-        leader.commit(new DeleteTopic(NOW, topic, UNTIL));
+        leader.commit(new DeleteTopic(NOW, topic, UNDO_DEADLINE));
     }
 
     private Result topic(int id, Action step, String name) {
-        return leader.commit(RestoreOrPurgeDeleted.ofTopic(NOW, id, step, UNTIL, NOW, name), Result.class);
+        return leader.commit(RestoreOrPurgeDeleted.ofTopic(NOW, id, step, UNDO_DEADLINE, NOW, name), Result.class);
     }
 
     private Result group(int id, Action step, String name) {
-        return leader.commit(RestoreOrPurgeDeleted.ofGroup(NOW, id, step, UNTIL, 90, name), Result.class);
+        return leader.commit(RestoreOrPurgeDeleted.ofGroup(NOW, id, step, UNDO_DEADLINE, 90, name), Result.class);
     }
 
     private int rows(Family... families) {
@@ -146,21 +146,21 @@ final class UndoTest {
 
     private List<Long> storePending(int count, PendingReleaseCondition condition) {
         long index = leader.commit(
-                new StorePendingMessages(NOW, Collections.nCopies(count, condition), batch(ORDERS, count), ""));
+                new StorePendingMessages(NOW, Collections.nCopies(count, condition), batch(ORDERS_ID, count), ""));
         return IntStream.range(0, count)
                 .mapToObj(i -> PendingMessage.ticket(index, i))
                 .toList();
     }
 
-    private void release(List<Long> tickets) {
-        leader.commit(
-                new ConditionalEnqueue(NOW, new ConditionalEnqueue.PendingDue(tickets), batch(ORDERS, tickets.size())));
+    private void releasePending(List<Long> tickets) {
+        leader.commit(new ConditionalEnqueue(
+                NOW, new ConditionalEnqueue.PendingDue(tickets), batch(ORDERS_ID, tickets.size())));
     }
 
     @Test
-    void topicIsRestoredWithItsMessagesReadersAndPendingMessages() {
+    void undeleteRestoresMessagesConsumerProgressAndPendingMessages() {
         for (int i = 0; i < 100; i++) {
-            leader.commit(batch(ORDERS, 1000));
+            leader.commit(batch(ORDERS_ID, 1000));
         }
         read("billing", 50_000);
         read("shipping", 40_000);
@@ -171,22 +171,22 @@ final class UndoTest {
         restart();
 
         assertThat(leader.topics.all()).isEmpty();
-        assertThat(leader.topics.topic(ORDERS)).isEmpty();
+        assertThat(leader.topics.topic(ORDERS_ID)).isEmpty();
         assertThat(leader.progress.group("billing").orElseThrow().queues()).isEmpty();
-        assertThat(leader.progress.consumedRetained("billing")).isTrue();
+        assertThat(leader.progress.hasReadRetainedMessages("billing")).isTrue();
 
-        leader.commit(batch(ORDERS, 7)); // Refused.
-        change("billing", ORDERS, new ProgressChange.Acked(50_000, 10)); // Was under way.
-        release(delayed.subList(0, 30));
-        release(open.subList(0, 2));
+        leader.commit(batch(ORDERS_ID, 7)); // Refused.
+        updateProgress("billing", ORDERS_ID, new ProgressChange.Acked(50_000, 10)); // Was under way.
+        releasePending(delayed.subList(0, 30));
+        releasePending(open.subList(0, 2));
         restart();
-        assertThat(topic(ORDERS, Action.BACK, "orders")).isEqualTo(Result.DONE);
-        release(delayed);
-        release(open);
+        assertThat(topic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.DONE);
+        releasePending(delayed);
+        releasePending(open);
         restart();
 
-        assertThat(leader.topics.topic("orders").map(TopicView::topicId)).contains(ORDERS);
-        assertThat(leader.messages(ORDERS, 0)).hasSize(100_055);
+        assertThat(leader.topics.topic("orders").map(TopicView::topicId)).contains(ORDERS_ID);
+        assertThat(leader.messages(ORDERS_ID, 0)).hasSize(100_055);
         assertThat(lag("billing")).isEqualTo(50_045);
         assertThat(lag("shipping")).isEqualTo(60_055);
         assertThat(leader.pendingTable.totals().messages()).isZero();
@@ -196,28 +196,28 @@ final class UndoTest {
     void batchCommittedWhileItsTopicIsDeletedIsRestoredWithTheTopic() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
         CompactBatch batch =
-                CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, 0, 0, 0), NOW, ORDERS));
+                CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, 0, 0, 0), NOW, ORDERS_ID));
         long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(NOW, "", "orders", batch)), 0);
 
         delete("orders");
         leader.commit(new ReleasePendingBatch(NOW, first, batch));
-        topic(ORDERS, Action.BACK, "orders");
+        topic(ORDERS_ID, Action.BACK, "orders");
 
-        assertThat(leader.messages(ORDERS, 0)).hasSize(3);
+        assertThat(leader.messages(ORDERS_ID, 0)).hasSize(3);
     }
 
     @Test
     void nameConflictLosesNoMessageOfEitherTopic() {
-        leader.commit(batch(ORDERS, 5));
+        leader.commit(batch(ORDERS_ID, 5));
         delete("orders");
         create("orders", 1);
         leader.commit(batch(2, 3));
         List<Change> heard = new ArrayList<>();
         leader.topics.onChange(heard::add);
 
-        assertThat(topic(ORDERS, Action.BACK, "orders")).isEqualTo(Result.NAME_TAKEN);
-        assertThat(topic(ORDERS, Action.REPLACE, "orders")).isEqualTo(Result.DONE);
-        assertThat(topic(ORDERS, Action.REPLACE, "orders")).as("repeated").isEqualTo(Result.DONE);
+        assertThat(topic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.NAME_TAKEN);
+        assertThat(topic(ORDERS_ID, Action.REPLACE, "orders")).isEqualTo(Result.DONE);
+        assertThat(topic(ORDERS_ID, Action.REPLACE, "orders")).as("repeated").isEqualTo(Result.DONE);
 
         assertThat(heard).hasExactlyElementsOfTypes(Change.Deleted.class, Change.Created.class);
         restart();
@@ -231,22 +231,22 @@ final class UndoTest {
 
     @Test
     void messagesHeldByPushConsumersAreRedeliveredSoonWithoutUsingAnAttempt() {
-        leader.commit(batch(ORDERS, 2));
+        leader.commit(batch(ORDERS_ID, 2));
         Lease pushed = new Lease(1, NOW + 180 * MINUTE, 5, "c", 0, true);
         Lease asked = new Lease(1, NOW + 60 * MINUTE, 6, "d", 0, false);
-        change(
+        updateProgress(
                 "billing",
-                ORDERS,
+                ORDERS_ID,
                 new ProgressChange.Opened(0),
                 new ProgressChange.Leased(0, 1, pushed),
                 new ProgressChange.Leased(1, 1, asked));
 
         delete("orders");
-        topic(ORDERS, Action.BACK, "orders");
+        topic(ORDERS_ID, Action.BACK, "orders");
         restart();
 
         assertThat(leader.progress
-                        .copyOf(new GroupQueueKey("billing", ORDERS, 0))
+                        .copyOf(new GroupQueueKey("billing", ORDERS_ID, 0))
                         .orElseThrow()
                         .leases()
                         .values())
@@ -254,18 +254,18 @@ final class UndoTest {
     }
 
     @Test
-    void firstBatchToANewNameIsNotADuplicate() {
+    void firstBatchToATopicUndeletedUnderANewNameIsNotADuplicate() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.LEVEL_SUPPORTED));
-        ByteBuffer first = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
+        ByteBuffer first = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS_ID);
         leader.raft.propose(first, LogEntry.crcOf(first), result -> {});
         delete("orders");
-        topic(ORDERS, Action.BACK, "old-orders");
+        topic(ORDERS_ID, Action.BACK, "old-orders");
         restart();
 
-        ByteBuffer next = CompactBatches.command(CompactBatches.batch(7, 0, 1, "b"), NOW, ORDERS);
+        ByteBuffer next = CompactBatches.command(CompactBatches.batch(7, 0, 1, "b"), NOW, ORDERS_ID);
         leader.raft.propose(next, LogEntry.crcOf(next), result -> {});
 
-        assertThat(messages(ORDERS)).isEqualTo(2);
+        assertThat(messages(ORDERS_ID)).isEqualTo(2);
     }
 
     /** Replicas that do not know the level forget the producers, and all must hold the same. */
@@ -273,15 +273,15 @@ final class UndoTest {
     @CsvSource({"9, 2", "10, 1"})
     void batchRetriedAfterUndeleteIsStoredOnce(int level, int stored) {
         leader.commit(new RaiseFeatureLevel(NOW, level));
-        ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
+        ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS_ID);
         leader.raft.propose(batch.duplicate(), LogEntry.crcOf(batch), result -> {});
         delete("orders");
-        topic(ORDERS, Action.BACK, "orders");
+        topic(ORDERS_ID, Action.BACK, "orders");
         restart();
 
         leader.raft.propose(batch.duplicate(), LogEntry.crcOf(batch), result -> {});
 
-        assertThat(messages(ORDERS)).isEqualTo(stored);
+        assertThat(messages(ORDERS_ID)).isEqualTo(stored);
     }
 
     /** As clients up to commit 87d45687 send, if the queue has left their route meanwhile. */
@@ -291,13 +291,13 @@ final class UndoTest {
         leader.commit(new RaiseFeatureLevel(NOW, level));
         send(lastSequence, Integer.MAX_VALUE);
         delete("orders");
-        topic(ORDERS, Action.BACK, "orders");
+        topic(ORDERS_ID, Action.BACK, "orders");
         restart();
 
         send(1, Integer.MIN_VALUE);
         send(1, Integer.MIN_VALUE);
 
-        assertThat(messages(ORDERS)).isEqualTo(2);
+        assertThat(messages(ORDERS_ID)).isEqualTo(2);
     }
 
     @Test
@@ -306,11 +306,11 @@ final class UndoTest {
         send(1, 100);
         leader.commit(new RaiseFeatureLevel(NOW, 10));
         delete("orders");
-        topic(ORDERS, Action.BACK, "orders");
+        topic(ORDERS_ID, Action.BACK, "orders");
 
         send(1, 200);
 
-        assertThat(messages(ORDERS)).isEqualTo(2);
+        assertThat(messages(ORDERS_ID)).isEqualTo(2);
     }
 
     /** A batch that comes from a broker group that is down has a new sequence number, and its old ids. */
@@ -324,7 +324,7 @@ final class UndoTest {
         send(5, 200);
         send(6, 100);
 
-        assertThat(messages(ORDERS)).isEqualTo(2);
+        assertThat(messages(ORDERS_ID)).isEqualTo(2);
     }
 
     private void send(long sequence, int idCounter) {
@@ -333,31 +333,31 @@ final class UndoTest {
         byte[] sealed = ByteString.copyFrom(batch.seal(new HeaderFields(0, 7, sequence, NOW, 1, idCounter))
                         .toByteBuffer())
                 .toByteArray();
-        ByteBuffer command = CompactBatches.command(sealed, NOW, ORDERS);
+        ByteBuffer command = CompactBatches.command(sealed, NOW, ORDERS_ID);
         leader.raft.propose(command, LogEntry.crcOf(command), result -> {});
     }
 
     @Test
     void inFlightReadDoesNotTreatADeletedTopicAsUnreadable() {
-        ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS);
+        ByteBuffer batch = CompactBatches.command(CompactBatches.batch(7, 0, 1, "a"), NOW, ORDERS_ID);
         leader.raft.propose(batch, LogEntry.crcOf(batch), result -> {});
 
         delete("orders");
 
-        assertThat(leader.messages(ORDERS, 0)).hasSize(1);
+        assertThat(leader.messages(ORDERS_ID, 0)).hasSize(1);
     }
 
     @Test
     void noDeadLetterGoesToADeletedTopic() {
         create("letters", 1);
-        change(
+        updateProgress(
                 "billing",
-                ORDERS,
+                ORDERS_ID,
                 new ProgressChange.Opened(0),
                 new ProgressChange.Leased(0, 1, new Lease(1, 9, 5, "c", 0, false)));
         delete("letters");
         ConditionalEnqueue deadLetter = new ConditionalEnqueue(
-                NOW, new ConditionalEnqueue.LeasedMessage("billing", ORDERS, 0, 0, 5), batch(2, 1));
+                NOW, new ConditionalEnqueue.LeasedMessage("billing", ORDERS_ID, 0, 0, 5), batch(2, 1));
 
         assertThat(leader.commit(deadLetter, ConditionalEnqueueApplier.Outcome.class))
                 .isEqualTo(ConditionalEnqueueApplier.Outcome.NO_SUCH_QUEUE);
@@ -367,51 +367,51 @@ final class UndoTest {
     @Test
     void deletedTopicKeepsItsRetention() {
         leader.commit(new CreateTopic(NOW, "short", 1, Duration.ofMinutes(1)));
-        leader.commit(batch(ORDERS, 5));
+        leader.commit(batch(ORDERS_ID, 5));
         delete("orders");
 
-        assertThat(leader.topics.retentions(NOW).orElseThrow().maxRetention()).isEqualTo(DAYS);
+        assertThat(leader.topics.retentions(NOW).orElseThrow().maxRetention()).isEqualTo(THREE_DAYS);
         leader.commit(new TrimLog(NOW + 10 * MINUTE, 0));
-        assertThat(messages(ORDERS)).isEqualTo(5);
-        leader.commit(new TrimLog(NOW + DAYS.toMillis() + 1, 0));
-        assertThat(messages(ORDERS)).isZero();
+        assertThat(messages(ORDERS_ID)).isEqualTo(5);
+        leader.commit(new TrimLog(NOW + THREE_DAYS.toMillis() + 1, 0));
+        assertThat(messages(ORDERS_ID)).isZero();
     }
 
     @Test
     void deletedResourcesArePurgedAfterADay() {
-        leader.commit(batch(ORDERS, 5));
+        leader.commit(batch(ORDERS_ID, 5));
         read("billing", 2);
         delete("orders");
-        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNTIL));
+        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNDO_DEADLINE));
         boolean[] leads = {true};
         DeletedResourcePurger due =
                 new DeletedResourcePurger(leader.state, leader.proposer, () -> leads[0], leader.clock);
 
-        leader.nowMillis.set(UNTIL - MINUTE);
-        due.check();
-        leader.nowMillis.set(UNTIL);
+        leader.nowMillis.set(UNDO_DEADLINE - MINUTE);
+        due.purgeExpired();
+        leader.nowMillis.set(UNDO_DEADLINE);
         leads[0] = false;
-        due.check();
+        due.purgeExpired();
         assertThat(leader.topics.deleted()).hasSize(1);
         assertThat(leader.progress.deleted()).hasSize(1);
 
         leads[0] = true;
-        due.check();
+        due.purgeExpired();
         assertThat(rows(Family.TOPICS, Family.QUEUE_INDEX, Family.GROUPS, Family.PROGRESS))
                 .isZero();
-        assertThat(topic(ORDERS, Action.BACK, "orders")).isEqualTo(Result.MISSING);
+        assertThat(topic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.MISSING);
         assertThat(group(1, Action.BACK, "billing")).isEqualTo(Result.MISSING);
     }
 
     @Test
     void latePurgeAffectsNeitherARestoreNorALaterDeletion() {
         read("billing", 1);
-        assertThat(topic(ORDERS, Action.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(topic(ORDERS_ID, Action.GONE, "")).isEqualTo(Result.MISSING);
         assertThat(group(1, Action.GONE, "")).isEqualTo(Result.MISSING);
-        leader.commit(new DeleteTopic(NOW, "orders", UNTIL + 1));
-        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNTIL + 1));
+        leader.commit(new DeleteTopic(NOW, "orders", UNDO_DEADLINE + 1));
+        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNDO_DEADLINE + 1));
 
-        assertThat(topic(ORDERS, Action.GONE, "")).isEqualTo(Result.MISSING);
+        assertThat(topic(ORDERS_ID, Action.GONE, "")).isEqualTo(Result.MISSING);
         assertThat(group(1, Action.GONE, "")).isEqualTo(Result.MISSING);
         assertThat(leader.topics.deleted()).hasSize(1);
         assertThat(leader.progress.deleted()).hasSize(1);
@@ -424,7 +424,7 @@ final class UndoTest {
         for (int i = 0; i < most; i++) {
             create("wide" + i, wide);
         }
-        leader.commit(new DeleteTopic(NOW, "orders", UNTIL - 1));
+        leader.commit(new DeleteTopic(NOW, "orders", UNDO_DEADLINE - 1));
 
         assertThat(create("more", wide)).isInstanceOf(TopicCommandOutcome.TooManyQueues.class);
         assertThat(leader.topics.deleted()).hasSize(1);
@@ -442,41 +442,43 @@ final class UndoTest {
         long index = leader.commit(new SetBrokerGroupStage(NOW, BrokerGroupStage.LEAVING, 0));
         leader.commit(new SetBrokerGroupStage(NOW, BrokerGroupStage.GONE, index));
 
-        assertThat(topic(ORDERS, Action.BACK, "orders")).isEqualTo(Result.MISSING);
+        assertThat(topic(ORDERS_ID, Action.BACK, "orders")).isEqualTo(Result.MISSING);
     }
 
     @Test
     void restorableDeletionsAreLimited() {
         for (int i = 0; i <= UndoWindow.DELETED_MAX; i++) {
             create("t", 1);
-            leader.commit(new DeleteTopic(NOW, "t", UNTIL + i));
-            change("g", ORDERS);
-            leader.commit(new DeleteConsumerGroup(NOW, "g", 7, UNTIL + i));
+            leader.commit(new DeleteTopic(NOW, "t", UNDO_DEADLINE + i));
+            updateProgress("g", ORDERS_ID);
+            leader.commit(new DeleteConsumerGroup(NOW, "g", 7, UNDO_DEADLINE + i));
         }
 
         assertThat(leader.topics
                         .deleted()
                         .mapToLong(TopicView::deletedUntilMillis)
                         .min())
-                .hasValue(UNTIL + 1);
-        assertThat(leader.progress.deleted().get(0).untilMillis()).isEqualTo(UNTIL + 1);
+                .hasValue(UNDO_DEADLINE + 1);
+        assertThat(leader.progress.deleted().get(0).untilMillis()).isEqualTo(UNDO_DEADLINE + 1);
         assertThat(rows(Family.GROUPS)).isEqualTo(UndoWindow.DELETED_MAX);
     }
 
     private void attempts(String group, int number, long changedMillis) {
         ConsumerGroupSettings settings = TestSettings.attempts(number);
-        leader.commit(new ConfigureConsumerGroup(NOW, group, settings.changedAt(changedMillis)));
+        leader.commit(new ConfigureConsumerGroup(NOW, group, settings.withChangeTime(changedMillis)));
     }
 
     @Test
-    void groupComesBackWithItsProgressAndSettingsAndWithoutOldHandles() {
-        leader.commit(batch(ORDERS, 10));
+    void undeletedGroupKeepsProgressAndSettingsButNotReceiptHandles() {
+        leader.commit(batch(ORDERS_ID, 10));
         read("billing", 6);
         attempts("billing", 3, NOW - 5);
-        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNTIL));
+        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNDO_DEADLINE));
         restart();
         assertThat(leader.progress.groups()).isEmpty();
-        assertThat(leader.progress.unread(ORDERS)).as("it holds no log").isEmpty();
+        assertThat(leader.progress.firstUnreadOffsets(ORDERS_ID))
+                .as("it holds no log")
+                .isEmpty();
         read("billing", 1);
         attempts("billing", 9, NOW + 5);
         ConsumerGroupSettings ofTheOther = leader.progress.settings("billing");
@@ -491,7 +493,7 @@ final class UndoTest {
         assertThat(lag("billing")).isEqualTo(4);
         assertThat(lag("billing-new")).isEqualTo(9);
         assertThat(leader.progress.settings("billing").attempts()).contains(3);
-        assertThat(leader.progress.shouldCopy("billing", ofTheOther, NOW))
+        assertThat(leader.progress.shouldSyncSettings("billing", ofTheOther, NOW))
                 .as("from a broker group that still has the other one")
                 .isFalse();
         assertThat(leader.progress.handlesFrom("billing")).isEqualTo(90);
@@ -499,9 +501,9 @@ final class UndoTest {
     }
 
     @Test
-    void deletedGroupForgetsATopicThatIsGonePermanently() {
+    void deletedGroupDropsProgressOfAPurgedTopic() {
         read("billing", 6);
-        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNTIL));
+        leader.commit(new DeleteConsumerGroup(NOW, "billing", 7, UNDO_DEADLINE));
 
         leader.commit(new DeleteTopic(NOW, "orders"));
 
@@ -509,46 +511,46 @@ final class UndoTest {
         assertThat(rows(Family.PROGRESS)).isZero();
     }
 
-    private void keepFor(Duration retention, long afterMinutes) {
+    private void setRetention(Duration retention, long afterMinutes) {
         long now = NOW + afterMinutes * MINUTE;
         TopicSettings settings = retentionSettings(Optional.empty(), Optional.of(retention));
         leader.commit(new ConfigureTopic(
-                now, "orders", settings.changedAt(now).withGrace(RetentionGracePeriod.forAnHour(now))));
+                now, "orders", settings.withChangeTime(now).withGrace(RetentionGracePeriod.forAnHour(now))));
     }
 
     private long messagesAfterTrim(long afterMinutes) {
         leader.commit(new TrimLog(NOW + afterMinutes * MINUTE, 0));
         restart();
-        return messages(ORDERS);
+        return messages(ORDERS_ID);
     }
 
     @Test
-    void shorterRetentionThatIsTakenBackWithinTheHourDeletesNothing() {
-        leader.commit(batch(ORDERS, 5));
-        keepFor(Duration.ofHours(1), 600);
+    void retentionDecreaseRevertedWithinTheGracePeriodDeletesNothing() {
+        leader.commit(batch(ORDERS_ID, 5));
+        setRetention(Duration.ofHours(1), 600);
         assertThat(messagesAfterTrim(659)).isEqualTo(5);
         assertThat(leader.topics.retentions(NOW + 659 * MINUTE).orElseThrow().maxRetention())
-                .isEqualTo(DAYS);
+                .isEqualTo(THREE_DAYS);
 
-        keepFor(DAYS, 659);
+        setRetention(THREE_DAYS, 659);
 
         assertThat(messagesAfterTrim(800)).isEqualTo(5);
     }
 
     @Test
     void repeatingAShorterRetentionDoesNotExtendTheGracePeriod() {
-        leader.commit(batch(ORDERS, 5));
-        keepFor(Duration.ofHours(1), 600);
-        keepFor(Duration.ofHours(1), 650);
+        leader.commit(batch(ORDERS_ID, 5));
+        setRetention(Duration.ofHours(1), 600);
+        setRetention(Duration.ofHours(1), 650);
 
         assertThat(messagesAfterTrim(661)).isZero();
     }
 
     @Test
     void longestRetentionAppliesDuringTheGracePeriod() {
-        leader.commit(batch(ORDERS, 5));
-        keepFor(Duration.ofHours(1), 600);
-        keepFor(Duration.ofHours(2), 630);
+        leader.commit(batch(ORDERS_ID, 5));
+        setRetention(Duration.ofHours(1), 600);
+        setRetention(Duration.ofHours(2), 630);
 
         assertThat(messagesAfterTrim(689)).isEqualTo(5);
         assertThat(messagesAfterTrim(691)).isZero();
@@ -556,8 +558,8 @@ final class UndoTest {
 
     @Test
     void immediateOptionEndsTheGracePeriod() {
-        leader.commit(batch(ORDERS, 5));
-        keepFor(Duration.ofHours(1), 600);
+        leader.commit(batch(ORDERS_ID, 5));
+        setRetention(Duration.ofHours(1), 600);
 
         leader.commit(new ConfigureTopic(
                 NOW + 601 * MINUTE, "orders", retentionSettings(Optional.empty(), Optional.of(Duration.ofHours(1)))));
@@ -569,33 +571,33 @@ final class UndoTest {
     void expiredMessagesDoNotReturnWithALongerRetention() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.DELETION_COUNTS.level()));
         immediateOptionEndsTheGracePeriod();
-        keepFor(DAYS, 700);
+        setRetention(THREE_DAYS, 700);
         restart();
-        assertThat(messages(ORDERS)).isZero();
+        assertThat(messages(ORDERS_ID)).isZero();
         assertThat(messagesAfterTrim(710)).isZero();
 
-        keepFor(DAYS.plusDays(1), 720);
+        setRetention(THREE_DAYS.plusDays(1), 720);
         assertThat(messagesAfterTrim(730)).isZero();
     }
 
     @Test
     void shorterRetentionDeletesNothingBeforeTheNextTrim() {
         leader.commit(new RaiseFeatureLevel(NOW, Feature.DELETION_COUNTS.level()));
-        leader.commit(batch(ORDERS, 5));
+        leader.commit(batch(ORDERS_ID, 5));
         assertThat(messagesAfterTrim(600)).isEqualTo(5);
         leader.commit(new ConfigureTopic(
                 NOW + 601 * MINUTE, "orders", retentionSettings(Optional.empty(), Optional.of(Duration.ofHours(1)))));
         restart();
 
-        assertThat(messages(ORDERS)).isEqualTo(5);
+        assertThat(messages(ORDERS_ID)).isEqualTo(5);
         assertThat(messagesAfterTrim(602)).isZero();
     }
 
     @Test
-    void brokerGroupThatCopiesAShorterRetentionHasAnHourOfItsOwn() {
+    void brokerGroupThatCopiesAShorterRetentionGetsItsOwnGracePeriod() {
         LeaderFixture other = new LeaderFixture(new InMemoryStateStore());
-        other.commit(new CreateTopic(NOW, "orders", 1, DAYS));
-        keepFor(Duration.ofHours(1), 0);
+        other.commit(new CreateTopic(NOW, "orders", 1, THREE_DAYS));
+        setRetention(Duration.ofHours(1), 0);
         ByteBuffer copy = new SettingsSynchronizer(leader.topics, leader.progress)
                 .page("", false)
                 .copies()
@@ -606,7 +608,7 @@ final class UndoTest {
         other.commit(theirs.toLocalCommand(copy, NOW + 300 * MINUTE).orElseThrow());
 
         TopicView copied = other.topics.topic("orders").orElseThrow();
-        assertThat(copied.retentionAt(NOW + 359 * MINUTE)).isEqualTo(DAYS);
+        assertThat(copied.retentionAt(NOW + 359 * MINUTE)).isEqualTo(THREE_DAYS);
         assertThat(copied.retentionAt(NOW + 360 * MINUTE)).hasHours(1);
         assertThat(theirs.toLocalCommand(copy, NOW + 301 * MINUTE)).isEmpty();
     }
@@ -616,10 +618,10 @@ final class UndoTest {
         LeaderFixture other = new LeaderFixture(new InMemoryStateStore());
         other.commit(new CreateTopic(NOW, "orders", 1, Duration.ofHours(1)));
         delete("orders");
-        other.commit(new DeleteTopic(NOW, "orders", UNTIL));
+        other.commit(new DeleteTopic(NOW, "orders", UNDO_DEADLINE));
 
-        topic(ORDERS, Action.REPLACE, "orders");
-        other.commit(RestoreOrPurgeDeleted.ofTopic(NOW + 5, ORDERS, Action.REPLACE, UNTIL, NOW, "orders"));
+        topic(ORDERS_ID, Action.REPLACE, "orders");
+        other.commit(RestoreOrPurgeDeleted.ofTopic(NOW + 5, ORDERS_ID, Action.REPLACE, UNDO_DEADLINE, NOW, "orders"));
 
         TopicSettings longer = leader.topics.topic("orders").orElseThrow().sharedSettings();
         TopicSettings shorter = other.topics.topic("orders").orElseThrow().sharedSettings();
@@ -628,10 +630,12 @@ final class UndoTest {
 
     @Test
     void commandsRoundTripAndPermanentDeletionsUseTheOriginalLayout() {
-        DeleteTopic topic = new DeleteTopic(3, "Grüße", UNTIL);
-        DeleteConsumerGroup group = new DeleteConsumerGroup(3, "Grüße", 7, UNTIL);
-        RestoreOrPurgeDeleted topicBack = RestoreOrPurgeDeleted.ofTopic(3, 4, Action.REPLACE, UNTIL, 7, "Grüße");
-        RestoreOrPurgeDeleted groupBack = RestoreOrPurgeDeleted.ofGroup(3, 4, Action.REPLACE, UNTIL, 7, "Grüße");
+        DeleteTopic topic = new DeleteTopic(3, "Grüße", UNDO_DEADLINE);
+        DeleteConsumerGroup group = new DeleteConsumerGroup(3, "Grüße", 7, UNDO_DEADLINE);
+        RestoreOrPurgeDeleted topicBack =
+                RestoreOrPurgeDeleted.ofTopic(3, 4, Action.REPLACE, UNDO_DEADLINE, 7, "Grüße");
+        RestoreOrPurgeDeleted groupBack =
+                RestoreOrPurgeDeleted.ofGroup(3, 4, Action.REPLACE, UNDO_DEADLINE, 7, "Grüße");
 
         assertThat(DeleteTopic.decode(topic.encode())).isEqualTo(topic);
         assertThat(DeleteConsumerGroup.decode(group.encode())).isEqualTo(group);

@@ -38,13 +38,13 @@ public final class FaultControlFile {
     private static final ActiveFault NONE = new ActiveFault(FaultKind.NONE, 0);
 
     private final Path file;
-    private final Path marker;
+    private final Path triggeredMarker;
 
     /** @param configuration the broker's configuration file, as passed to {@code --config} */
     FaultControlFile(Path configuration) {
         String name = configuration.getFileName().toString().replaceAll("\\.yaml$", "");
         this.file = configuration.resolveSibling(name + ".trouble");
-        this.marker = configuration.resolveSibling(name + ".felt");
+        this.triggeredMarker = configuration.resolveSibling(name + ".felt");
     }
 
     /**
@@ -56,10 +56,10 @@ public final class FaultControlFile {
 
     // ---- called by the test
 
-    /** Activates a fault until {@link #end} is called. */
+    /** Activates a fault until {@link #deactivate} is called. */
     public void activate(FaultKind kind, long millis) {
         try {
-            Files.deleteIfExists(marker);
+            Files.deleteIfExists(triggeredMarker);
             // Replace the control file atomically, because the broker process can read it at any time.
             Path whole = file.resolveSibling(file.getFileName() + ".new");
             Files.writeString(whole, kind.name().toLowerCase(Locale.ROOT) + " " + millis);
@@ -74,10 +74,10 @@ public final class FaultControlFile {
     }
 
     /** Ends the injected fault, and returns whether the fault affected at least one operation of the broker. */
-    public boolean end() {
+    public boolean deactivate() {
         try {
             Files.deleteIfExists(file);
-            return Files.deleteIfExists(marker);
+            return Files.deleteIfExists(triggeredMarker);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -102,8 +102,8 @@ public final class FaultControlFile {
     /** Creates a marker file, which tells the test that the injected fault has affected an operation of the broker. */
     void markTriggered() {
         try {
-            if (!Files.exists(marker)) {
-                Files.write(marker, new byte[0]);
+            if (!Files.exists(triggeredMarker)) {
+                Files.write(triggeredMarker, new byte[0]);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -76,7 +76,7 @@ final class FaultyDisk extends ForwardingDisk {
      * Throws if a read-only disk is being simulated, but not if a full disk is. Called before operations that need no
      * new space, such as a delete.
      */
-    private void beforeCut() throws IOException {
+    private void beforeTruncate() throws IOException {
         if (fault.now().kind() == FaultKind.READ_ONLY) {
             beforeWrite();
         }
@@ -84,7 +84,7 @@ final class FaultyDisk extends ForwardingDisk {
 
     @Override
     public void delete(Path file) throws IOException {
-        beforeCut();
+        beforeTruncate();
         super.delete(file);
     }
 
@@ -133,13 +133,13 @@ final class FaultyDisk extends ForwardingDisk {
             if (end > sizeBytes()) {
                 beforeWrite();
             } else {
-                beforeCut();
+                beforeTruncate();
             }
         }
 
         @Override
         public void truncate(long sizeBytes) throws IOException {
-            beforeCut();
+            beforeTruncate();
             super.truncate(sizeBytes);
         }
 

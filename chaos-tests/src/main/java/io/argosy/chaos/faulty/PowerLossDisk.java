@@ -29,7 +29,7 @@ final class PowerLossDisk extends ForwardingDisk {
 
     private final Map<Path, UnsyncedWrites> files = new ConcurrentHashMap<>();
     private final Random random;
-    private final UUID boot = UUID.randomUUID();
+    private final UUID bootId = UUID.randomUUID();
 
     /** @param random decides which writes reach the disk before an fsync */
     PowerLossDisk(Disk disk, Random random) {
@@ -40,7 +40,7 @@ final class PowerLossDisk extends ForwardingDisk {
     /** Returns a different boot ID in each process, as if the machine had just rebooted. */
     @Override
     public Optional<UUID> bootId() {
-        return Optional.of(boot);
+        return Optional.of(bootId);
     }
 
     @Override
@@ -74,7 +74,7 @@ final class PowerLossDisk extends ForwardingDisk {
             this.bytes = bytes;
         }
 
-        long end() {
+        long endPosition() {
             return position + bytes.length;
         }
     }
@@ -99,7 +99,7 @@ final class PowerLossDisk extends ForwardingDisk {
             synchronized (unsynced) {
                 long size = super.sizeBytes();
                 for (Write write : unsynced.writes) {
-                    size = Math.max(size, write.end());
+                    size = Math.max(size, write.endPosition());
                 }
                 return size;
             }
@@ -122,7 +122,7 @@ final class PowerLossDisk extends ForwardingDisk {
                 }
                 for (Write write : unsynced.writes) {
                     long from = Math.max(position, write.position);
-                    long to = Math.min(position + wanted, write.end());
+                    long to = Math.min(position + wanted, write.endPosition());
                     if (from < to) {
                         System.arraycopy(
                                 write.bytes, (int) (from - write.position), bytes, (int) (from - position), (int)
@@ -135,7 +135,7 @@ final class PowerLossDisk extends ForwardingDisk {
         }
 
         @Override
-        public int readOnce(ByteBuffer target, long position) throws IOException {
+        public int readUncached(ByteBuffer target, long position) throws IOException {
             return read(target, position);
         }
 

@@ -11,7 +11,7 @@ final class ShiftedClock implements InstantSource {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final FaultControlFile fault;
-    private long polledNanos = System.nanoTime() - POLL_NANOS;
+    private long lastPollNanos = System.nanoTime() - POLL_NANOS;
     private long shiftMillis;
 
     ShiftedClock(FaultControlFile fault) {
@@ -25,8 +25,8 @@ final class ShiftedClock implements InstantSource {
 
     private synchronized long shiftMillis() {
         long now = System.nanoTime();
-        if (now - polledNanos >= POLL_NANOS) {
-            polledNanos = now;
+        if (now - lastPollNanos >= POLL_NANOS) {
+            lastPollNanos = now;
             FaultControlFile.ActiveFault state = fault.now();
             shiftMillis = state.kind() == FaultKind.CLOCK ? state.millis() : 0;
             if (shiftMillis != 0) {

@@ -42,15 +42,15 @@ import org.apache.rocketmq.client.apis.message.MessageView;
  */
 record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker checker) {
 
-    private static final List<String> TOPICS = List.of(FloodWorkload.QUIET, FloodWorkload.RESERVED);
+    private static final List<String> TOPICS = List.of(FloodWorkload.QUIET_TOPIC, FloodWorkload.RESERVED_TOPIC);
 
     /** A consumer gives up when it has received no new message for this long. */
     private static final Duration IDLE_MAX = Duration.ofSeconds(45);
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
-    private static final Duration POLL = Duration.ofSeconds(5);
-    private static final Duration INVISIBLE = Duration.ofSeconds(30);
-    private static final int BATCH = 32;
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration INVISIBLE_DURATION = Duration.ofSeconds(30);
+    private static final int BATCH_SIZE = 32;
 
     /** Starts the consumer groups with these suffixes, lets them read every acknowledged message, and stops them. */
     void readAll(String... suffixes) throws InterruptedException, ExecutionException {
@@ -64,7 +64,8 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
             }
         }
         readers.add(() -> readWithRemoting(remoting));
-        for (Future<?> reader : readers.stream().map(BacklogReaders::inThread).toList()) {
+        for (Future<?> reader :
+                readers.stream().map(BacklogReaders::runInThread).toList()) {
             reader.get();
         }
     }
@@ -73,7 +74,7 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
         void read() throws Exception;
     }
 
-    private static Future<?> inThread(Reader reader) {
+    private static Future<?> runInThread(Reader reader) {
         FutureTask<Boolean> task = new FutureTask<>(() -> {
             reader.read();
             return true;
@@ -85,18 +86,19 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
     }
 
     /** Returns a condition that holds while messages are missing and the consumer groups are making progress. */
-    private BooleanSupplier isReading(List<Subscription> subscriptions) {
+    private BooleanSupplier keepReadingCondition(List<Subscription> subscriptions) {
         return new BooleanSupplier() {
-            private int missingBefore = Integer.MAX_VALUE;
+            private int lastMissingCount = Integer.MAX_VALUE;
             private long progressNanos;
 
             @Override
             public boolean getAsBoolean() {
                 int missing = subscriptions.stream()
-                        .mapToInt(subscription -> checker.missing(subscription).size())
+                        .mapToInt(
+                                subscription -> checker.missingIds(subscription).size())
                         .sum();
-                if (missing < missingBefore) {
-                    missingBefore = missing;
+                if (missing < lastMissingCount) {
+                    lastMissingCount = missing;
                     progressNanos = System.nanoTime();
                 }
                 return missing > 0 && System.nanoTime() - progressNanos < IDLE_MAX.toNanos();
@@ -113,8 +115,8 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
                 PullConsumer consumer =
                         client.pullConsumer(subscription.group()).build()) {
             consumer.assignTopic(subscription.topic());
-            for (BooleanSupplier reading = isReading(List.of(subscription)); reading.getAsBoolean(); ) {
-                for (ReceivedMessage message : consumer.poll(POLL)) {
+            for (BooleanSupplier reading = keepReadingCondition(List.of(subscription)); reading.getAsBoolean(); ) {
+                for (ReceivedMessage message : consumer.poll(POLL_TIMEOUT)) {
                     Position position = new Position(message.queue().queueId(), message.queueOffset());
                     checker.received(subscription, message.body(), Optional.of(position), true);
                 }
@@ -122,19 +124,19 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
             }
         } catch (ArgosyException.Refused e) {
             // The broker rejects a read of deleted messages, so everything that is still missing is undelivered.
-            checker.finished(subscription);
+            checker.onConsumerFinished(subscription);
             throw e;
         }
-        checker.finished(subscription);
+        checker.onConsumerFinished(subscription);
     }
 
     private void readWithGrpc(Subscription subscription) throws Exception {
         var client = new RocketMqClientFactory(cluster.endpoints(), false, REQUEST_TIMEOUT);
         try (SimpleConsumer consumer = ClientStartupRetrier.retry(
-                () -> client.simpleConsumer(subscription.group(), subscription.topic(), POLL))) {
-            for (BooleanSupplier reading = isReading(List.of(subscription)); reading.getAsBoolean(); ) {
+                () -> client.simpleConsumer(subscription.group(), subscription.topic(), POLL_TIMEOUT))) {
+            for (BooleanSupplier reading = keepReadingCondition(List.of(subscription)); reading.getAsBoolean(); ) {
                 List<Future<Void>> acknowledgements = new ArrayList<>();
-                for (MessageView message : consumer.receive(BATCH, INVISIBLE)) {
+                for (MessageView message : consumer.receive(BATCH_SIZE, INVISIBLE_DURATION)) {
                     ByteBuffer view = message.getBody();
                     byte[] body = new byte[view.remaining()];
                     view.get(body);
@@ -146,7 +148,7 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
                 }
             }
         }
-        checker.finished(subscription);
+        checker.onConsumerFinished(subscription);
     }
 
     private void readWithRemoting(List<Subscription> subscriptions) throws Exception {
@@ -155,14 +157,15 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
                 .redirectError(
                         Redirect.appendTo(directory.resolve("logs/remoting.log").toFile()))
                 .start();
-        Future<?> output = inThread(() -> recordDeliveries(process, subscriptions));
+        Future<?> output = runInThread(() -> recordDeliveries(process, subscriptions));
         try {
             try (Writer commands = process.outputWriter(UTF_8)) {
                 for (Subscription subscription : subscriptions) {
                     commands.write("orderly\t" + subscription.group() + "\t" + subscription.topic() + "\n");
                 }
                 commands.flush();
-                for (BooleanSupplier reading = isReading(subscriptions); reading.getAsBoolean() && !output.isDone(); ) {
+                for (BooleanSupplier reading = keepReadingCondition(subscriptions);
+                        reading.getAsBoolean() && !output.isDone(); ) {
                     PollingWaiter.pause(200);
                 }
                 // Closing a consumer commits its offsets. The program exits at the end of its input.
@@ -172,7 +175,7 @@ record BacklogReaders(ProcessCluster cluster, Path home, FloodHistoryChecker che
         } finally {
             process.destroyForcibly();
         }
-        subscriptions.forEach(checker::finished);
+        subscriptions.forEach(checker::onConsumerFinished);
     }
 
     private void recordDeliveries(Process process, List<Subscription> subscriptions) throws IOException {

@@ -1,8 +1,8 @@
 package io.argosy.chaos.flood;
 
-import static io.argosy.chaos.flood.FloodWorkload.FLOOD;
-import static io.argosy.chaos.flood.FloodWorkload.QUIET;
-import static io.argosy.chaos.flood.FloodWorkload.RESERVED;
+import static io.argosy.chaos.flood.FloodWorkload.FLOOD_TOPIC;
+import static io.argosy.chaos.flood.FloodWorkload.QUIET_TOPIC;
+import static io.argosy.chaos.flood.FloodWorkload.RESERVED_TOPIC;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -51,7 +51,8 @@ public final class FloodRun implements Callable<Integer> {
 
     private final PrintStream out;
     private final long startMillis = System.currentTimeMillis();
-    private final FloodHistoryChecker checker = new FloodHistoryChecker(Map.of(RESERVED, FloodWorkload.RESERVE_BYTES));
+    private final FloodHistoryChecker checker =
+            new FloodHistoryChecker(Map.of(RESERVED_TOPIC, FloodWorkload.RESERVE_BYTES));
     private final List<Integer> members = new ArrayList<>(List.of(1, 2, 3));
 
     /** Failures other than those that the checker detects. */
@@ -120,10 +121,15 @@ public final class FloodRun implements Callable<Integer> {
 
     private static void start(ProcessCluster cluster) {
         cluster.start();
-        createTopic(cluster, FLOOD);
-        createTopic(cluster, QUIET);
+        createTopic(cluster, FLOOD_TOPIC);
+        createTopic(cluster, QUIET_TOPIC);
         createTopic(
-                cluster, RESERVED, "--when-full", "refuse", "--reserve", (FloodWorkload.RESERVE_BYTES >> 20) + "MiB");
+                cluster,
+                RESERVED_TOPIC,
+                "--when-full",
+                "refuse",
+                "--reserve",
+                (FloodWorkload.RESERVE_BYTES >> 20) + "MiB");
     }
 
     private static void createTopic(ProcessCluster cluster, String topic, String... options) {
@@ -147,11 +153,11 @@ public final class FloodRun implements Callable<Integer> {
             injectFaults(cluster, load, random);
             load.finish();
             floodMessages = load.floodMessages();
-            print(String.format(Locale.ROOT, "the flood has filled the log %.1f times", load.fills()));
+            print(String.format(Locale.ROOT, "the flood has filled the log %.1f times", load.logFillRatio()));
             checkThatMessagesWereSaved(cluster);
 
-            read(cluster, readers, members.get(0), "first");
-            read(cluster, readers, NEW_REPLICA, "second");
+            readFromReplica(cluster, readers, members.get(0), "first");
+            readFromReplica(cluster, readers, NEW_REPLICA, "second");
             if (checker.anomalies().isEmpty()) {
                 checkThatSpaceIsReleased(cluster, load);
             }
@@ -161,10 +167,10 @@ public final class FloodRun implements Callable<Integer> {
     /** The first trim happens at 0.75 fills, so every kill can interrupt the saving of messages. */
     private void injectFaults(ProcessCluster cluster, FloodWorkload load, SplittableRandom random) {
         long endMillis = System.currentTimeMillis() + 1_000L * options.seconds();
-        load.awaitFills(0.7 + random.nextDouble(0.5));
+        load.awaitLogFills(0.7 + random.nextDouble(0.5));
         killLeader(cluster, load);
 
-        load.awaitFills(2 + random.nextDouble(0.5));
+        load.awaitLogFills(2 + random.nextDouble(0.5));
         int leader = awaitLeader(cluster);
         int follower = members.stream().filter(id -> id != leader).toList().get(random.nextInt(2));
         cluster.kill(follower);
@@ -175,17 +181,18 @@ public final class FloodRun implements Callable<Integer> {
         require(cluster.log(NEW_REPLICA).contains("a snapshot is installed"), "the new replica needed no snapshot");
 
         do {
-            load.awaitFills(load.fills() + 0.2 + random.nextDouble(0.5));
+            load.awaitLogFills(load.logFillRatio() + 0.2 + random.nextDouble(0.5));
             killLeader(cluster, load);
-        } while (load.fills() < FloodWorkload.FILLS - 1 || System.currentTimeMillis() < endMillis);
-        load.awaitFills(FloodWorkload.FILLS);
+        } while (load.logFillRatio() < FloodWorkload.LOG_FILL_COUNT - 1 || System.currentTimeMillis() < endMillis);
+        load.awaitLogFills(FloodWorkload.LOG_FILL_COUNT);
     }
 
     private void killLeader(ProcessCluster cluster, FloodWorkload load) {
         int leader = awaitLeader(cluster);
         cluster.kill(leader);
         kills++;
-        print(String.format(Locale.ROOT, "killed the leader, replica %d, after %.1f fills", leader, load.fills()));
+        print(String.format(
+                Locale.ROOT, "killed the leader, replica %d, after %.1f fills", leader, load.logFillRatio()));
         cluster.restart(leader);
         PollingWaiter.await("replica " + leader + " is ready", () -> cluster.isReady(leader));
     }
@@ -204,20 +211,20 @@ public final class FloodRun implements Callable<Integer> {
 
     /** Ensures that the run has tested what it is meant to test. */
     private void checkThatMessagesWereSaved(ProcessCluster cluster) {
-        require(checker.hasReachedReserve(RESERVED), "no send to " + RESERVED + " was rejected");
+        require(checker.hasReachedReserve(RESERVED_TOPIC), "no send to " + RESERVED_TOPIC + " was rejected");
         int leader = awaitLeader(cluster);
-        for (String topic : List.of(QUIET, RESERVED)) {
+        for (String topic : List.of(QUIET_TOPIC, RESERVED_TOPIC)) {
             long bytes = savedBytes(cluster, leader, topic);
             print(String.format(Locale.ROOT, "%s has %,d saved bytes", topic, bytes));
             require(bytes > 0, "no message of " + topic + " was saved");
         }
     }
 
-    private void read(ProcessCluster cluster, BacklogReaders readers, int replica, String groups)
+    private void readFromReplica(ProcessCluster cluster, BacklogReaders readers, int replica, String groups)
             throws InterruptedException, ExecutionException {
         PollingWaiter.await("replica " + replica + " becomes the leader", () -> {
             if (!cluster.isLeader(replica)) {
-                cluster.argosyResult("raft", "transfer", "--timeout", "30s", "--to", Integer.toString(replica));
+                cluster.cliResult("raft", "transfer", "--timeout", "30s", "--to", Integer.toString(replica));
             }
             return cluster.isLeader(replica);
         });
@@ -232,12 +239,13 @@ public final class FloodRun implements Callable<Integer> {
                 PollingWaiter.waitUntil(
                         RELEASE_MAX,
                         () -> members.stream()
-                                .allMatch(
-                                        id -> savedBytes(cluster, id, QUIET) + savedBytes(cluster, id, RESERVED) == 0)),
+                                .allMatch(id ->
+                                        savedBytes(cluster, id, QUIET_TOPIC) + savedBytes(cluster, id, RESERVED_TOPIC)
+                                                == 0)),
                 "saved messages were not released after all consumer groups had read them");
         require(
                 PollingWaiter.waitUntil(RELEASE_MAX, load::isReservedTopicWritable),
-                RESERVED + " rejects sends after all consumer groups have read it");
+                RESERVED_TOPIC + " rejects sends after all consumer groups have read it");
     }
 
     private static long savedBytes(ProcessCluster cluster, int replica, String topic) {

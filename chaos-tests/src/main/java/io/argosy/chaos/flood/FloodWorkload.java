@@ -24,21 +24,21 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class FloodWorkload implements AutoCloseable {
 
-    static final String FLOOD = "clicks";
+    static final String FLOOD_TOPIC = "clicks";
     /** The quiet topic with default settings. */
-    static final String QUIET = "payments";
+    static final String QUIET_TOPIC = "payments";
     /** The quiet topic with {@code --when-full refuse} and a reserve. */
-    static final String RESERVED = "ledger";
+    static final String RESERVED_TOPIC = "ledger";
 
     static final int QUEUES = 4;
-    static final int FILLS = 5;
+    static final int LOG_FILL_COUNT = 5;
     static final long LOG_BYTES = 64 << 20;
     static final long RESERVE_BYTES = 2 << 20;
 
     /**
-     * The number of rounds of quiet messages. A round sends about 5 KiB to {@link #QUIET}, 1.5 MiB in total. That is
+     * The number of rounds of quiet messages. A round sends about 5 KiB to {@link #QUIET_TOPIC}, 1.5 MiB in total. That is
      * less than half of the unreserved part of the 6.4 MiB pool, so the topic is protected however large the flood is.
-     * The messages to {@link #RESERVED} add up to 1.5 times the reserve.
+     * The messages to {@link #RESERVED_TOPIC} add up to 1.5 times the reserve.
      */
     private static final int ROUNDS = 300;
 
@@ -51,11 +51,11 @@ final class FloodWorkload implements AutoCloseable {
     private final FloodHistoryChecker checker;
     private final SplittableRandom random;
     private final Producer producer;
-    private final RetryingSender reserved;
+    private final RetryingSender reservedTopicSender;
     private final AtomicLong ids = new AtomicLong();
     private final AtomicLong floodMessages = new AtomicLong();
-    private CompletableFuture<Void> flood = CompletableFuture.completedFuture(null);
-    private CompletableFuture<Void> quiet = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> floodTask = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> quietTask = CompletableFuture.completedFuture(null);
     private volatile boolean stopping;
 
     FloodWorkload(ProcessCluster cluster, ArgosyClient client, FloodHistoryChecker checker, SplittableRandom random) {
@@ -64,7 +64,7 @@ final class FloodWorkload implements AutoCloseable {
         this.random = random;
         this.producer =
                 client.producer().deliveryTimeout(Duration.ofSeconds(50)).build();
-        this.reserved = new RetryingSender(cluster, checker, RESERVED);
+        this.reservedTopicSender = new RetryingSender(cluster, checker, RESERVED_TOPIC);
     }
 
     /** Sends a message to every queue of the quiet topics. */
@@ -77,16 +77,16 @@ final class FloodWorkload implements AutoCloseable {
 
     /** @param rate the maximum number of flood messages per second */
     void start(int rate) {
-        flood = inThread("flood", () -> flood(rate));
-        quiet = inThread("quiet", this::sendQuietMessages);
+        floodTask = runInThread("flood", () -> flood(rate));
+        quietTask = runInThread("quiet", this::sendQuietMessages);
     }
 
-    private static CompletableFuture<Void> inThread(String name, Runnable work) {
+    private static CompletableFuture<Void> runInThread(String name, Runnable work) {
         return CompletableFuture.runAsync(work, task -> new Thread(task, name).start());
     }
 
     /** Returns the acknowledged bytes of the flood as a multiple of the log limit. */
-    double fills() {
+    double logFillRatio() {
         return (double) floodMessages.get() * FLOOD_BODY_BYTES / LOG_BYTES;
     }
 
@@ -95,12 +95,12 @@ final class FloodWorkload implements AutoCloseable {
     }
 
     /** Waits until the flood has filled the log so many times. Throws if a sender has failed or the flood stalls. */
-    void awaitFills(double wanted) {
-        while (fills() < wanted) {
+    void awaitLogFills(double wanted) {
+        while (logFillRatio() < wanted) {
             long before = floodMessages.get();
             PollingWaiter.await("a message of the flood is accepted", () -> {
-                flood.getNow(null);
-                quiet.getNow(null);
+                floodTask.getNow(null);
+                quietTask.getNow(null);
                 return floodMessages.get() > before;
             });
         }
@@ -108,13 +108,13 @@ final class FloodWorkload implements AutoCloseable {
 
     /** Waits for the last quiet message, and then stops the flood. */
     void finish() {
-        quiet.join();
+        quietTask.join();
         stopping = true;
-        flood.join();
+        floodTask.join();
     }
 
     private void flood(int rate) {
-        try (RetryingSender sender = new RetryingSender(cluster, checker, FLOOD)) {
+        try (RetryingSender sender = new RetryingSender(cluster, checker, FLOOD_TOPIC)) {
             while (!stopping) {
                 long nextNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1) / rate;
                 long id = ids.incrementAndGet();
@@ -128,8 +128,8 @@ final class FloodWorkload implements AutoCloseable {
 
     private void sendQuietMessages() {
         for (int round = 0; round < ROUNDS; round++) {
-            double dueAtFills = (double) FILLS * round / ROUNDS;
-            PollingWaiter.await("the flood continues", () -> stopping || fills() >= dueAtFills);
+            double dueAtFills = (double) LOG_FILL_COUNT * round / ROUNDS;
+            PollingWaiter.await("the flood continues", () -> stopping || logFillRatio() >= dueAtFills);
             if (stopping) {
                 return;
             }
@@ -146,27 +146,31 @@ final class FloodWorkload implements AutoCloseable {
             long id = ids.incrementAndGet();
             receipts.put(
                     id,
-                    producer.sendAsync(Message.builder(QUIET, TestMessageBody.of(id, QUIET_BODY_BYTES))
+                    producer.sendAsync(Message.builder(QUIET_TOPIC, TestMessageBody.of(id, QUIET_BODY_BYTES))
                             .queueIndex((firstQueue + i) % QUEUES)
                             .build()));
         }
         receipts.forEach((id, future) -> {
             SendReceipt receipt = future.join();
-            checker.acknowledged(
-                    QUIET, id, QUIET_BODY_BYTES, new Position(receipt.queue().queueId(), receipt.queueOffset()));
+            checker.onAcknowledged(
+                    QUIET_TOPIC,
+                    id,
+                    QUIET_BODY_BYTES,
+                    new Position(receipt.queue().queueId(), receipt.queueOffset()));
         });
     }
 
     private void sendReserved(int queue) {
         long id = ids.incrementAndGet();
-        reserved.send(id, queue, RESERVED_BODY_BYTES)
-                .ifPresent(
-                        offset -> checker.acknowledged(RESERVED, id, RESERVED_BODY_BYTES, new Position(queue, offset)));
+        reservedTopicSender
+                .send(id, queue, RESERVED_BODY_BYTES)
+                .ifPresent(offset ->
+                        checker.onAcknowledged(RESERVED_TOPIC, id, RESERVED_BODY_BYTES, new Position(queue, offset)));
     }
 
     /** Tries to send one more message to the topic with the reserve, which no consumer group is expected to read. */
     boolean isReservedTopicWritable() {
-        OptionalLong offset = reserved.send(ids.incrementAndGet(), 0, RESERVED_BODY_BYTES);
+        OptionalLong offset = reservedTopicSender.send(ids.incrementAndGet(), 0, RESERVED_BODY_BYTES);
         return offset.isPresent();
     }
 
@@ -174,8 +178,10 @@ final class FloodWorkload implements AutoCloseable {
     public void close() {
         stopping = true;
         // Failures of the senders were already thrown to the caller, or follow from the failure that ends the run.
-        CompletableFuture.allOf(flood, quiet).exceptionally(failure -> null).join();
-        reserved.close();
+        CompletableFuture.allOf(floodTask, quietTask)
+                .exceptionally(failure -> null)
+                .join();
+        reservedTopicSender.close();
         producer.close();
     }
 }

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 final class RetryingSender implements AutoCloseable {
 
     /** Shorter than the time for which the broker deduplicates retries. */
-    private static final Duration RETRIES_MAX = Duration.ofSeconds(50);
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(50);
 
     private static final long RETRY_PAUSE_MILLIS = 100;
 
@@ -47,7 +47,7 @@ final class RetryingSender implements AutoCloseable {
         Message.Builder message = RawGrpcClient.message(topic, "ID" + id, "")
                 .setBody(ByteString.copyFrom(TestMessageBody.of(id, sizeBytes)));
         message.getSystemPropertiesBuilder().setQueueId(queue);
-        long endNanos = System.nanoTime() + RETRIES_MAX.toNanos();
+        long endNanos = System.nanoTime() + RETRY_TIMEOUT.toNanos();
         while (true) {
             String failure;
             try {
@@ -58,7 +58,7 @@ final class RetryingSender implements AutoCloseable {
                 }
                 if (status.getCode() == Code.TOO_MANY_REQUESTS
                         && LACK_OF_SPACE.matcher(status.getMessage()).find()) {
-                    checker.rejected(topic, status.getMessage());
+                    checker.onRejected(topic, status.getMessage());
                     return OptionalLong.empty();
                 }
                 failure = status.getCode() + ": " + status.getMessage();

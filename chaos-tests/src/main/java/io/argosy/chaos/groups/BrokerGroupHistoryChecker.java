@@ -27,7 +27,7 @@ final class BrokerGroupHistoryChecker {
      * How long clients may keep sending to a broker group after an operator starts to drain it for removal. This is the
      * clients' route refresh interval of 30 s, plus 5 s for route propagation and in-flight sends.
      */
-    static final long ROUTES_MILLIS = 35_000;
+    static final long STALE_ROUTE_MILLIS = 35_000;
 
     private static final int EXAMPLES_MAX = 20;
 
@@ -49,25 +49,25 @@ final class BrokerGroupHistoryChecker {
 
         long dueMillis;
         boolean rolledBack;
-        boolean ofLoad;
+        boolean fromWorkload;
         final Set<ConsumerType> readers = EnumSet.noneOf(ConsumerType.class);
         long readMillis;
 
         @Nullable
-        StoredLocation first;
+        StoredLocation firstLocation;
 
         @Nullable
-        StoredLocation second;
+        StoredLocation secondLocation;
     }
 
     /** The send statistics of one continuously sending client. */
     static final class SenderStats {
-        long acked;
+        long ackCount;
         long failed;
-        long lastMillis;
+        long lastAckMillis;
 
         /** The longest gap between two acknowledgements while a broker group was down. */
-        long gapMillis;
+        long longestGapMillis;
     }
 
     /**
@@ -83,7 +83,7 @@ final class BrokerGroupHistoryChecker {
             long duplicates,
             long stalled,
             List<String> examples) {
-        boolean isGood() {
+        boolean passed() {
             return anomalies.isEmpty() && failed == 0 && late == 0 && stalled == 0;
         }
     }
@@ -94,9 +94,9 @@ final class BrokerGroupHistoryChecker {
     private final Map<String, SenderStats> senders = new TreeMap<>();
     private final List<String> examples = new ArrayList<>();
     private long killMillis = Long.MAX_VALUE;
-    private long deadMillis;
-    private long backMillis = Long.MAX_VALUE;
-    private String drained = "";
+    private long groupDownMillis;
+    private long groupUpMillis = Long.MAX_VALUE;
+    private String drainedGroup = "";
     private long drainedMillis;
 
     BrokerGroupHistoryChecker(Set<ConsumerType> readersOfLoad, long gapMillisMax) {
@@ -114,18 +114,18 @@ final class BrokerGroupHistoryChecker {
      */
     synchronized void acked(String sender, String body, long nowMillis) {
         SenderStats by = senders.computeIfAbsent(sender, first -> new SenderStats());
-        if (nowMillis >= killMillis && by.lastMillis < backMillis && by.acked > 0) {
-            by.gapMillis = Math.max(by.gapMillis, nowMillis - by.lastMillis);
+        if (nowMillis >= killMillis && by.lastAckMillis < groupUpMillis && by.ackCount > 0) {
+            by.longestGapMillis = Math.max(by.longestGapMillis, nowMillis - by.lastAckMillis);
         }
-        by.acked++;
-        by.lastMillis = nowMillis;
+        by.ackCount++;
+        by.lastAckMillis = nowMillis;
         recordOf(body).ackedMillis = nowMillis;
-        recordOf(body).ofLoad = true;
+        recordOf(body).fromWorkload = true;
     }
 
     synchronized void failed(String sender, String reason) {
         senders.computeIfAbsent(sender, first -> new SenderStats()).failed++;
-        example("a send of " + sender + " failed: " + reason);
+        addExample("a send of " + sender + " failed: " + reason);
     }
 
     /**
@@ -143,7 +143,7 @@ final class BrokerGroupHistoryChecker {
         recordOf(body).rolledBack = true;
     }
 
-    synchronized void read(ConsumerType reader, String body) {
+    synchronized void onConsumed(ConsumerType reader, String body) {
         recordOf(body).readers.add(reader);
     }
 
@@ -151,50 +151,50 @@ final class BrokerGroupHistoryChecker {
      * Records that a consumer using the Argosy client received a message. The message counts as stored twice only if it
      * arrives from two different storage locations, so a plain redelivery does not count.
      */
-    synchronized void read(String body, StoredLocation location, long nowMillis) {
+    synchronized void onConsumed(String body, StoredLocation location, long nowMillis) {
         MessageRecord message = recordOf(body);
         message.readers.add(ConsumerType.OWN);
-        if (message.first == null) {
-            message.first = location;
+        if (message.firstLocation == null) {
+            message.firstLocation = location;
             message.readMillis = nowMillis;
-        } else if (!message.first.equals(location)) {
-            message.second = location;
+        } else if (!message.firstLocation.equals(location)) {
+            message.secondLocation = location;
         }
     }
 
-    synchronized void killBegins(long nowMillis) {
+    synchronized void onKillStarted(long nowMillis) {
         killMillis = nowMillis;
     }
 
     synchronized void onGroupDown(long nowMillis) {
-        deadMillis = nowMillis;
+        groupDownMillis = nowMillis;
     }
 
     synchronized void onGroupUp(long nowMillis) {
-        backMillis = nowMillis;
+        groupUpMillis = nowMillis;
     }
 
     synchronized void drained(String brokerGroup, long nowMillis) {
-        drained = brokerGroup;
+        drainedGroup = brokerGroup;
         drainedMillis = nowMillis;
     }
 
     /** Returns whether at least {@code count} senders have received an acknowledgement since the given time. */
-    synchronized boolean haveSent(int count, long sinceMillis) {
+    synchronized boolean sendersAckedSince(int count, long sinceMillis) {
         return senders.values().stream()
-                        .filter(sender -> sender.acked > 0 && sender.lastMillis >= sinceMillis)
+                        .filter(sender -> sender.ackCount > 0 && sender.lastAckMillis >= sinceMillis)
                         .count()
                 >= count;
     }
 
     /** Returns whether all messages acknowledged before the given time have reached their consumers. */
-    synchronized boolean isRead(long beforeMillis) {
+    synchronized boolean allConsumedBefore(long beforeMillis) {
         return records.values().stream().noneMatch(message -> message.ackedMillis < beforeMillis && isMissing(message));
     }
 
     private boolean isMissing(MessageRecord message) {
         return message.ackedMillis > 0
-                && !message.readers.containsAll(message.ofLoad ? readersOfLoad : Set.of(ConsumerType.OWN));
+                && !message.readers.containsAll(message.fromWorkload ? readersOfLoad : Set.of(ConsumerType.OWN));
     }
 
     /** Returns the statistics by sender name. Call this only after the senders have stopped. */
@@ -202,7 +202,7 @@ final class BrokerGroupHistoryChecker {
         return new TreeMap<>(senders);
     }
 
-    synchronized long acknowledged() {
+    synchronized long ackedCount() {
         return records.values().stream()
                 .filter(message -> message.ackedMillis > 0)
                 .count();
@@ -216,26 +216,26 @@ final class BrokerGroupHistoryChecker {
             MessageRecord message = entry.getValue();
             for (GuaranteeViolation anomaly : anomalies(message)) {
                 anomalies.merge(anomaly, 1L, Long::sum);
-                example(anomaly + " " + entry.getKey() + ", read by " + message.readers + ", at " + message.first
-                        + " and " + message.second);
+                addExample(anomaly + " " + entry.getKey() + ", read by " + message.readers + ", at "
+                        + message.firstLocation + " and " + message.secondLocation);
             }
-            duplicates += message.second == null ? 0 : 1;
-            if (message.ofLoad
-                    && message.first != null
-                    && message.first.brokerGroup.equals(drained)
-                    && message.ackedMillis > drainedMillis + ROUTES_MILLIS) {
+            duplicates += message.secondLocation == null ? 0 : 1;
+            if (message.fromWorkload
+                    && message.firstLocation != null
+                    && message.firstLocation.brokerGroup.equals(drainedGroup)
+                    && message.ackedMillis > drainedMillis + STALE_ROUTE_MILLIS) {
                 late++;
-                example(entry.getKey() + " was stored in " + drained + " long after its drain began");
+                addExample(entry.getKey() + " was stored in " + drainedGroup + " long after its drain began");
             }
         }
         long failed =
                 senders.values().stream().mapToLong(sender -> sender.failed).sum();
         long stalled = 0;
         for (Map.Entry<String, SenderStats> entry : senders.entrySet()) {
-            long gapMillis = entry.getValue().gapMillis;
+            long gapMillis = entry.getValue().longestGapMillis;
             if (gapMillis > gapMillisMax) {
                 stalled++;
-                example(entry.getKey() + " had a gap of " + gapMillis + " ms, and --max-gap is " + gapMillisMax);
+                addExample(entry.getKey() + " had a gap of " + gapMillis + " ms, and --max-gap is " + gapMillisMax);
             }
         }
         return new CheckResult(anomalies, failed, late, duplicates, stalled, List.copyOf(examples));
@@ -244,17 +244,17 @@ final class BrokerGroupHistoryChecker {
     private List<GuaranteeViolation> anomalies(MessageRecord message) {
         List<GuaranteeViolation> found = new ArrayList<>(0);
         if (isMissing(message)) {
-            found.add(message.first == null ? GuaranteeViolation.LOST : GuaranteeViolation.UNDELIVERED);
+            found.add(message.firstLocation == null ? GuaranteeViolation.LOST : GuaranteeViolation.UNDELIVERED);
         }
-        if (message.first != null
-                && message.second != null
-                && !wasRetriedOnKill(message, message.first, message.second)) {
+        if (message.firstLocation != null
+                && message.secondLocation != null
+                && !wasRetriedOnKill(message, message.firstLocation, message.secondLocation)) {
             found.add(GuaranteeViolation.TWICE);
         }
-        if (message.first != null && message.readMillis < message.dueMillis) {
+        if (message.firstLocation != null && message.readMillis < message.dueMillis) {
             found.add(GuaranteeViolation.EARLY);
         }
-        if (message.first != null && message.rolledBack) {
+        if (message.firstLocation != null && message.rolledBack) {
             found.add(GuaranteeViolation.ABORTED);
         }
         return found;
@@ -264,10 +264,10 @@ final class BrokerGroupHistoryChecker {
         return one.id.equals(other.id)
                 && !one.brokerGroup.equals(other.brokerGroup)
                 && message.ackedMillis >= killMillis
-                && message.ackedMillis <= deadMillis + IN_FLIGHT_MILLIS;
+                && message.ackedMillis <= groupDownMillis + IN_FLIGHT_MILLIS;
     }
 
-    private void example(String text) {
+    private void addExample(String text) {
         if (examples.size() < EXAMPLES_MAX) {
             examples.add(text);
         }

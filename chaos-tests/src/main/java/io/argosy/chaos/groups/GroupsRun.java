@@ -1,6 +1,6 @@
 package io.argosy.chaos.groups;
 
-import static io.argosy.chaos.groups.BrokerGroupHistoryChecker.ROUTES_MILLIS;
+import static io.argosy.chaos.groups.BrokerGroupHistoryChecker.STALE_ROUTE_MILLIS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -44,12 +44,12 @@ import picocli.CommandLine.Option;
  */
 @Command(name = "groups", mixinStandardHelpOptions = true)
 public final class GroupsRun implements Callable<Integer> {
-    private static final String BACKLOG = "backlog";
-    private static final List<String> NAMES = List.of("g1", "g2");
+    private static final String BACKLOG_TOPIC = "backlog";
+    private static final List<String> GROUP_NAMES = List.of("g1", "g2");
     private static final int DEAD_SECONDS_MIN = 15;
     private static final int DELAYED_MAX = 10_000;
     private static final int TRANSACTIONS = 100;
-    private static final int REJECTED = 4;
+    private static final int EXIT_REJECTED = 4;
 
     /**
      * How long the test waits for consumers to receive all outstanding messages. Consumers that use RocketMQ's remoting
@@ -107,7 +107,7 @@ public final class GroupsRun implements Callable<Integer> {
     public Integer call() throws Exception {
         Map<String, String> environment = Map.of("ARGOSY_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
         try (ProcessCluster first = clusterOptions.cluster(1, environment);
-                ProcessCluster second = first.additionalGroup(NAMES.get(1))) {
+                ProcessCluster second = first.additionalGroup(GROUP_NAMES.get(1))) {
             Path directory = Files.createDirectories(first.directory().toAbsolutePath());
             RunDirectoryCleaner.delete(directory.resolve("report.html"));
             RunDirectoryCleaner.delete(directory.resolve("result.json"));
@@ -117,7 +117,7 @@ public final class GroupsRun implements Callable<Integer> {
                     seed,
                     rate);
             first.start();
-            second.script("start", "--nodes", "1", "--group", NAMES.get(1), "--join", directory.toString());
+            second.runScript("start", "--nodes", "1", "--group", GROUP_NAMES.get(1), "--join", directory.toString());
             first.runCli("topic", "create", MixedClientWorkload.TOPIC, "--queues", "8", "--groups", "2");
             return report(run(List.of(first, second), directory), directory) ? 0 : 1;
         }
@@ -145,21 +145,21 @@ public final class GroupsRun implements Callable<Integer> {
                 print("SKIPPED: the Node.js client, which needs node, npm and the source tree");
             }
             load.startArgosy(client);
-            load.official();
+            load.startGrpc();
             awaitSends(checker, load);
 
             SplittableRandom random = new SplittableRandom(seed);
             int killed = random.nextInt(groups.size());
             int drained = random.nextInt(groups.size());
             PollingWaiter.pause(2_000 + random.nextInt(3_000));
-            kill(groups.get(killed), NAMES.get(killed), checker);
-            drain(tools, NAMES.get(drained), client, load, checker);
+            killGroup(groups.get(killed), GROUP_NAMES.get(killed), checker);
+            drainGroup(tools, GROUP_NAMES.get(drained), client, load, checker);
             groups.get(drained).kill(1);
             awaitSends(checker, load);
-            expect(0, "cluster status", tools.argosyResult(withTimeout("cluster", "status")));
+            expectExitCode(0, "cluster status", tools.cliResult(withTimeout("cluster", "status")));
 
             load.stopSending();
-            boolean unused = PollingWaiter.waitUntil(RECEIVE_TIMEOUT, () -> isRead(checker, Long.MAX_VALUE));
+            boolean unused = PollingWaiter.waitUntil(RECEIVE_TIMEOUT, () -> allConsumedBefore(checker, Long.MAX_VALUE));
         }
         return checker;
     }
@@ -171,20 +171,20 @@ public final class GroupsRun implements Callable<Integer> {
 
     private static void awaitSends(BrokerGroupHistoryChecker checker, MixedClientWorkload load) {
         long now = System.currentTimeMillis();
-        PollingWaiter.await("each client sends", () -> checker.haveSent(load.senders(), now));
+        PollingWaiter.await("each client sends", () -> checker.sendersAckedSince(load.senders(), now));
     }
 
     /**
      * Returns whether all messages acknowledged before the given time have been consumed. Sleeps for a second first,
      * because callers poll this method and each call blocks the producers while it scans all messages.
      */
-    private static boolean isRead(BrokerGroupHistoryChecker checker, long beforeMillis) {
+    private static boolean allConsumedBefore(BrokerGroupHistoryChecker checker, long beforeMillis) {
         PollingWaiter.pause(1_000);
-        return checker.isRead(beforeMillis);
+        return checker.allConsumedBefore(beforeMillis);
     }
 
-    private void kill(ProcessCluster group, String name, BrokerGroupHistoryChecker checker) {
-        checker.killBegins(System.currentTimeMillis());
+    private void killGroup(ProcessCluster group, String name, BrokerGroupHistoryChecker checker) {
+        checker.onKillStarted(System.currentTimeMillis());
         group.kill(1);
         checker.onGroupDown(System.currentTimeMillis());
         print(name + " is killed");
@@ -193,7 +193,7 @@ public final class GroupsRun implements Callable<Integer> {
         long back = System.currentTimeMillis();
         checker.onGroupUp(back);
         print(name + " is back");
-        if (PollingWaiter.waitUntil(RECEIVE_TIMEOUT, () -> isRead(checker, back))) {
+        if (PollingWaiter.waitUntil(RECEIVE_TIMEOUT, () -> allConsumedBefore(checker, back))) {
             print("all that was sent until then is read");
         } else {
             problems.add("what was sent before " + name + " was back was not read within " + RECEIVE_TIMEOUT.toSeconds()
@@ -201,23 +201,26 @@ public final class GroupsRun implements Callable<Integer> {
         }
     }
 
-    private void drain(
+    private void drainGroup(
             ProcessCluster tools,
             String name,
             ArgosyClient client,
             MixedClientWorkload load,
             BrokerGroupHistoryChecker checker)
             throws IOException {
-        tools.runCli("topic", "create", BACKLOG, "--queues", "8", "--broker-group", name);
-        List<Transaction> open = fill(client, checker);
+        tools.runCli("topic", "create", BACKLOG_TOPIC, "--queues", "8", "--broker-group", name);
+        List<Transaction> open = sendBacklog(client, checker);
         print(tools.runCli("broker-group", "drain", name).strip());
         long drainedMillis = System.currentTimeMillis();
         checker.drained(name, drainedMillis);
         print(tools.runCli("broker-group", "list").strip());
-        expect(REJECTED, "the first remove", tools.argosyResult(withTimeout("broker-group", "remove", name, "--yes")));
+        expectExitCode(
+                EXIT_REJECTED,
+                "the first remove",
+                tools.cliResult(withTimeout("broker-group", "remove", name, "--yes")));
 
         load.restartNode(clusterOptions.home());
-        MixedClientWorkload.read(client, "late", BACKLOG, checker);
+        MixedClientWorkload.startConsumer(client, "late", BACKLOG_TOPIC, checker);
         for (int i = 0; i < open.size(); i++) {
             if (i % 2 == 0) {
                 open.get(i).commit();
@@ -229,38 +232,39 @@ public final class GroupsRun implements Callable<Integer> {
         }
         // Wait beyond the clients' route refresh interval, to detect a client that keeps sending to the drained broker
         // group.
-        PollingWaiter.pause(drainedMillis + ROUTES_MILLIS + 5_000 - System.currentTimeMillis());
+        PollingWaiter.pause(drainedMillis + STALE_ROUTE_MILLIS + 5_000 - System.currentTimeMillis());
         Duration timeout = RECEIVE_TIMEOUT.plusMillis(unread);
-        boolean unused = PollingWaiter.waitUntil(timeout, () -> isRead(checker, drainedMillis + ROUTES_MILLIS));
+        boolean unused =
+                PollingWaiter.waitUntil(timeout, () -> allConsumedBefore(checker, drainedMillis + STALE_ROUTE_MILLIS));
         // The cluster refuses to remove the broker group until consumers have committed their offsets. Consumers commit
         // with a delay, so retry until the removal succeeds.
         ScriptResult[] last = new ScriptResult[1];
         unused = PollingWaiter.waitUntil(Duration.ofMinutes(1), () -> {
-            last[0] = tools.argosyResult(withTimeout("broker-group", "remove", name, "--yes"));
-            return last[0].exitCode() != REJECTED;
+            last[0] = tools.cliResult(withTimeout("broker-group", "remove", name, "--yes"));
+            return last[0].exitCode() != EXIT_REJECTED;
         });
-        expect(0, "the last remove", last[0]);
+        expectExitCode(0, "the last remove", last[0]);
     }
 
     /**
      * Sends normal, delayed and uncommitted transactional messages to a topic that has no consumer yet, and returns the
      * open transactions.
      */
-    private List<Transaction> fill(ArgosyClient client, BrokerGroupHistoryChecker checker) {
+    private List<Transaction> sendBacklog(ArgosyClient client, BrokerGroupHistoryChecker checker) {
         Producer producer = client.producer().build();
         int delayed = Math.min(DELAYED_MAX, unread / 10);
         for (int i = 0; i < unread; i++) {
-            fill(producer, "unread-" + i, 0, checker);
+            sendBacklog(producer, "unread-" + i, 0, checker);
         }
         producer.flush();
         long firstMillis = System.currentTimeMillis() + 25_000;
         for (int i = 0; i < delayed; i++) {
-            fill(producer, "delayed-" + i, firstMillis + 15_000L * i / delayed, checker);
+            sendBacklog(producer, "delayed-" + i, firstMillis + 15_000L * i / delayed, checker);
         }
         producer.flush();
         List<Transaction> open = new ArrayList<>();
         for (int i = 0; i < TRANSACTIONS; i++) {
-            open.add(producer.sendInTransaction(Message.of(BACKLOG, ("transaction-" + i).getBytes(UTF_8))));
+            open.add(producer.sendInTransaction(Message.of(BACKLOG_TOPIC, ("transaction-" + i).getBytes(UTF_8))));
         }
         print(String.format(
                 Locale.ROOT,
@@ -271,8 +275,8 @@ public final class GroupsRun implements Callable<Integer> {
         return open;
     }
 
-    private static void fill(Producer producer, String body, long dueMillis, BrokerGroupHistoryChecker checker) {
-        Message.Builder message = Message.builder(BACKLOG, body.getBytes(UTF_8));
+    private static void sendBacklog(Producer producer, String body, long dueMillis, BrokerGroupHistoryChecker checker) {
+        Message.Builder message = Message.builder(BACKLOG_TOPIC, body.getBytes(UTF_8));
         if (dueMillis > 0) {
             message.deliverAt(Instant.ofEpochMilli(dueMillis));
         }
@@ -280,12 +284,12 @@ public final class GroupsRun implements Callable<Integer> {
             if (failure == null) {
                 checker.onBacklogMessage(body, dueMillis, System.currentTimeMillis());
             } else {
-                checker.failed(BACKLOG, failure.toString());
+                checker.failed(BACKLOG_TOPIC, failure.toString());
             }
         });
     }
 
-    private void expect(int exitCode, String what, ScriptResult result) {
+    private void expectExitCode(int exitCode, String what, ScriptResult result) {
         print(what + " ends with " + result.exitCode() + ": " + result.output().strip());
         if (result.exitCode() != exitCode) {
             problems.add(what + " ended with " + result.exitCode() + ", not with " + exitCode);
@@ -306,7 +310,12 @@ public final class GroupsRun implements Callable<Integer> {
         out.printf(Locale.ROOT, "%n%-8s %12s %7s %15s%n", "client", "acknowledged", "failed", "longest gap, ms");
         checker.senders()
                 .forEach((name, sender) -> out.printf(
-                        Locale.ROOT, "%-8s %,12d %,7d %,15d%n", name, sender.acked, sender.failed, sender.gapMillis));
+                        Locale.ROOT,
+                        "%-8s %,12d %,7d %,15d%n",
+                        name,
+                        sender.ackCount,
+                        sender.failed,
+                        sender.longestGapMillis));
         out.printf(
                 Locale.ROOT,
                 "%nstored twice: %d; stored in the drained group too late: %d; violated guarantees: %s%n",
@@ -315,9 +324,9 @@ public final class GroupsRun implements Callable<Integer> {
                 verdict.anomalies().isEmpty() ? "none" : verdict.anomalies());
         verdict.examples().forEach(out::println);
         problems.forEach(out::println);
-        boolean passed = verdict.isGood() && problems.isEmpty();
+        boolean passed = verdict.passed() && problems.isEmpty();
         out.println(passed ? "PASSED" : "FAILED");
-        long stored = checker.acknowledged();
+        long stored = checker.ackedCount();
         ObjectMapper mapper = new ObjectMapper();
         ObjectNode result = mapper.createObjectNode().put("scenario", "S15").put("seed", seed);
         result.put("passed", passed).put("seconds", seconds()).put("failovers", 0);

@@ -43,7 +43,7 @@ final class MixedClientWorkload implements AutoCloseable {
     private final long pauseMillis;
     private final AtomicBoolean stopping = new AtomicBoolean();
     private final List<Thread> senders = new ArrayList<>();
-    private final List<ClientProcess> programs = new ArrayList<>();
+    private final List<ClientProcess> clientProcesses = new ArrayList<>();
     private final List<Closeable> grpcClients = new ArrayList<>();
     private Optional<ClientProcess> node = Optional.empty();
 
@@ -73,16 +73,16 @@ final class MixedClientWorkload implements AutoCloseable {
     }
 
     int senders() {
-        return senders.size() + programs.size();
+        return senders.size() + clientProcesses.size();
     }
 
     /** Starts a push consumer, which runs until {@code client} is closed. */
-    static void read(ArgosyClient client, String group, String topic, BrokerGroupHistoryChecker checker) {
+    static void startConsumer(ArgosyClient client, String group, String topic, BrokerGroupHistoryChecker checker) {
         client.pushConsumer(group)
                 .subscribe(topic)
                 .concurrency(2)
                 .listener(message -> {
-                    checker.read(
+                    checker.onConsumed(
                             new String(message.body(), UTF_8),
                             new BrokerGroupHistoryChecker.StoredLocation(
                                     message.queue().group().intern(),
@@ -96,23 +96,24 @@ final class MixedClientWorkload implements AutoCloseable {
     }
 
     void startArgosy(ArgosyClient client) {
-        read(client, "own", TOPIC, checker);
+        startConsumer(client, "own", TOPIC, checker);
         Producer producer = client.producer().build();
-        send("own", body -> producer.sendAsync(Message.of(TOPIC, body.getBytes(UTF_8))));
+        startSender("own", body -> producer.sendAsync(Message.of(TOPIC, body.getBytes(UTF_8))));
     }
 
-    void official() throws ClientException {
+    void startGrpc() throws ClientException {
         RocketMqClientFactory client = new RocketMqClientFactory(endpoints, false);
         grpcClients.add(ClientStartupRetrier.retry(() -> client.pushConsumer("official", TOPIC, message -> {
-            checker.read(ConsumerType.OFFICIAL, UTF_8.decode(message.getBody()).toString());
+            checker.onConsumed(
+                    ConsumerType.OFFICIAL, UTF_8.decode(message.getBody()).toString());
             return org.apache.rocketmq.client.apis.consumer.ConsumeResult.SUCCESS;
         })));
         var producer = ClientStartupRetrier.retry(() -> client.producer(TOPIC));
         grpcClients.add(producer);
-        send("java", body -> producer.sendAsync(RocketMqClientFactory.message(TOPIC, body)));
+        startSender("java", body -> producer.sendAsync(RocketMqClientFactory.message(TOPIC, body)));
     }
 
-    private void send(String name, Function<String, CompletableFuture<?>> send) {
+    private void startSender(String name, Function<String, CompletableFuture<?>> send) {
         Semaphore room = new Semaphore(IN_FLIGHT_MAX);
         Thread thread = new Thread(
                 () -> {
@@ -153,7 +154,7 @@ final class MixedClientWorkload implements AutoCloseable {
             old.sendCommand("stop");
             PollingWaiter.await("the Node.js client stops sending", () -> old.stopped);
             old.process.destroyForcibly();
-            programs.remove(old);
+            clientProcesses.remove(old);
             node(home);
         }
     }
@@ -169,21 +170,21 @@ final class MixedClientWorkload implements AutoCloseable {
         ClientProcess program = new ClientProcess(
                 command.redirectError(directory.resolve("logs/" + name + ".log").toFile())
                         .start());
-        programs.add(program);
-        Thread thread = new Thread(() -> listen(name, program), "lines of " + name);
+        clientProcesses.add(program);
+        Thread thread = new Thread(() -> readOutput(name, program), "lines of " + name);
         thread.setDaemon(true);
         thread.start();
         return program;
     }
 
-    private void listen(String name, ClientProcess program) {
+    private void readOutput(String name, ClientProcess program) {
         try (BufferedReader lines = program.process.inputReader(UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 String[] words = line.split("\t", -1);
                 switch (words[0]) {
                     case "> acked" -> checker.acked(name, words[2], System.currentTimeMillis());
                     case "> refused", "> failed" -> checker.failed(name, line);
-                    case "> got" -> checker.read(ConsumerType.CLASSIC, words[2]);
+                    case "> got" -> checker.onConsumed(ConsumerType.CLASSIC, words[2]);
                     case "> stopped" -> program.stopped = true;
                     default -> {} // Ignore output from the client library.
                 }
@@ -198,10 +199,11 @@ final class MixedClientWorkload implements AutoCloseable {
     /** Stops the producers and waits until every send has completed. Consumers keep running. */
     void stopSending() throws IOException, InterruptedException {
         stopping.set(true);
-        for (ClientProcess program : programs) {
+        for (ClientProcess program : clientProcesses) {
             program.sendCommand("stop");
         }
-        PollingWaiter.await("clients stop sending", () -> programs.stream().allMatch(program -> program.stopped));
+        PollingWaiter.await(
+                "clients stop sending", () -> clientProcesses.stream().allMatch(program -> program.stopped));
         for (Thread sender : senders) {
             sender.join();
         }
@@ -210,7 +212,7 @@ final class MixedClientWorkload implements AutoCloseable {
     @Override
     public void close() throws IOException {
         stopping.set(true);
-        programs.forEach(program -> program.process.destroyForcibly());
+        clientProcesses.forEach(program -> program.process.destroyForcibly());
         for (Closeable client : grpcClients) {
             client.close();
         }

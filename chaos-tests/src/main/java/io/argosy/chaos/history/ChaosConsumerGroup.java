@@ -28,7 +28,7 @@ public enum ChaosConsumerGroup {
     /** A single pull consumer that seeks back and forth, and so may skip messages. */
     SEEKING("chaos-seeking", ChaosTopic.MAIN),
     /**
-     * Consumers that acknowledge each message and send a copy to the {@link #RESULTS} topic in one atomic step. The
+     * Consumers that acknowledge each message and send a copy to the {@link #RESULTS_TOPIC} topic in one atomic step. The
      * checker reads that topic to learn which messages these consumers processed.
      */
     PROCESSING("chaos-processing", ChaosTopic.FAILING),
@@ -38,7 +38,7 @@ public enum ChaosConsumerGroup {
     STUCK("chaos-stuck-workers", ChaosTopic.STUCK);
 
     /** The topic to which the {@link #PROCESSING} consumer group sends a copy of each message that it processes. */
-    public static final String RESULTS = "chaos-results";
+    public static final String RESULTS_TOPIC = "chaos-results";
 
     /**
      * The maximum number of delivery attempts in the two consumer groups that fail on purpose, {@link #REFUSING} and
@@ -46,7 +46,7 @@ public enum ChaosConsumerGroup {
      */
     public static final int FEW_ATTEMPTS = 2;
 
-    private static final int USUAL_ATTEMPTS = 17;
+    private static final int DEFAULT_ATTEMPTS = 17;
 
     private final String groupName;
     private final ChaosTopic topic;
@@ -66,11 +66,11 @@ public enum ChaosConsumerGroup {
 
     /** Returns the number of delivery attempts after which a message moves to the dead-letter queue. */
     int attempts() {
-        return this == REFUSING || this == STUCK ? FEW_ATTEMPTS : USUAL_ATTEMPTS;
+        return this == REFUSING || this == STUCK ? FEW_ATTEMPTS : DEFAULT_ATTEMPTS;
     }
 
     /** Returns whether this consumer group may receive messages of the given kind. */
-    boolean reads(ChaosMessageKind kind) {
+    boolean mayReceive(ChaosMessageKind kind) {
         return topic == kind.topic() && kind != ChaosMessageKind.PASSING;
     }
 
@@ -83,7 +83,7 @@ public enum ChaosConsumerGroup {
     }
 
     /** Returns whether this consumer group must receive every message of the given kind. */
-    boolean mustGet(ChaosMessageKind kind) {
-        return reads(kind) && this != SEEKING;
+    boolean mustReceive(ChaosMessageKind kind) {
+        return mayReceive(kind) && this != SEEKING;
     }
 }

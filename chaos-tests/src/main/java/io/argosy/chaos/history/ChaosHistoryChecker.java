@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 /**
  * Collects the clients' events and checks them against the delivery guarantees. Events of one process must be added in
  * order; those of different processes may interleave. Call {@link #finish} after the contents of all queues have been
- * added as {@link HistoryEvent#found} events. Thread-safe.
+ * added as {@link HistoryEvent#foundInQueue} events. Thread-safe.
  */
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 public final class ChaosHistoryChecker {
@@ -20,18 +20,18 @@ public final class ChaosHistoryChecker {
     private static final ChaosConsumerGroup[] GROUPS = ChaosConsumerGroup.values();
 
     /** The maximum time for a consumer's acknowledgement to reach the broker while there is a leader. */
-    private static final int ACK_MILLIS = 5_000;
+    private static final int ACK_TRANSIT_MILLIS = 5_000;
 
     /** The progress of reading one queue from start to end, which the test does after the workload has stopped. */
     private static final class QueueScan {
-        private long next = -1;
+        private long nextOffset = -1;
         /** The latest time at which a producer started to send any of the messages read from this queue so far. */
         private int latestSendStart;
         /**
          * The highest message ID read from this queue so far, used to detect reordering. FIFO messages are tracked per
          * message group (ordering key), and other ordered messages per producer.
          */
-        private final Map<Long, Long> newest = new HashMap<>();
+        private final Map<Long, Long> highestIds = new HashMap<>();
     }
 
     /**
@@ -40,7 +40,7 @@ public final class ChaosHistoryChecker {
     private record OffsetJump(int queueKey, long offset, String description) {}
 
     /** Two messages of one message group that are consecutive in the log. */
-    private record ConsecutivePair(long before, long id) {}
+    private record ConsecutivePair(long previousId, long id) {}
 
     private record DeadLetter(ChaosConsumerGroup group, long id) {}
 
@@ -57,9 +57,9 @@ public final class ChaosHistoryChecker {
     /** The queue in which each FIFO message group was first found. All messages of the group must be in that queue. */
     private final Map<Long, Integer> queueByMessageGroup = new HashMap<>();
     /** The number of messages that each consumer group has acknowledged. */
-    private final long[] done = new long[GROUPS.length];
+    private final long[] ackedCounts = new long[GROUPS.length];
 
-    private final long[] again = new long[GROUPS.length];
+    private final long[] redeliveryCounts = new long[GROUPS.length];
     private final FifoExclusivityChecker fifoChecker = new FifoExclusivityChecker();
     /** Each FIFO message, paired with the previous message of the same message group. */
     private final List<ConsecutivePair> consecutivePairs = new ArrayList<>();
@@ -92,12 +92,12 @@ public final class ChaosHistoryChecker {
         return (nanos - baseNanos) / 1_000_000;
     }
 
-    private int short32(long nanos) {
-        return (int) millis(nanos) + MessageHistoryTable.BEGIN_MILLIS;
+    private int toTableMillis(long nanos) {
+        return (int) millis(nanos) + MessageHistoryTable.START_MILLIS;
     }
 
     private int relativeMillis(long millis) {
-        return (int) (millis - baseMillis) + MessageHistoryTable.BEGIN_MILLIS;
+        return (int) (millis - baseMillis) + MessageHistoryTable.START_MILLIS;
     }
 
     /**
@@ -109,29 +109,29 @@ public final class ChaosHistoryChecker {
     }
 
     /** Records an election that took place shortly after the given time. */
-    public synchronized void leaderChanged(long earliestNanos) {
-        fifoChecker.leaderChanged(earliestNanos - baseNanos);
+    public synchronized void onLeaderChanged(long earliestNanos) {
+        fifoChecker.onLeaderChanged(earliestNanos - baseNanos);
     }
 
-    public synchronized void clientDied(long client, long nowNanos) {
+    public synchronized void onClientExit(long client, long nowNanos) {
         fifoChecker.onClientExit(client, nowNanos - baseNanos);
     }
 
     /** Records a period in which a client process was suspended. */
-    public synchronized void clientPaused(long client, long fromNanos, long toNanos) {
+    public synchronized void onClientPaused(long client, long fromNanos, long toNanos) {
         fifoChecker.onPaused(client, fromNanos - baseNanos, toNanos - baseNanos);
     }
 
     /**
      * Records that consumers are shutting down from now on, so their messages may be redelivered to other consumers.
      */
-    public synchronized void consumersLeave(long nowNanos) {
+    public synchronized void onConsumersStopping(long nowNanos) {
         fifoChecker.closed(nowNanos - baseNanos);
     }
 
     /** Records that retention has deleted a queue's messages before the given offset. */
     public synchronized void onTrimmed(int queueKey, long offset) {
-        trims.begins(queueKey, offset);
+        trims.recordFirstOffset(queueKey, offset);
     }
 
     // ---- events
@@ -140,12 +140,12 @@ public final class ChaosHistoryChecker {
         switch (event.kind()) {
             case BEGINS -> nextOffsets(event).put(event.queueKey(), event.offset());
             case POLLED -> onPolled(event);
-            case COMMITTED -> commits.committed(event);
-            case RESUMED -> commits.resumed(event);
+            case COMMITTED -> commits.onCommitted(event);
+            case RESUMED -> commits.onResumed(event);
             case BROKEN -> anomalies.add(GuaranteeViolation.CORRUPT, "at " + location(event), -1, 0);
             default -> {
                 if (MessageHistoryTable.isValidId(event.id())) {
-                    ofMessage(event, table.block(event.id()), MessageHistoryTable.index(event.id()));
+                    onMessageEvent(event, table.block(event.id()), MessageHistoryTable.index(event.id()));
                 } else {
                     anomalies.add(GuaranteeViolation.PHANTOM, "id " + event.id(), -1, 0);
                 }
@@ -153,19 +153,19 @@ public final class ChaosHistoryChecker {
         }
     }
 
-    private void ofMessage(HistoryEvent event, Block block, int i) {
+    private void onMessageEvent(HistoryEvent event, Block block, int i) {
         switch (event.kind()) {
             case SENT -> {
-                block.kinds[i] = (byte) (event.which() + 1);
-                block.startTimes[i] = short32(event.startNanos());
+                block.kinds[i] = (byte) (event.groupOrKind() + 1);
+                block.startTimes[i] = toTableMillis(event.startNanos());
                 block.tags[i] = (int) event.offset();
                 if (event.millis() != 0) {
-                    block.due[i] = relativeMillis(event.millis());
+                    block.dueTimes[i] = relativeMillis(event.millis());
                 }
             }
             case STORED -> {
                 raiseOutcome(block, i, RecordedSendOutcome.STORED);
-                block.endTimes[i] = short32(event.endedNanos());
+                block.endTimes[i] = toTableMillis(event.endedNanos());
                 if (event.queueKey() >= 0) {
                     block.queueKeys[i] = event.queueKey() + 1;
                     block.offsets[i] = (int) event.offset();
@@ -174,38 +174,38 @@ public final class ChaosHistoryChecker {
             case NEVER -> raiseOutcome(block, i, RecordedSendOutcome.NEVER);
             case UNKNOWN -> raiseOutcome(block, i, RecordedSendOutcome.UNKNOWN);
             case UNSURE -> raiseOutcome(block, i, RecordedSendOutcome.UNSURE);
-            case ENDING -> block.due[i] = earlier(block.due[i], short32(event.startNanos()));
-            case DELIVERED -> delivered(event, block.seenBy(event.which()), i);
+            case ENDING -> block.dueTimes[i] = earliestTime(block.dueTimes[i], toTableMillis(event.startNanos()));
+            case DELIVERED -> delivered(event, block.deliveriesOf(event.groupOrKind()), i);
             case ACKNOWLEDGING -> {
                 GroupDeliveries unused = done(event, block, i);
-                workEnds(event);
+                onProcessingEnded(event);
             }
-            case FAILED -> workEnds(event);
+            case FAILED -> onProcessingEnded(event);
             case ACKNOWLEDGED -> {
                 GroupDeliveries seen = done(event, block, i);
-                seen.acknowledged[i] = earlier(seen.acknowledged[i], short32(event.endedNanos()));
-                workEnds(event);
+                seen.ackTimes[i] = earliestTime(seen.ackTimes[i], toTableMillis(event.endedNanos()));
+                onProcessingEnded(event);
             }
-            case FOUND -> found(event, block, i);
+            case FOUND -> onFoundInQueue(event, block, i);
             case LETTER -> {
                 block.deadLetters[i] = increment(block.deadLetters[i]);
-                deadLetters.add(new DeadLetter(GROUPS[event.which()], event.id()));
+                deadLetters.add(new DeadLetter(GROUPS[event.groupOrKind()], event.id()));
             }
             case NOTHING, BEGINS, POLLED, COMMITTED, RESUMED, BROKEN ->
                 throw new IllegalArgumentException(event + " refers to no message");
         }
     }
 
-    private void workEnds(HistoryEvent event) {
-        if (GROUPS[event.which()].topic().isFifo()) {
-            fifoChecker.ends(event.which(), event.offset(), event.id(), event.startNanos() - baseNanos);
+    private void onProcessingEnded(HistoryEvent event) {
+        if (GROUPS[event.groupOrKind()].topic().isFifo()) {
+            fifoChecker.ends(event.groupOrKind(), event.offset(), event.id(), event.startNanos() - baseNanos);
         }
     }
 
     private GroupDeliveries done(HistoryEvent event, Block block, int i) {
-        GroupDeliveries seen = block.seenBy(event.which());
-        done[event.which()] += seen.acknowledging[i] == 0 ? 1 : 0;
-        seen.acknowledging[i] = earlier(seen.acknowledging[i], short32(event.startNanos()));
+        GroupDeliveries seen = block.deliveriesOf(event.groupOrKind());
+        ackedCounts[event.groupOrKind()] += seen.ackStartTimes[i] == 0 ? 1 : 0;
+        seen.ackStartTimes[i] = earliestTime(seen.ackStartTimes[i], toTableMillis(event.startNanos()));
         return seen;
     }
 
@@ -213,7 +213,7 @@ public final class ChaosHistoryChecker {
         block.outcomes[i] = (byte) Math.max(block.outcomes[i], fate.ordinal());
     }
 
-    private static int earlier(int known, int now) {
+    private static int earliestTime(int known, int now) {
         return known == 0 ? now : Math.min(known, now);
     }
 
@@ -222,21 +222,22 @@ public final class ChaosHistoryChecker {
     }
 
     private void delivered(HistoryEvent event, GroupDeliveries seen, int i) {
-        if (event.which() != ChaosConsumerGroup.SEEKING.ordinal()) {
+        if (event.groupOrKind() != ChaosConsumerGroup.SEEKING.ordinal()) {
             delivered++;
             redelivered += seen.deliveryCounts[i] > 0 ? 1 : 0;
         }
-        if (GROUPS[event.which()].topic().isFifo()) {
-            fifoChecker.onDelivered(event.which(), event.offset(), event.id(), event.endedNanos() - baseNanos);
+        if (GROUPS[event.groupOrKind()].topic().isFifo()) {
+            fifoChecker.onDelivered(event.groupOrKind(), event.offset(), event.id(), event.endedNanos() - baseNanos);
         }
         seen.deliveryCounts[i] = increment(seen.deliveryCounts[i]);
-        if (seen.acknowledging[i] != 0 && short32(event.endedNanos()) > seen.acknowledging[i] + ACK_MILLIS) {
-            again[event.which()]++;
+        if (seen.ackStartTimes[i] != 0
+                && toTableMillis(event.endedNanos()) > seen.ackStartTimes[i] + ACK_TRANSIT_MILLIS) {
+            redeliveryCounts[event.groupOrKind()]++;
         }
-        seen.firstDeliveryTimes[i] = earlier(seen.firstDeliveryTimes[i], short32(event.endedNanos()));
-        seen.gotDay[i] = earlier(seen.gotDay[i], relativeMillis(event.millis()));
+        seen.firstDeliveryTimes[i] = earliestTime(seen.firstDeliveryTimes[i], toTableMillis(event.endedNanos()));
+        seen.deliveryWallTimes[i] = earliestTime(seen.deliveryWallTimes[i], relativeMillis(event.millis()));
         if (event.startNanos() != 0) {
-            seen.receiveStartTimes[i] = Math.max(seen.receiveStartTimes[i], short32(event.startNanos()));
+            seen.receiveStartTimes[i] = Math.max(seen.receiveStartTimes[i], toTableMillis(event.startNanos()));
         }
     }
 
@@ -245,7 +246,7 @@ public final class ChaosHistoryChecker {
      * by both process and consumer group, because one process can consume for several groups.
      */
     private Map<Integer, Long> nextOffsets(HistoryEvent event) {
-        return nextPullOffsets.computeIfAbsent(event.id() << 8 | event.which(), first -> new HashMap<>());
+        return nextPullOffsets.computeIfAbsent(event.id() << 8 | event.groupOrKind(), first -> new HashMap<>());
     }
 
     private void onPolled(HistoryEvent event) {
@@ -263,16 +264,16 @@ public final class ChaosHistoryChecker {
 
     // ---- events from reading all queues at the end of the test
 
-    private void found(HistoryEvent event, Block block, int i) {
+    private void onFoundInQueue(HistoryEvent event, Block block, int i) {
         QueueScan read = queues.computeIfAbsent(event.queueKey(), first -> new QueueScan());
-        long expected = read.next < 0 ? trims.firstOffset(event.queueKey()) : read.next;
+        long expected = read.nextOffset < 0 ? trims.firstOffset(event.queueKey()) : read.nextOffset;
         if (event.offset() != expected) {
             report(GuaranteeViolation.GAP, location(event) + " comes where " + expected + " belongs", event.id());
         }
-        read.next = event.offset() + 1;
-        trims.found(event.queueKey(), event.offset(), block, i);
-        block.copies[i] = increment(block.copies[i]);
-        if (block.copies[i] == 2) {
+        read.nextOffset = event.offset() + 1;
+        trims.onFoundInQueue(event.queueKey(), event.offset(), block, i);
+        block.copyCounts[i] = increment(block.copyCounts[i]);
+        if (block.copyCounts[i] == 2) {
             report(GuaranteeViolation.TWICE, text(event.id()) + ", again at " + location(event), event.id());
         }
         if (block.queueKeys[i] != 0
@@ -280,7 +281,7 @@ public final class ChaosHistoryChecker {
             report(GuaranteeViolation.MOVED, text(event.id()) + " is at " + location(event), event.id());
         }
         if (block.isSent(i)) {
-            inOrder(event, block.kind(i), block, i, read);
+            checkQueueOrder(event, block.kind(i), block, i, read);
         }
     }
 
@@ -288,7 +289,7 @@ public final class ChaosHistoryChecker {
         return event.queueKey() + "@" + event.offset();
     }
 
-    private void inOrder(HistoryEvent event, ChaosMessageKind kind, Block block, int i, QueueScan read) {
+    private void checkQueueOrder(HistoryEvent event, ChaosMessageKind kind, Block block, int i, QueueScan read) {
         long id = event.id();
         if (kind.isEnqueuedImmediately()) {
             if (block.endTimes[i] != 0 && read.latestSendStart > block.endTimes[i]) {
@@ -308,7 +309,7 @@ public final class ChaosHistoryChecker {
                         text(id) + " is in another queue than others of its message group: " + location(event),
                         id);
             }
-            Long before = read.newest.get(key);
+            Long before = read.highestIds.get(key);
             if (before != null && before > id) {
                 // A send with an unknown outcome may legitimately be stored late. So report the reordering only if the
                 // send was acknowledged, or if the message is of the kind ORDERED, which must be in order in any case.
@@ -320,7 +321,7 @@ public final class ChaosHistoryChecker {
             if (before != null && kind.isFifo()) {
                 consecutivePairs.add(new ConsecutivePair(before, id));
             }
-            read.newest.put(key, id);
+            read.highestIds.put(key, id);
         }
     }
 
@@ -335,19 +336,19 @@ public final class ChaosHistoryChecker {
         int indexBefore = MessageHistoryTable.index(before);
         for (ChaosConsumerGroup group : GROUPS) {
             if (!group.topic().isFifo()
-                    || block.times(group, i) == 0
+                    || block.deliveryCount(group, i) == 0
                     || buried.contains(new DeadLetter(group, before))) {
                 continue;
             }
-            int got = block.seenBy(group.ordinal()).firstDeliveryTimes[i];
-            int done = blockBefore.seenBy(group.ordinal()).acknowledging[indexBefore];
+            int got = block.deliveriesOf(group.ordinal()).firstDeliveryTimes[i];
+            int done = blockBefore.deliveriesOf(group.ordinal()).ackStartTimes[indexBefore];
             if (done == 0 || got < done) {
                 anomalies.add(
                         GuaranteeViolation.OVERTAKEN,
                         text(id) + " was delivered to " + group.groupName() + " while " + text(before)
                                 + " was unacknowledged",
                         id,
-                        got - MessageHistoryTable.BEGIN_MILLIS);
+                        got - MessageHistoryTable.START_MILLIS);
             }
         }
     }
@@ -380,15 +381,17 @@ public final class ChaosHistoryChecker {
         commits.check(anomalies, this::millis);
         fifoChecker.check(table, anomalies);
         Set<DeadLetter> buried = Set.copyOf(deadLetters);
-        consecutivePairs.forEach(pair -> checkFifoOrder(pair.before, pair.id, buried));
+        consecutivePairs.forEach(pair -> checkFifoOrder(pair.previousId, pair.id, buried));
         buried.forEach(this::checkDeadLetter);
         for (ChaosConsumerGroup group : groups) {
             int number = group.ordinal();
             // Tolerate some redeliveries, because acknowledgements can be lost when a connection or client fails.
-            if (group != ChaosConsumerGroup.SEEKING && again[number] > 100 && again[number] * 5 > done[number]) {
+            if (group != ChaosConsumerGroup.SEEKING
+                    && redeliveryCounts[number] > 100
+                    && redeliveryCounts[number] * 5 > ackedCounts[number]) {
                 anomalies.add(
                         GuaranteeViolation.AFTER_ACK,
-                        group.groupName() + " got " + again[number] + " of " + done[number]
+                        group.groupName() + " got " + redeliveryCounts[number] + " of " + ackedCounts[number]
                                 + " messages again long after it had acknowledged them",
                         -1,
                         0);
@@ -406,7 +409,7 @@ public final class ChaosHistoryChecker {
     private void checkDeadLetter(DeadLetter deadLetter) {
         Block block = table.block(deadLetter.id);
         int i = MessageHistoryTable.index(deadLetter.id);
-        int times = block.times(deadLetter.group, i);
+        int times = block.deliveryCount(deadLetter.group, i);
         if (block.isSent(i)
                 && block.kind(i) != ChaosMessageKind.STUCK
                 && !trims.mayBeTrimmed(block, i)
@@ -428,14 +431,15 @@ public final class ChaosHistoryChecker {
         int[] startMillis = {Integer.MAX_VALUE};
         IntStream.Builder missedSendMillis = IntStream.builder();
         table.forEach((first, block) -> {
-            for (int i = 0; i < MessageHistoryTable.BLOCK; i++) {
-                if (block.times(group, i) > 0) {
-                    startMillis[0] = Math.min(startMillis[0], block.seenBy(group.ordinal()).firstDeliveryTimes[i]);
+            for (int i = 0; i < MessageHistoryTable.BLOCK_SIZE; i++) {
+                if (block.deliveryCount(group, i) > 0) {
+                    startMillis[0] =
+                            Math.min(startMillis[0], block.deliveriesOf(group.ordinal()).firstDeliveryTimes[i]);
                 } else if (block.isSent(i)
                         && block.mustBeDelivered(i)
                         && !block.isUncommitted(i)
-                        && group.mustGet(block.kind(i))
-                        && block.copies[i] == 0
+                        && group.mustReceive(block.kind(i))
+                        && block.copyCounts[i] == 0
                         && trims.mayBeTrimmed(block, i)) {
                     missedSendMillis.add(block.startTimes[i]);
                 }
@@ -455,7 +459,7 @@ public final class ChaosHistoryChecker {
     }
 
     public synchronized boolean wasDelivered(ChaosConsumerGroup group, long id) {
-        return table.block(id).times(group, MessageHistoryTable.index(id)) > 0;
+        return table.block(id).deliveryCount(group, MessageHistoryTable.index(id)) > 0;
     }
 
     /**
@@ -465,12 +469,14 @@ public final class ChaosHistoryChecker {
     public synchronized long outstandingCount(Set<ChaosConsumerGroup> groups) {
         long[] count = new long[1];
         table.forEach((first, block) -> {
-            for (int i = 0; i < MessageHistoryTable.BLOCK; i++) {
+            for (int i = 0; i < MessageHistoryTable.BLOCK_SIZE; i++) {
                 if (!block.isSent(i) || !block.mustBeDelivered(i) || trims.mayBeTrimmed(block, i)) {
                     continue;
                 }
                 for (ChaosConsumerGroup group : groups) {
-                    if (!group.isReadInTheEnd() && group.mustGet(block.kind(i)) && block.times(group, i) == 0) {
+                    if (!group.isReadInTheEnd()
+                            && group.mustReceive(block.kind(i))
+                            && block.deliveryCount(group, i) == 0) {
                         count[0]++;
                     }
                 }
@@ -480,10 +486,10 @@ public final class ChaosHistoryChecker {
     }
 
     /** Returns the number of messages that must end up in the dead-letter queue. */
-    public synchronized long failing() {
+    public synchronized long expectedDeadLetters() {
         long[] count = new long[1];
         table.forEach((first, block) -> {
-            for (int i = 0; i < MessageHistoryTable.BLOCK; i++) {
+            for (int i = 0; i < MessageHistoryTable.BLOCK_SIZE; i++) {
                 if (block.isSent(i) && block.kind(i) == ChaosMessageKind.FAILING && block.mustBeDelivered(i)) {
                     count[0]++;
                 }

@@ -22,13 +22,13 @@ public final class FailureTraceExtractor {
      *
      * @param baseNanos the start of the run, to which printed times are relative
      */
-    public static Map<Long, List<String>> of(Collection<Long> ids, List<Path> files, long baseNanos) {
+    public static Map<Long, List<String>> extract(Collection<Long> ids, List<Path> files, long baseNanos) {
         Map<Long, List<String>> found = new TreeMap<>();
         Set<Long> wanted = Set.copyOf(ids);
         for (Path file : files) {
             try (HistoryEventReader facts = new HistoryEventReader(file)) {
                 facts.readNew(event -> {
-                    if (wanted.contains(event.id()) && isOfMessage(event.kind())) {
+                    if (wanted.contains(event.id()) && isMessageEvent(event.kind())) {
                         List<String> lines = found.computeIfAbsent(event.id(), first -> new ArrayList<>());
                         if (lines.size() < EVENTS_MAX) {
                             lines.add(event.text(baseNanos));
@@ -42,7 +42,7 @@ public final class FailureTraceExtractor {
         return found;
     }
 
-    private static boolean isOfMessage(HistoryEvent.Kind kind) {
+    private static boolean isMessageEvent(HistoryEvent.Kind kind) {
         return switch (kind) {
             case BEGINS, POLLED, COMMITTED, RESUMED, BROKEN, NOTHING -> false;
             default -> true;

@@ -27,7 +27,7 @@ final class FifoExclusivityChecker {
      * a client after 12 s without contact. This value is lower, because the last contact may have been before the
      * suspension began.
      */
-    private static final long AWAY_NANOS = 10 * SECOND;
+    private static final long LONG_PAUSE_NANOS = 10 * SECOND;
 
     /**
      * The minimum time between two deliveries of a message, if the first delivery happened during an injected fault.
@@ -39,7 +39,7 @@ final class FifoExclusivityChecker {
     /** A failover shortens the leases of this period to 30 s, unless the client renews them (ADR 27). */
     private static final long UNCONFIRMED_NANOS = 90 * SECOND;
 
-    private static final Set<ChaosConsumerGroup> CANNOT_RENEW =
+    private static final Set<ChaosConsumerGroup> NON_RENEWING_GROUPS =
             Set.of(ChaosConsumerGroup.OFFICIAL_ORDERED, ChaosConsumerGroup.NODE_ORDERED);
 
     private record Span(long fromNanos, long toNanos) {}
@@ -49,19 +49,19 @@ final class FifoExclusivityChecker {
     private record MessageGroupKey(int group, long messageGroup) {}
 
     private static final class ProcessingSpan {
-        private final Delivery copy;
+        private final Delivery delivery;
         private final long fromNanos;
         private long toNanos = Long.MAX_VALUE;
 
-        private ProcessingSpan(Delivery copy, long fromNanos) {
-            this.copy = copy;
+        private ProcessingSpan(Delivery delivery, long fromNanos) {
+            this.delivery = delivery;
             this.fromNanos = fromNanos;
         }
     }
 
     private final List<ProcessingSpan> processingSpans = new ArrayList<>();
-    private final Map<Delivery, Deque<ProcessingSpan>> open = new HashMap<>();
-    private final Map<Long, Long> ends = new HashMap<>();
+    private final Map<Delivery, Deque<ProcessingSpan>> openSpans = new HashMap<>();
+    private final Map<Long, Long> exitNanosByClient = new HashMap<>();
     private final Map<Long, List<Span>> pausesByClient = new HashMap<>();
     private final List<Span> faults = new ArrayList<>();
     private final List<Long> electionNanos = new ArrayList<>();
@@ -71,7 +71,7 @@ final class FifoExclusivityChecker {
         Delivery copy = new Delivery(group, client, id);
         ProcessingSpan work = new ProcessingSpan(copy, nowNanos);
         processingSpans.add(work);
-        open.computeIfAbsent(copy, first -> new ArrayDeque<>()).add(work);
+        openSpans.computeIfAbsent(copy, first -> new ArrayDeque<>()).add(work);
     }
 
     /**
@@ -80,11 +80,11 @@ final class FifoExclusivityChecker {
      */
     void ends(int group, long client, long id, long nowNanos) {
         Delivery copy = new Delivery(group, client, id);
-        Deque<ProcessingSpan> begun = open.get(copy);
+        Deque<ProcessingSpan> begun = openSpans.get(copy);
         if (begun != null) {
             begun.removeLast().toNanos = nowNanos;
             if (begun.isEmpty()) {
-                open.remove(copy);
+                openSpans.remove(copy);
             }
         }
     }
@@ -94,7 +94,7 @@ final class FifoExclusivityChecker {
      * message.
      */
     void onClientExit(long client, long nowNanos) {
-        ends.put(client, nowNanos);
+        exitNanosByClient.put(client, nowNanos);
     }
 
     void onPaused(long client, long fromNanos, long toNanos) {
@@ -106,7 +106,7 @@ final class FifoExclusivityChecker {
         faults.add(new Span(fromNanos, toNanos));
     }
 
-    void leaderChanged(long earliestNanos) {
+    void onLeaderChanged(long earliestNanos) {
         electionNanos.add(earliestNanos);
     }
 
@@ -118,9 +118,9 @@ final class FifoExclusivityChecker {
     void check(MessageHistoryTable table, AnomalyCollector anomalies) {
         Map<MessageGroupKey, List<ProcessingSpan>> lines = new HashMap<>();
         for (ProcessingSpan work : processingSpans) {
-            if (work.fromNanos < closedNanos && table.isFifo(work.copy.id)) {
+            if (work.fromNanos < closedNanos && table.isFifo(work.delivery.id)) {
                 lines.computeIfAbsent(
-                                new MessageGroupKey(work.copy.group, table.messageGroup(work.copy.id)),
+                                new MessageGroupKey(work.delivery.group, table.messageGroup(work.delivery.id)),
                                 first -> new ArrayList<>())
                         .add(work);
             }
@@ -137,12 +137,12 @@ final class FifoExclusivityChecker {
                 if (!mayRedeliver(work, next.fromNanos)) {
                     anomalies.add(
                             GuaranteeViolation.AT_ONCE,
-                            table.text(next.copy.id) + " was delivered to "
-                                    + ChaosConsumerGroup.values()[next.copy.group].groupName()
-                                    + " in client " + next.copy.client + " while client " + work.copy.client
-                                    + " worked on " + table.text(work.copy.id) + ", for "
+                            table.text(next.delivery.id) + " was delivered to "
+                                    + ChaosConsumerGroup.values()[next.delivery.group].groupName()
+                                    + " in client " + next.delivery.client + " while client " + work.delivery.client
+                                    + " worked on " + table.text(work.delivery.id) + ", for "
                                     + (next.fromNanos - work.fromNanos) / 1_000_000 + " ms",
-                            next.copy.id,
+                            next.delivery.id,
                             next.fromNanos / 1_000_000);
                 }
             }
@@ -155,22 +155,22 @@ final class FifoExclusivityChecker {
      * {@code work}. If so, their processing times may overlap without violating FIFO order.
      */
     private boolean isSuperseded(ProcessingSpan work, ProcessingSpan next) {
-        return work.copy.id == next.copy.id && mayRedeliver(work, next.fromNanos);
+        return work.delivery.id == next.delivery.id && mayRedeliver(work, next.fromNanos);
     }
 
     private long endNanos(ProcessingSpan work) {
-        return Math.min(work.toNanos, ends.getOrDefault(work.copy.client, Long.MAX_VALUE));
+        return Math.min(work.toNanos, exitNanosByClient.getOrDefault(work.delivery.client, Long.MAX_VALUE));
     }
 
     /** Returns whether the broker was allowed to redeliver a message that a consumer was still processing. */
     private boolean mayRedeliver(ProcessingSpan work, long nowNanos) {
-        boolean gone = pausesByClient.getOrDefault(work.copy.client, List.of()).stream()
-                .anyMatch(span -> Math.min(span.toNanos, nowNanos) - span.fromNanos >= AWAY_NANOS
+        boolean gone = pausesByClient.getOrDefault(work.delivery.client, List.of()).stream()
+                .anyMatch(span -> Math.min(span.toNanos, nowNanos) - span.fromNanos >= LONG_PAUSE_NANOS
                         && span.toNanos > work.fromNanos
                         && span.fromNanos < nowNanos);
         boolean wasOnItsWay =
                 faults.stream().anyMatch(span -> span.fromNanos <= work.fromNanos && work.fromNanos <= span.toNanos);
-        boolean leaseShortened = CANNOT_RENEW.contains(ChaosConsumerGroup.values()[work.copy.group])
+        boolean leaseShortened = NON_RENEWING_GROUPS.contains(ChaosConsumerGroup.values()[work.delivery.group])
                 && electionNanos.stream()
                         .anyMatch(election -> election >= work.fromNanos
                                 && election - work.fromNanos <= UNCONFIRMED_NANOS

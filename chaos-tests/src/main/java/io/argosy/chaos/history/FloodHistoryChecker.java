@@ -23,18 +23,18 @@ public final class FloodHistoryChecker {
 
     public record Subscription(String group, String topic) {}
 
-    private record Stored(String topic, Position position) {}
+    private record StoredMessage(String topic, Position position) {}
 
     private static final class Progress {
-        final Set<Long> received = new HashSet<>();
+        final Set<Long> receivedIds = new HashSet<>();
         final Map<Integer, Long> highestOffsets = new HashMap<>();
     }
 
     private final Map<String, Long> reserves;
-    private final Map<Long, Stored> messages = new TreeMap<>();
+    private final Map<Long, StoredMessage> messages = new TreeMap<>();
     private final Map<String, Long> bodyBytes = new HashMap<>();
     private final Map<Subscription, Progress> subscriptions = new HashMap<>();
-    private final Set<String> reachedReserve = new HashSet<>();
+    private final Set<String> topicsAtReserveLimit = new HashSet<>();
     private final AnomalyCollector anomalies = new AnomalyCollector();
     private long redeliveries;
 
@@ -52,8 +52,8 @@ public final class FloodHistoryChecker {
     }
 
     /** Records that a send to a quiet topic was acknowledged. */
-    public synchronized void acknowledged(String topic, long id, int sizeBytes, Position position) {
-        messages.put(id, new Stored(topic, position));
+    public synchronized void onAcknowledged(String topic, long id, int sizeBytes, Position position) {
+        messages.put(id, new StoredMessage(topic, position));
         long bytes = bodyBytes.merge(topic, (long) sizeBytes, Long::sum);
         if (reserves.containsKey(topic) && bytes > (1 + RESERVE_TOLERANCE) * reserves.get(topic)) {
             report(GuaranteeViolation.OVER_RESERVE, topic + " has accepted " + bytes + " bytes", id);
@@ -61,10 +61,10 @@ public final class FloodHistoryChecker {
     }
 
     /** Records that the broker rejected a send for lack of space. Only a topic that has filled its reserve may see that. */
-    public synchronized void rejected(String topic, String reason) {
+    public synchronized void onRejected(String topic, String reason) {
         long bytes = bodyBytes.getOrDefault(topic, 0L);
         if (reserves.containsKey(topic) && bytes >= (1 - RESERVE_TOLERANCE) * reserves.get(topic)) {
-            reachedReserve.add(topic);
+            topicsAtReserveLimit.add(topic);
         } else {
             report(GuaranteeViolation.BLOCKED, "a send to " + topic + ": " + reason, -1);
         }
@@ -72,7 +72,7 @@ public final class FloodHistoryChecker {
 
     /** Returns whether a send to the topic was rejected because its reserve was full. */
     public synchronized boolean hasReachedReserve(String topic) {
-        return reachedReserve.contains(topic);
+        return topicsAtReserveLimit.contains(topic);
     }
 
     /**
@@ -90,7 +90,7 @@ public final class FloodHistoryChecker {
         }
         long id = parsed.getAsLong();
         String what = "message " + id + " to " + subscription.group;
-        Stored stored = messages.get(id);
+        StoredMessage stored = messages.get(id);
         if (stored == null || !stored.topic.equals(subscription.topic)) {
             report(GuaranteeViolation.PHANTOM, what, id);
             return;
@@ -99,7 +99,7 @@ public final class FloodHistoryChecker {
             report(GuaranteeViolation.MOVED, what + " has " + position.get() + " instead of " + stored.position, id);
         }
         Progress progress = progress(subscription);
-        if (!progress.received.add(id)) {
+        if (!progress.receivedIds.add(id)) {
             redeliveries++;
             return;
         }
@@ -114,8 +114,8 @@ public final class FloodHistoryChecker {
     }
 
     /** Returns the IDs of the acknowledged messages that the consumer group has not received. */
-    public synchronized List<Long> missing(Subscription subscription) {
-        Set<Long> received = progress(subscription).received;
+    public synchronized List<Long> missingIds(Subscription subscription) {
+        Set<Long> received = progress(subscription).receivedIds;
         return messages.entrySet().stream()
                 .filter(message -> message.getValue().topic.equals(subscription.topic))
                 .map(Map.Entry::getKey)
@@ -124,8 +124,8 @@ public final class FloodHistoryChecker {
     }
 
     /** Reports the messages that the consumer group has not received, although it had enough time. */
-    public synchronized void finished(Subscription subscription) {
-        missing(subscription)
+    public synchronized void onConsumerFinished(Subscription subscription) {
+        missingIds(subscription)
                 .forEach(id ->
                         report(GuaranteeViolation.UNDELIVERED, "message " + id + " to " + subscription.group, id));
     }

@@ -31,11 +31,11 @@ public enum GuaranteeViolation {
 
     private final String meaning;
 
-    GuaranteeViolation(String meaning) {
-        this.meaning = meaning;
+    GuaranteeViolation(String description) {
+        this.meaning = description;
     }
 
-    public String meaning() {
+    public String description() {
         return meaning;
     }
 }

@@ -5,7 +5,7 @@ import java.util.Locale;
 /**
  * An event that a client performed or observed. The factory methods show which fields each kind uses.
  *
- * @param which the ordinal of a {@link ChaosMessageKind} or a {@link ChaosConsumerGroup}
+ * @param groupOrKind the ordinal of a {@link ChaosMessageKind} or a {@link ChaosConsumerGroup}
  * @param queueKey the run-wide queue number, or a negative number if unknown
  * @param id the message ID
  * @param offset the queue offset; for {@link Kind#SENT}, the number of the message group or atomic send; for a
@@ -16,7 +16,7 @@ import java.util.Locale;
  */
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 public record HistoryEvent(
-        Kind kind, int which, int queueKey, long id, long offset, long startNanos, long endedNanos, long millis) {
+        Kind kind, int groupOrKind, int queueKey, long id, long offset, long startNanos, long endedNanos, long millis) {
 
     /** The type of an event. See the factory methods of {@link HistoryEvent}. */
     public enum Kind {
@@ -79,7 +79,7 @@ public record HistoryEvent(
     }
 
     /** Creates an event that records a send with an unknown outcome. The message may or may not be stored. */
-    public static HistoryEvent unknown(long id, long nowNanos) {
+    public static HistoryEvent sendUnknown(long id, long nowNanos) {
         return ofMessage(Kind.UNKNOWN, id, 0, nowNanos);
     }
 
@@ -131,10 +131,10 @@ public record HistoryEvent(
 
     /** Returns a copy of this event that is attributed to the given client process. */
     public HistoryEvent withClient(long client) {
-        return new HistoryEvent(kind, which, queueKey, id, client, startNanos, endedNanos, millis);
+        return new HistoryEvent(kind, groupOrKind, queueKey, id, client, startNanos, endedNanos, millis);
     }
 
-    private boolean isOfConsumer() {
+    private boolean isConsumerEvent() {
         return switch (kind) {
             case DELIVERED, ACKNOWLEDGING, ACKNOWLEDGED, FAILED -> true;
             default -> false;
@@ -170,7 +170,7 @@ public record HistoryEvent(
      * Creates an event that records a message found when the test reads all queues at the end. The events of each queue
      * must be reported in offset order.
      */
-    public static HistoryEvent found(int queueKey, long offset, long id) {
+    public static HistoryEvent foundInQueue(int queueKey, long offset, long id) {
         return new HistoryEvent(Kind.FOUND, 0, queueKey, id, offset, 0, 0, 0);
     }
 
@@ -188,9 +188,10 @@ public record HistoryEvent(
     String text(long baseNanos) {
         StringBuilder text = new StringBuilder(kind.name().toLowerCase(Locale.ROOT));
         if (kind == Kind.SENT) {
-            text.append(' ').append(ChaosMessageKind.values()[which].name().toLowerCase(Locale.ROOT));
-        } else if (isOfConsumer()) {
-            text.append(" by ").append(ChaosConsumerGroup.values()[which].groupName());
+            text.append(' ')
+                    .append(ChaosMessageKind.values()[groupOrKind].name().toLowerCase(Locale.ROOT));
+        } else if (isConsumerEvent()) {
+            text.append(" by ").append(ChaosConsumerGroup.values()[groupOrKind].groupName());
             if (offset >= 0) {
                 text.append(" in client ").append(offset);
             }

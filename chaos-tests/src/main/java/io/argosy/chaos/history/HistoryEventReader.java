@@ -18,8 +18,8 @@ public final class HistoryEventReader implements Closeable {
     private static final HistoryEvent.Kind[] KINDS = HistoryEvent.Kind.values();
 
     private final FileChannel file;
-    private Optional<MappedByteBuffer> part = Optional.empty();
-    private long partBegin;
+    private Optional<MappedByteBuffer> chunk = Optional.empty();
+    private long chunkStart;
     private int position;
 
     public HistoryEventReader(Path path) {
@@ -38,23 +38,23 @@ public final class HistoryEventReader implements Closeable {
     }
 
     private Optional<HistoryEvent> next() {
-        if (part.isPresent() && position == HistoryEventWriter.PART_BYTES) {
-            part = Optional.empty();
-            partBegin += HistoryEventWriter.PART_BYTES;
+        if (chunk.isPresent() && position == HistoryEventWriter.CHUNK_BYTES) {
+            chunk = Optional.empty();
+            chunkStart += HistoryEventWriter.CHUNK_BYTES;
             position = 0;
         }
-        if (part.isEmpty()) {
-            part = map();
+        if (chunk.isEmpty()) {
+            chunk = mapChunk();
         }
-        return part.flatMap(this::read);
+        return chunk.flatMap(this::read);
     }
 
-    private Optional<MappedByteBuffer> map() {
+    private Optional<MappedByteBuffer> mapChunk() {
         try {
-            if (file.size() < partBegin + HistoryEventWriter.PART_BYTES) {
+            if (file.size() < chunkStart + HistoryEventWriter.CHUNK_BYTES) {
                 return Optional.empty();
             }
-            MappedByteBuffer mapped = file.map(MapMode.READ_ONLY, partBegin, HistoryEventWriter.PART_BYTES);
+            MappedByteBuffer mapped = file.map(MapMode.READ_ONLY, chunkStart, HistoryEventWriter.CHUNK_BYTES);
             mapped.order(ByteOrder.nativeOrder());
             return Optional.of(mapped);
         } catch (IOException e) {
@@ -63,7 +63,7 @@ public final class HistoryEventReader implements Closeable {
     }
 
     private Optional<HistoryEvent> read(MappedByteBuffer from) {
-        long head = (long) HistoryEventWriter.WORDS.getAcquire(from, position);
+        long head = (long) HistoryEventWriter.LONG_VIEW.getAcquire(from, position);
         if (head == 0) {
             return Optional.empty();
         }
@@ -76,7 +76,7 @@ public final class HistoryEventReader implements Closeable {
                 from.getLong(position + 24),
                 from.getLong(position + 32),
                 from.getLong(position + 40));
-        position += HistoryEventWriter.FACT_BYTES;
+        position += HistoryEventWriter.EVENT_BYTES;
         return Optional.of(event);
     }
 

@@ -24,16 +24,16 @@ public final class HistoryEventWriter implements Closeable {
      * The size of an event: one 8-byte word for {@code kind}, {@code which} and {@code place}, and one for each other
      * field.
      */
-    static final int FACT_BYTES = 48;
+    static final int EVENT_BYTES = 48;
 
     /** The size of the chunks in which the file is extended and mapped. */
-    static final int PART_BYTES = FACT_BYTES << 16;
+    static final int CHUNK_BYTES = EVENT_BYTES << 16;
 
-    static final VarHandle WORDS = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
+    static final VarHandle LONG_VIEW = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
 
     private final FileChannel file;
-    private MappedByteBuffer part;
-    private long partBegin;
+    private MappedByteBuffer chunk;
+    private long chunkStart;
     private int position;
 
     /** Creates the file, which must not exist. */
@@ -41,49 +41,50 @@ public final class HistoryEventWriter implements Closeable {
         try {
             file = FileChannel.open(
                     path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
-            part = file.map(MapMode.READ_WRITE, 0, PART_BYTES);
+            chunk = file.map(MapMode.READ_WRITE, 0, CHUNK_BYTES);
         } catch (IOException e) {
             throw new UncheckedIOException("no file for the history", e);
         }
     }
 
     public synchronized void add(HistoryEvent event) {
-        if (position == PART_BYTES) {
-            nextPart();
+        if (position == CHUNK_BYTES) {
+            mapNextChunk();
         }
-        part.order(ByteOrder.nativeOrder());
-        part.putLong(position + 8, event.id());
-        part.putLong(position + 16, event.offset());
-        part.putLong(position + 24, event.startNanos());
-        part.putLong(position + 32, event.endedNanos());
-        part.putLong(position + 40, event.millis());
+        chunk.order(ByteOrder.nativeOrder());
+        chunk.putLong(position + 8, event.id());
+        chunk.putLong(position + 16, event.offset());
+        chunk.putLong(position + 24, event.startNanos());
+        chunk.putLong(position + 32, event.endedNanos());
+        chunk.putLong(position + 40, event.millis());
         // Write the event's first 8 bytes last, with release semantics. The reading process treats the event as
         // complete once those bytes are nonzero.
-        long head =
-                (long) event.kind().ordinal() << 56 | (long) event.which() << 48 | (event.queueKey() & 0xffff_ffffL);
-        WORDS.setRelease(part, position, head);
-        position += FACT_BYTES;
+        long head = (long) event.kind().ordinal() << 56
+                | (long) event.groupOrKind() << 48
+                | (event.queueKey() & 0xffff_ffffL);
+        LONG_VIEW.setRelease(chunk, position, head);
+        position += EVENT_BYTES;
     }
 
     /**
      * Describes the history file's format (record size, chunk size and event type codes) as JSON fields, so that test
      * clients in other languages can write the same format.
      */
-    public static String jsonMembers() {
+    public static String formatAsJsonFields() {
         return String.format(
                 Locale.ROOT,
                 "\"factBytes\": %d, \"partBytes\": %d, \"delivered\": %d, \"acknowledging\": %d, \"failed\": %d",
-                FACT_BYTES,
-                PART_BYTES,
+                EVENT_BYTES,
+                CHUNK_BYTES,
                 HistoryEvent.Kind.DELIVERED.ordinal(),
                 HistoryEvent.Kind.ACKNOWLEDGING.ordinal(),
                 HistoryEvent.Kind.FAILED.ordinal());
     }
 
-    private void nextPart() {
-        partBegin += PART_BYTES;
+    private void mapNextChunk() {
+        chunkStart += CHUNK_BYTES;
         try {
-            part = file.map(MapMode.READ_WRITE, partBegin, PART_BYTES);
+            chunk = file.map(MapMode.READ_WRITE, chunkStart, CHUNK_BYTES);
         } catch (IOException e) {
             throw new UncheckedIOException("the history cannot grow", e);
         }

@@ -11,18 +11,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * A compact table of everything recorded about each message. A message takes 32 bytes, plus 21 bytes for each consumer
  * group. The table is allocated in blocks, so that it grows without copying. Times are stored as 32-bit milliseconds,
- * where {@link #BEGIN_MILLIS} is the start of the test and 0 means unset.
+ * where {@link #START_MILLIS} is the start of the test and 0 means unset.
  */
 @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
 final class MessageHistoryTable {
 
-    static final int BLOCK = 4096;
+    static final int BLOCK_SIZE = 4096;
 
     /**
      * The timestamp that stands for the start of the test. It is well above 0 so that slightly earlier times, which
      * other processes can report, stay positive.
      */
-    static final int BEGIN_MILLIS = 1_000_000;
+    static final int START_MILLIS = 1_000_000;
 
     private static final RecordedSendOutcome[] OUTCOMES = RecordedSendOutcome.values();
     private static final ChaosMessageKind[] KINDS = ChaosMessageKind.values();
@@ -31,7 +31,7 @@ final class MessageHistoryTable {
      * The exclusive upper bound of the per-producer sequence number, which is the low 32 bits of a message ID. An ID
      * beyond this bound cannot belong to a sent message.
      */
-    private static final int NUMBER_MAX = 1 << 28;
+    private static final int SEQUENCE_MAX = 1 << 28;
 
     private static final int PRODUCERS_MAX = 1 << 16;
 
@@ -41,22 +41,22 @@ final class MessageHistoryTable {
      */
     static final class Block {
         /** For each message, its {@link ChaosMessageKind} ordinal plus 1, or 0 if the message was never sent. */
-        final byte[] kinds = new byte[BLOCK];
+        final byte[] kinds = new byte[BLOCK_SIZE];
 
-        final byte[] outcomes = new byte[BLOCK];
-        final byte[] copies = new byte[BLOCK];
-        final byte[] deadLetters = new byte[BLOCK];
-        final int[] queueKeys = new int[BLOCK];
-        final int[] offsets = new int[BLOCK];
-        final int[] startTimes = new int[BLOCK];
-        final int[] endTimes = new int[BLOCK];
+        final byte[] outcomes = new byte[BLOCK_SIZE];
+        final byte[] copyCounts = new byte[BLOCK_SIZE];
+        final byte[] deadLetters = new byte[BLOCK_SIZE];
+        final int[] queueKeys = new int[BLOCK_SIZE];
+        final int[] offsets = new int[BLOCK_SIZE];
+        final int[] startTimes = new int[BLOCK_SIZE];
+        final int[] endTimes = new int[BLOCK_SIZE];
         /**
          * The earliest time at which each message may be delivered. For a delayed message, this is its wall-clock
          * delivery time. For a transactional message, it is the time when the commit started.
          */
-        final int[] due = new int[BLOCK];
+        final int[] dueTimes = new int[BLOCK_SIZE];
 
-        final int[] tags = new int[BLOCK];
+        final int[] tags = new int[BLOCK_SIZE];
         private final @Nullable GroupDeliveries[] deliveries =
                 new @Nullable GroupDeliveries[ChaosConsumerGroup.values().length];
 
@@ -79,15 +79,16 @@ final class MessageHistoryTable {
          */
         boolean mustBeDelivered(int index) {
             RecordedSendOutcome outcome = outcome(index);
-            return outcome == RecordedSendOutcome.STORED || (copies[index] > 0 && outcome != RecordedSendOutcome.NEVER);
+            return outcome == RecordedSendOutcome.STORED
+                    || (copyCounts[index] > 0 && outcome != RecordedSendOutcome.NEVER);
         }
 
         /** Returns whether the message belongs to a transaction that was never committed. */
         boolean isUncommitted(int index) {
-            return kind(index) == ChaosMessageKind.HALF && due[index] == 0;
+            return kind(index) == ChaosMessageKind.HALF && dueTimes[index] == 0;
         }
 
-        GroupDeliveries seenBy(int group) {
+        GroupDeliveries deliveriesOf(int group) {
             GroupDeliveries known = deliveries[group];
             if (known == null) {
                 known = new GroupDeliveries();
@@ -97,7 +98,7 @@ final class MessageHistoryTable {
         }
 
         /** Returns how many times the message was delivered to the consumer group. */
-        int times(ChaosConsumerGroup group, int index) {
+        int deliveryCount(ChaosConsumerGroup group, int index) {
             GroupDeliveries known = deliveries[group.ordinal()];
             return known == null ? 0 : known.deliveryCounts[index];
         }
@@ -108,31 +109,31 @@ final class MessageHistoryTable {
      * arrays with one element per message.
      */
     static final class GroupDeliveries {
-        final byte[] deliveryCounts = new byte[BLOCK];
+        final byte[] deliveryCounts = new byte[BLOCK_SIZE];
         /** For each message, the time of its first delivery on the monotonic clock. */
-        final int[] firstDeliveryTimes = new int[BLOCK];
+        final int[] firstDeliveryTimes = new int[BLOCK_SIZE];
         /** For each message, the time of its first delivery on the wall clock. */
-        final int[] gotDay = new int[BLOCK];
+        final int[] deliveryWallTimes = new int[BLOCK_SIZE];
         /** For each message, the start time of the latest receive request that returned it. */
-        final int[] receiveStartTimes = new int[BLOCK];
+        final int[] receiveStartTimes = new int[BLOCK_SIZE];
 
-        final int[] acknowledging = new int[BLOCK];
-        final int[] acknowledged = new int[BLOCK];
+        final int[] ackStartTimes = new int[BLOCK_SIZE];
+        final int[] ackTimes = new int[BLOCK_SIZE];
     }
 
-    private final Map<Integer, List<Block>> producers = new HashMap<>();
+    private final Map<Integer, List<Block>> blocksByProducer = new HashMap<>();
 
     static boolean isValidId(long id) {
-        return id >= 0 && id >>> 32 < PRODUCERS_MAX && (int) id >= 0 && (int) id < NUMBER_MAX;
+        return id >= 0 && id >>> 32 < PRODUCERS_MAX && (int) id >= 0 && (int) id < SEQUENCE_MAX;
     }
 
     static int index(long id) {
-        return (int) id % BLOCK;
+        return (int) id % BLOCK_SIZE;
     }
 
     Block block(long id) {
-        List<Block> blocks = producers.computeIfAbsent((int) (id >>> 32), first -> new ArrayList<>());
-        int number = (int) id / BLOCK;
+        List<Block> blocks = blocksByProducer.computeIfAbsent((int) (id >>> 32), first -> new ArrayList<>());
+        int number = (int) id / BLOCK_SIZE;
         while (blocks.size() <= number) {
             blocks.add(new Block());
         }
@@ -142,7 +143,7 @@ final class MessageHistoryTable {
     /** Returns when a message's send started, in milliseconds since the start of the run, or 0 if not yet known. */
     long startMillis(long id) {
         int startTimes = block(id).startTimes[index(id)];
-        return startTimes == 0 ? 0 : startTimes - BEGIN_MILLIS;
+        return startTimes == 0 ? 0 : startTimes - START_MILLIS;
     }
 
     /** Returns whether the message was sent with a message group. */
@@ -161,10 +162,10 @@ final class MessageHistoryTable {
      * message.
      */
     void forEach(BiConsumer<Long, Block> target) {
-        for (int producer : new TreeSet<>(producers.keySet())) {
-            List<Block> blocks = producers.getOrDefault(producer, List.of());
+        for (int producer : new TreeSet<>(blocksByProducer.keySet())) {
+            List<Block> blocks = blocksByProducer.getOrDefault(producer, List.of());
             for (int i = 0; i < blocks.size(); i++) {
-                target.accept((long) producer << 32 | (long) i * BLOCK, blocks.get(i));
+                target.accept((long) producer << 32 | (long) i * BLOCK_SIZE, blocks.get(i));
             }
         }
     }

@@ -21,16 +21,17 @@ final class OffsetCommitChecker {
 
     private final Map<GroupQueue, OffsetHistory> progress = new HashMap<>();
 
-    private OffsetHistory of(HistoryEvent event) {
-        return progress.computeIfAbsent(new GroupQueue(event.which(), event.queueKey()), first -> new OffsetHistory());
+    private OffsetHistory historyOf(HistoryEvent event) {
+        return progress.computeIfAbsent(
+                new GroupQueue(event.groupOrKind(), event.queueKey()), first -> new OffsetHistory());
     }
 
-    void committed(HistoryEvent event) {
-        of(event).commits.add(new TimedOffset(event.endedNanos(), event.offset()));
+    void onCommitted(HistoryEvent event) {
+        historyOf(event).commits.add(new TimedOffset(event.endedNanos(), event.offset()));
     }
 
-    void resumed(HistoryEvent event) {
-        of(event).resumes.add(new TimedOffset(event.startNanos(), event.offset()));
+    void onResumed(HistoryEvent event) {
+        historyOf(event).resumes.add(new TimedOffset(event.startNanos(), event.offset()));
     }
 
     /** @param millis converts a {@code nanoTime} value to milliseconds since the start of the run */

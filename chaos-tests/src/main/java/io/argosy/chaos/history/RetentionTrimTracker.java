@@ -16,9 +16,9 @@ final class RetentionTrimTracker {
      * An upper bound on the send time of the messages that retention has deleted. A message sent after this time must
      * still exist.
      */
-    private int newestMillis;
+    private int newestTrimmedMillis;
 
-    void begins(int place, long offset) {
+    void recordFirstOffset(int place, long offset) {
         if (offset > 0) {
             firstOffsets.put(place, offset);
         }
@@ -28,10 +28,10 @@ final class RetentionTrimTracker {
      * Records a message that the test found when it read all queues at the end. If it is the oldest message that
      * retention has left in its queue, it gives an upper bound on the send times of the deleted messages.
      */
-    void found(int place, long offset, Block block, int i) {
+    void onFoundInQueue(int place, long offset, Block block, int i) {
         if (firstOffsets.getOrDefault(place, -1L) == offset) {
             int there = block.endTimes[i] != 0 ? block.endTimes[i] : block.startTimes[i] + SEND_MILLIS_MAX;
-            newestMillis = Math.max(newestMillis, there);
+            newestTrimmedMillis = Math.max(newestTrimmedMillis, there);
         }
     }
 
@@ -46,7 +46,7 @@ final class RetentionTrimTracker {
             return false;
         }
         return block.queueKeys[i] == 0
-                ? block.startTimes[i] <= newestMillis
+                ? block.startTimes[i] <= newestTrimmedMillis
                 : block.offsets[i] < firstOffset(block.queueKeys[i] - 1);
     }
 }

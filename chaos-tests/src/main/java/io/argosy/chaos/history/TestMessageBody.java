@@ -10,12 +10,12 @@ import java.util.zip.CRC32C;
  */
 public final class TestMessageBody {
 
-    private static final int HEAD_BYTES = 12;
+    private static final int HEADER_BYTES = 12;
 
     private TestMessageBody() {}
 
     public static byte[] of(long id, int sizeBytes) {
-        ByteBuffer body = ByteBuffer.allocate(Math.max(HEAD_BYTES, sizeBytes));
+        ByteBuffer body = ByteBuffer.allocate(Math.max(HEADER_BYTES, sizeBytes));
         body.putLong(id).putInt(0);
         long filling = id;
         while (body.hasRemaining()) {
@@ -28,7 +28,7 @@ public final class TestMessageBody {
     /** Returns the ID stored in a body, or empty if the body is corrupt. */
     public static OptionalLong id(byte[] bytes) {
         ByteBuffer body = ByteBuffer.wrap(bytes);
-        return bytes.length >= HEAD_BYTES && body.getInt(8) == checksum(bytes)
+        return bytes.length >= HEADER_BYTES && body.getInt(8) == checksum(bytes)
                 ? OptionalLong.of(body.getLong(0))
                 : OptionalLong.empty();
     }
@@ -37,14 +37,14 @@ public final class TestMessageBody {
      * Returns whether the message's transaction commits (70 % do). The result depends only on the ID, so every producer
      * responds to a transaction status check the same way.
      */
-    public static boolean commits(long id) {
+    public static boolean shouldCommit(long id) {
         return Math.floorMod(id * 2654435761L, 10) < 7;
     }
 
     private static int checksum(byte[] body) {
         CRC32C crc = new CRC32C();
         crc.update(body, 0, 8);
-        crc.update(body, HEAD_BYTES, body.length - HEAD_BYTES);
+        crc.update(body, HEADER_BYTES, body.length - HEADER_BYTES);
         return (int) crc.getValue();
     }
 }

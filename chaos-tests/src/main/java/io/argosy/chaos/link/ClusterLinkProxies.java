@@ -23,22 +23,22 @@ public final class ClusterLinkProxies implements AutoCloseable {
      * A pseudo replica ID that means "any existing replica" as the source of a link. When a replica is added, all
      * existing replicas reach it through one shared proxy, which is registered under this ID.
      */
-    private static final int EARLIER = 0;
+    private static final int ANY_EXISTING_REPLICA = 0;
 
     private record DirectedLink(int from, int to) {}
 
-    private final Path list;
+    private final Path linksFile;
     private final IntUnaryOperator clientPort;
     private final Map<DirectedLink, FaultProxy> peers =
             new TreeMap<>(Comparator.comparingInt(DirectedLink::from).thenComparingInt(DirectedLink::to));
     private final Map<Integer, FaultProxy> clients = new TreeMap<>();
 
     /**
-     * @param list the file from which {@code cluster.sh} reads the proxy ports
+     * @param linksFile the file from which {@code cluster.sh} reads the proxy ports
      * @param clientPort maps a replica ID, starting at 1, to its client port; the peer port is one higher
      */
-    public ClusterLinkProxies(int replicas, Path list, IntUnaryOperator clientPort) {
-        this.list = list;
+    public ClusterLinkProxies(int replicas, Path linksFile, IntUnaryOperator clientPort) {
+        this.linksFile = linksFile;
         this.clientPort = clientPort;
         for (int to = 1; to <= replicas; to++) {
             clients.put(to, new FaultProxy(clientPort.applyAsInt(to)));
@@ -57,7 +57,7 @@ public final class ClusterLinkProxies implements AutoCloseable {
             peers.put(new DirectedLink(replica, other), new FaultProxy(clientPort.applyAsInt(other) + 1));
         }
         clients.put(replica, new FaultProxy(clientPort.applyAsInt(replica)));
-        peers.put(new DirectedLink(EARLIER, replica), new FaultProxy(clientPort.applyAsInt(replica) + 1));
+        peers.put(new DirectedLink(ANY_EXISTING_REPLICA, replica), new FaultProxy(clientPort.applyAsInt(replica) + 1));
         save();
     }
 
@@ -78,8 +78,8 @@ public final class ClusterLinkProxies implements AutoCloseable {
         clients.forEach((replica, link) -> lines.add("client " + replica + " " + link.port()));
         peers.forEach((pair, link) -> lines.add("peer " + pair.from + " " + pair.to + " " + link.port()));
         try {
-            Files.createDirectories(list.toAbsolutePath().getParent());
-            Files.write(list, lines);
+            Files.createDirectories(linksFile.toAbsolutePath().getParent());
+            Files.write(linksFile, lines);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -87,7 +87,7 @@ public final class ClusterLinkProxies implements AutoCloseable {
 
     private FaultProxy link(int from, int to) {
         return Optional.ofNullable(peers.get(new DirectedLink(from, to)))
-                .or(() -> Optional.ofNullable(peers.get(new DirectedLink(EARLIER, to))))
+                .or(() -> Optional.ofNullable(peers.get(new DirectedLink(ANY_EXISTING_REPLICA, to))))
                 .orElseThrow(() -> new IllegalArgumentException("no link from " + from + " to " + to));
     }
 
@@ -95,7 +95,7 @@ public final class ClusterLinkProxies implements AutoCloseable {
      * Returns the proxy directions that carry bytes from replica {@code from} to replica {@code to}. There are two,
      * because either replica can open a connection to the other.
      */
-    public List<FaultProxy.Direction> between(int from, int to) {
+    public List<FaultProxy.Direction> directionsBetween(int from, int to) {
         return List.of(link(from, to).upstream(), link(to, from).downstream());
     }
 
@@ -104,8 +104,8 @@ public final class ClusterLinkProxies implements AutoCloseable {
      * given replica.
      */
     public List<FaultProxy.Direction> toReplica(int replica) {
-        return others(replica)
-                .flatMap(other -> between(other, replica).stream())
+        return otherReplicas(replica)
+                .flatMap(other -> directionsBetween(other, replica).stream())
                 .toList();
     }
 
@@ -114,17 +114,17 @@ public final class ClusterLinkProxies implements AutoCloseable {
      * other replicas.
      */
     public List<FaultProxy.Direction> fromReplica(int replica) {
-        return others(replica)
-                .flatMap(other -> between(replica, other).stream())
+        return otherReplicas(replica)
+                .flatMap(other -> directionsBetween(replica, other).stream())
                 .toList();
     }
 
-    private Stream<Integer> others(int replica) {
+    private Stream<Integer> otherReplicas(int replica) {
         return clients.keySet().stream().filter(other -> other != replica);
     }
 
     /** Returns both directions of all links between clients and replicas. */
-    public List<FaultProxy.Direction> ofClients() {
+    public List<FaultProxy.Direction> clientDirections() {
         return clients.values().stream()
                 .flatMap(link -> Stream.of(link.upstream(), link.downstream()))
                 .toList();
@@ -135,7 +135,7 @@ public final class ClusterLinkProxies implements AutoCloseable {
      * rejected since the previous call.
      */
     public long rejectClients(int replica, boolean on) {
-        return Optional.ofNullable(clients.get(replica)).orElseThrow().reject(on);
+        return Optional.ofNullable(clients.get(replica)).orElseThrow().setRejecting(on);
     }
 
     /** Resets all client connections and returns their number. */

@@ -34,7 +34,7 @@ public final class FaultProxy implements AutoCloseable {
         /** The bandwidth limit, or 0 for no limit. */
         private long bytesPerSecond;
 
-        private boolean silent;
+        private boolean halfOpen;
         private long heldBytes;
 
         public synchronized void block() {
@@ -46,7 +46,7 @@ public final class FaultProxy implements AutoCloseable {
             blocked = false;
             delayNanos = 0;
             bytesPerSecond = 0;
-            silent = false;
+            halfOpen = false;
             heldBytes = 0;
             notifyAll();
         }
@@ -62,15 +62,15 @@ public final class FaultProxy implements AutoCloseable {
 
         /** Simulates half-open connections: when one end closes, the other end is not notified. */
         public synchronized void makeHalfOpen() {
-            silent = true;
+            halfOpen = true;
         }
 
-        private synchronized boolean isSilent() {
-            return silent;
+        private synchronized boolean isHalfOpen() {
+            return halfOpen;
         }
 
         private synchronized void awaitHealed() throws InterruptedException {
-            while (silent && !closed) {
+            while (halfOpen && !closed) {
                 heldBytes++;
                 wait();
             }
@@ -109,9 +109,9 @@ public final class FaultProxy implements AutoCloseable {
     private final InetSocketAddress target;
     private final Direction upstream = new Direction();
     private final Direction downstream = new Direction();
-    private final Set<Socket> open = ConcurrentHashMap.newKeySet();
-    private volatile boolean refusing;
-    private final AtomicLong rejected = new AtomicLong();
+    private final Set<Socket> openSockets = ConcurrentHashMap.newKeySet();
+    private volatile boolean rejecting;
+    private final AtomicLong rejectedConnections = new AtomicLong();
 
     /** Starts a proxy on a free loopback port that forwards to {@code targetPort} on loopback. */
     public FaultProxy(int targetPort) {
@@ -148,15 +148,15 @@ public final class FaultProxy implements AutoCloseable {
      * Sets whether the proxy rejects new connections by closing them immediately. Returns the number of connections
      * rejected since the previous call.
      */
-    public long reject(boolean on) {
-        refusing = on;
-        return rejected.getAndSet(0);
+    public long setRejecting(boolean on) {
+        rejecting = on;
+        return rejectedConnections.getAndSet(0);
     }
 
     /** Resets all connections and returns their number. */
     public int reset() {
         int count = 0;
-        for (Socket socket : open) {
+        for (Socket socket : openSockets) {
             count++;
             try {
                 // Close with a TCP RST instead of a FIN.
@@ -173,8 +173,8 @@ public final class FaultProxy implements AutoCloseable {
         while (!server.isClosed()) {
             try {
                 Socket near = server.accept();
-                if (refusing) {
-                    rejected.incrementAndGet();
+                if (rejecting) {
+                    rejectedConnections.incrementAndGet();
                     near.close();
                     continue;
                 }
@@ -187,8 +187,8 @@ public final class FaultProxy implements AutoCloseable {
                 }
                 near.setTcpNoDelay(true);
                 far.setTcpNoDelay(true);
-                open.add(near);
-                open.add(far);
+                openSockets.add(near);
+                openSockets.add(far);
                 start(() -> pump(near, far, upstream, downstream), "proxy there");
                 start(() -> pump(far, near, downstream, upstream), "proxy back");
             } catch (IOException ended) {
@@ -207,7 +207,7 @@ public final class FaultProxy implements AutoCloseable {
                 try {
                     out.write(buffer, 0, count);
                 } catch (IOException gone) {
-                    if (!opposite.isSilent()) {
+                    if (!opposite.isHalfOpen()) {
                         throw gone;
                     }
                     // The receiver has closed its socket. To simulate a half-open connection, drop the bytes without
@@ -226,7 +226,7 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     private void close(Socket socket) {
-        open.remove(socket);
+        openSockets.remove(socket);
         try {
             socket.close();
         } catch (IOException e) {

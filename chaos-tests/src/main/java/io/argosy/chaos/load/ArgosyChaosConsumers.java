@@ -30,9 +30,9 @@ import java.util.concurrent.locks.LockSupport;
 /** Runs the chaos consumers that use the Argosy Java client, one per consumer group. */
 final class ArgosyChaosConsumers implements AutoCloseable {
 
-    private static final Duration INVISIBLE = Duration.ofSeconds(15);
+    private static final Duration INVISIBLE_DURATION = Duration.ofSeconds(15);
     private static final long RETRY_MILLIS = 50;
-    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
     private static final long COMMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long SEEK_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -59,12 +59,12 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         for (ChaosConsumerGroup group : groups) {
             Random random = new Random(seed ^ group.groupName().hashCode());
             switch (group) {
-                case SIMPLE -> start(() -> receive(random));
-                case PUSHED -> push(group, 20, random);
-                case ORDERED -> push(group, 50, random);
-                case REFUSING -> push(group, 1, random);
+                case SIMPLE -> start(() -> runSimpleConsumer(random));
+                case PUSHED -> startPushConsumer(group, 20, random);
+                case ORDERED -> startPushConsumer(group, 50, random);
+                case REFUSING -> startPushConsumer(group, 1, random);
                 case SHARED -> start(this::startSubscriber);
-                case SEEKING -> start(() -> seek(random));
+                case SEEKING -> start(() -> runSeekingConsumer(random));
                 case PROCESSING -> start(() -> process(random));
                 case OFFICIAL, OFFICIAL_ORDERED, OFFICIAL_SIMPLE, NODE_ORDERED, NODE_SIMPLE, STUCK -> {}
             }
@@ -85,7 +85,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
      * Starts a push consumer whose listener deliberately fails at random, on average once in {@code failsOf}
      * deliveries.
      */
-    private void push(ChaosConsumerGroup group, int failsOf, Random random) {
+    private void startPushConsumer(ChaosConsumerGroup group, int failsOf, Random random) {
         pushConsumers.add(client.pushConsumer(group.groupName())
                 .subscribe(group.topic().topicName())
                 .concurrency(group == ChaosConsumerGroup.ORDERED ? 16 : 4)
@@ -97,7 +97,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                             return ConsumeResult.FAILURE;
                         }
                     }
-                    id.ifPresent(known -> recorder.done(group, known));
+                    id.ifPresent(known -> recorder.recordAckStart(group, known));
                     return ConsumeResult.SUCCESS;
                 })
                 .build());
@@ -107,7 +107,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
      * Calls {@code step} in a loop until the consumers are closed. Sleeps briefly after a client error, such as one
      * caused by a leader failover.
      */
-    private void repeat(Runnable step) {
+    private void repeatUntilClosed(Runnable step) {
         while (!closed) {
             try {
                 step.run();
@@ -124,9 +124,9 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                 .build();
     }
 
-    private void receive(Random random) {
+    private void runSimpleConsumer(Random random) {
         try (SimpleConsumer consumer = simpleConsumer(client, ChaosConsumerGroup.SIMPLE)) {
-            repeat(() -> receiveBatch(consumer, random));
+            repeatUntilClosed(() -> receiveBatch(consumer, random));
         }
     }
 
@@ -138,7 +138,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         long requestedNanos = System.nanoTime();
         List<ReceivedMessage> done = new ArrayList<>();
         List<Long> ids = new ArrayList<>();
-        for (ReceivedMessage message : consumer.receive(32, INVISIBLE)) {
+        for (ReceivedMessage message : consumer.receive(32, INVISIBLE_DURATION)) {
             OptionalLong id = recorder.recordDelivery(ChaosConsumerGroup.SIMPLE, message.body(), requestedNanos);
             if (id.isPresent() && random.nextInt(20) > 0) {
                 done.add(message);
@@ -157,7 +157,8 @@ final class ArgosyChaosConsumers implements AutoCloseable {
     private void process(Random random) {
         try (Producer producer = client.producer().build();
                 SimpleConsumer consumer = simpleConsumer(client, ChaosConsumerGroup.PROCESSING)) {
-            repeat(() -> consumer.receive(8, INVISIBLE).forEach(message -> process(producer, message, random)));
+            repeatUntilClosed(() ->
+                    consumer.receive(8, INVISIBLE_DURATION).forEach(message -> process(producer, message, random)));
         }
     }
 
@@ -167,11 +168,11 @@ final class ArgosyChaosConsumers implements AutoCloseable {
      */
     private static void process(Producer producer, ReceivedMessage message, Random random) {
         if (random.nextInt(500) == 0) {
-            LockSupport.parkNanos(INVISIBLE.toNanos());
+            LockSupport.parkNanos(INVISIBLE_DURATION.toNanos());
         }
         AtomicSend step = producer.atomicSend()
                 .acknowledge(ChaosConsumerGroup.PROCESSING.groupName(), message)
-                .add(Message.of(ChaosConsumerGroup.RESULTS, message.body()));
+                .add(Message.of(ChaosConsumerGroup.RESULTS_TOPIC, message.body()));
         try {
             var unused = step.send();
         } catch (ArgosyException.UnknownOutcome e) {
@@ -225,7 +226,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                     // use the start of that poll.
                     resuming.requestedNanos = polledNanos;
                     polledNanos = System.nanoTime();
-                    recordReceived(ChaosConsumerGroup.SHARED, consumer.poll(POLL));
+                    recordReceived(ChaosConsumerGroup.SHARED, consumer.poll(POLL_TIMEOUT));
                     if (System.nanoTime() - committedNanos > COMMIT_NANOS) {
                         committedNanos = System.nanoTime();
                         commit(consumer);
@@ -251,7 +252,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
      * Runs a pull consumer that reads all queues of the main test topic, and periodically seeks to a random recent
      * offset in one queue.
      */
-    private void seek(Random random) {
+    private void runSeekingConsumer(Random random) {
         try (PullConsumer consumer =
                 client.pullConsumer(ChaosConsumerGroup.SEEKING.groupName()).build()) {
             long soughtNanos = System.nanoTime();
@@ -259,7 +260,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                 try {
                     if (consumer.assigned().isEmpty()) {
                         for (QueueRef queue : client.queues(ChaosTopic.MAIN.topicName())) {
-                            moveTo(consumer, queue, consumer.endOffset(queue), true);
+                            assignOrSeek(consumer, queue, consumer.endOffset(queue), true);
                         }
                     }
                     if (System.nanoTime() - soughtNanos > SEEK_NANOS) {
@@ -268,9 +269,9 @@ final class ArgosyChaosConsumers implements AutoCloseable {
                                 .get(random.nextInt(consumer.assigned().size()));
                         long begin = consumer.beginningOffset(queue);
                         long end = consumer.endOffset(queue);
-                        moveTo(consumer, queue, Math.max(begin, end - random.nextInt(1_000)), false);
+                        assignOrSeek(consumer, queue, Math.max(begin, end - random.nextInt(1_000)), false);
                     }
-                    recordReceived(ChaosConsumerGroup.SEEKING, consumer.poll(POLL));
+                    recordReceived(ChaosConsumerGroup.SEEKING, consumer.poll(POLL_TIMEOUT));
                 } catch (ArgosyException e) {
                     PollingWaiter.pause(RETRY_MILLIS);
                 }
@@ -278,7 +279,7 @@ final class ArgosyChaosConsumers implements AutoCloseable {
         }
     }
 
-    private void moveTo(PullConsumer consumer, QueueRef queue, long offset, boolean first) {
+    private void assignOrSeek(PullConsumer consumer, QueueRef queue, long offset, boolean first) {
         if (first) {
             consumer.assign(queue, offset);
         } else {

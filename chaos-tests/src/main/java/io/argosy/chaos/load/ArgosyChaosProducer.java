@@ -38,7 +38,7 @@ final class ArgosyChaosProducer implements ChaosProducer {
                 .transactionChecker(
                         message -> {
                             long id = TestMessageBody.id(message.body()).orElseThrow();
-                            if (!TestMessageBody.commits(id)) {
+                            if (!TestMessageBody.shouldCommit(id)) {
                                 return TransactionDecision.ROLLBACK;
                             }
                             committing.accept(id);
@@ -64,7 +64,7 @@ final class ArgosyChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<StoredLocation> toQueue(int queue, byte[] body) {
+    public CompletableFuture<StoredLocation> sendToQueue(int queue, byte[] body) {
         return send(
                 ChaosTopic.MAIN,
                 Message.builder(ChaosTopic.MAIN.topicName(), body)
@@ -73,7 +73,7 @@ final class ArgosyChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<StoredLocation> toGroup(String messageGroup, byte[] body) {
+    public CompletableFuture<StoredLocation> sendFifo(String messageGroup, byte[] body) {
         Message message = Message.builder(ChaosTopic.SEQUENCES.topicName(), body)
                 .messageGroup(messageGroup)
                 .build();
@@ -81,7 +81,7 @@ final class ArgosyChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<StoredLocation> toFail(byte[] body) {
+    public CompletableFuture<StoredLocation> sendFailing(byte[] body) {
         return send(ChaosTopic.FAILING, Message.of(ChaosTopic.FAILING.topicName(), body));
     }
 

@@ -42,7 +42,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
     private final int producer;
     private final HistoryEventWriter history;
     private final Random random;
-    private final List<ChaosMessageKind> mix;
+    private final List<ChaosMessageKind> kindMix;
     private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     /**
      * The FIFO message groups that have a send in flight. The generator sends nothing more to such a group until that
@@ -53,11 +53,11 @@ final class ChaosMessageGenerator implements AutoCloseable {
      * Counts the sends in flight, so that shutdown can wait for them. The initial count of 1 stands for the generator
      * itself.
      */
-    private final Phaser open = new Phaser(1);
+    private final Phaser inFlightSends = new Phaser(1);
 
     private final int messageGroups;
 
-    private int next;
+    private int nextSequence;
     private int sequences;
     private volatile boolean paused;
 
@@ -79,10 +79,10 @@ final class ChaosMessageGenerator implements AutoCloseable {
         this.producer = producer;
         this.history = history;
         this.random = random;
-        this.mix = mix(client.supportedKinds(), wanted);
+        this.kindMix = mix(client.supportedKinds(), wanted);
         this.messageGroups = messageGroups;
         var unused = scheduler.scheduleAtFixedRate(
-                this::sendOrEnd, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
+                this::sendOrHalt, 0, TimeUnit.SECONDS.toNanos(1) / rate, TimeUnit.NANOSECONDS);
     }
 
     /**
@@ -114,7 +114,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
         return mix;
     }
 
-    private void sendOrEnd() {
+    private void sendOrHalt() {
         try {
             if (!paused) {
                 send();
@@ -125,14 +125,14 @@ final class ChaosMessageGenerator implements AutoCloseable {
     }
 
     private void send() {
-        ChaosMessageKind kind = mix.get(random.nextInt(mix.size()));
+        ChaosMessageKind kind = kindMix.get(random.nextInt(kindMix.size()));
         int size = 20 + random.nextInt(random.nextInt(50) == 0 ? 100_000 : 1_000);
         switch (kind) {
             case ORDERED, PLAIN -> {
                 long id = startSend(kind, 0, 0);
                 trackStored(
                         id,
-                        client.toQueue(producer % ChaosTopic.MAIN.queues(), TestMessageBody.of(id, size)),
+                        client.sendToQueue(producer % ChaosTopic.MAIN.queues(), TestMessageBody.of(id, size)),
                         () -> {});
             }
             case SEQUENCE -> {
@@ -141,13 +141,13 @@ final class ChaosMessageGenerator implements AutoCloseable {
                     long id = startSend(kind, group, 0);
                     trackStored(
                             id,
-                            client.toGroup(producer + "-" + group, TestMessageBody.of(id, size)),
+                            client.sendFifo(producer + "-" + group, TestMessageBody.of(id, size)),
                             () -> busyGroups.remove(group));
                 }
             }
             case FAILING -> {
                 long id = startSend(kind, 0, 0);
-                trackStored(id, client.toFail(TestMessageBody.of(id, size)), () -> {});
+                trackStored(id, client.sendFailing(TestMessageBody.of(id, size)), () -> {});
             }
             case LATER -> sendDelayed(size);
             case HALF -> sendHalf(size);
@@ -157,17 +157,17 @@ final class ChaosMessageGenerator implements AutoCloseable {
     }
 
     private long startSend(ChaosMessageKind kind, long tag, long dueMillis) {
-        open.register();
-        long id = (long) producer << 32 | next++;
+        inFlightSends.register();
+        long id = (long) producer << 32 | nextSequence++;
         history.add(HistoryEvent.sent(id, kind, tag, System.nanoTime(), dueMillis));
         return id;
     }
 
     private void trackStored(long id, CompletableFuture<ChaosProducer.StoredLocation> send, Runnable done) {
-        trackOutcome(id, send, location -> stored(id, location), done);
+        trackOutcome(id, send, location -> recordStored(id, location), done);
     }
 
-    private void stored(long id, ChaosProducer.StoredLocation location) {
+    private void recordStored(long id, ChaosProducer.StoredLocation location) {
         long now = System.nanoTime();
         history.add(
                 location.queue() < 0
@@ -182,10 +182,12 @@ final class ChaosMessageGenerator implements AutoCloseable {
                 good.accept(result);
             } else {
                 history.add(
-                        client.isNotStored(failure) ? HistoryEvent.notStored(id, now) : HistoryEvent.unknown(id, now));
+                        client.isNotStored(failure)
+                                ? HistoryEvent.notStored(id, now)
+                                : HistoryEvent.sendUnknown(id, now));
             }
             done.run();
-            open.arriveAndDeregister();
+            inFlightSends.arriveAndDeregister();
         });
     }
 
@@ -207,7 +209,7 @@ final class ChaosMessageGenerator implements AutoCloseable {
     }
 
     private void recall(long id, ChaosProducer.DelayedMessage waiting) {
-        open.register();
+        inFlightSends.register();
         var unused = waiting.recall().whenComplete((recalled, failure) -> {
             long now = System.nanoTime();
             if (failure != null) {
@@ -215,18 +217,18 @@ final class ChaosMessageGenerator implements AutoCloseable {
             } else {
                 history.add(recalled ? HistoryEvent.notStored(id, now) : HistoryEvent.stored(id, now));
             }
-            open.arriveAndDeregister();
+            inFlightSends.arriveAndDeregister();
         });
     }
 
     private void sendHalf(int size) {
         long id = startSend(ChaosMessageKind.HALF, 0, 0);
-        trackOutcome(id, client.sendHalf(TestMessageBody.of(id, size)), half -> end(id, half), () -> {});
+        trackOutcome(id, client.sendHalf(TestMessageBody.of(id, size)), half -> endTransaction(id, half), () -> {});
     }
 
-    private void end(long id, ChaosProducer.OpenTransaction half) {
-        open.register();
-        boolean commits = TestMessageBody.commits(id);
+    private void endTransaction(long id, ChaosProducer.OpenTransaction half) {
+        inFlightSends.register();
+        boolean commits = TestMessageBody.shouldCommit(id);
         if (commits) {
             history.add(HistoryEvent.committing(id, System.nanoTime()));
         }
@@ -235,13 +237,13 @@ final class ChaosMessageGenerator implements AutoCloseable {
             // Ignore a failure of the commit or rollback request. The broker then asks a producer for the transaction's
             // status, and gets the same decision.
             history.add(commits ? HistoryEvent.stored(id, now) : HistoryEvent.notStored(id, now));
-            open.arriveAndDeregister();
+            inFlightSends.arriveAndDeregister();
         });
     }
 
     private void sendAtomically(int size) {
         int count = 2 + random.nextInt(ATOMIC_MESSAGES_MAX - 1);
-        int tag = next;
+        int tag = nextSequence;
         List<Long> ids = new ArrayList<>();
         List<byte[]> bodies = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -266,11 +268,11 @@ final class ChaosMessageGenerator implements AutoCloseable {
         if (!scheduler.awaitTermination(SETTLE_SECONDS, TimeUnit.SECONDS)) {
             throw new IllegalStateException("a send does not return");
         }
-        int phase = open.arrive();
+        int phase = inFlightSends.arrive();
         try {
-            open.awaitAdvanceInterruptibly(phase, SETTLE_SECONDS, TimeUnit.SECONDS);
+            inFlightSends.awaitAdvanceInterruptibly(phase, SETTLE_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
-            throw new IllegalStateException(open.getUnarrivedParties() + " sends have no outcome", e);
+            throw new IllegalStateException(inFlightSends.getUnarrivedParties() + " sends have no outcome", e);
         }
     }
 

@@ -35,11 +35,11 @@ interface ChaosProducer extends AutoCloseable {
 
     Set<ChaosMessageKind> supportedKinds();
 
-    CompletableFuture<StoredLocation> toQueue(int queue, byte[] body);
+    CompletableFuture<StoredLocation> sendToQueue(int queue, byte[] body);
 
-    CompletableFuture<StoredLocation> toGroup(String messageGroup, byte[] body);
+    CompletableFuture<StoredLocation> sendFifo(String messageGroup, byte[] body);
 
-    CompletableFuture<StoredLocation> toFail(byte[] body);
+    CompletableFuture<StoredLocation> sendFailing(byte[] body);
 
     CompletableFuture<DelayedMessage> sendDelayed(Instant due, byte[] body);
 

@@ -6,8 +6,8 @@ import org.apache.rocketmq.client.apis.ClientException;
 /** Retries the startup of a RocketMQ gRPC client, which fails if a response is slow, as on a busy machine. */
 public final class ClientStartupRetrier {
 
-    private static final int TRIES = 20;
-    private static final long REST_MILLIS = 500;
+    private static final int ATTEMPTS_MAX = 20;
+    private static final long BACKOFF_MILLIS = 500;
 
     public interface StartAction<T> {
         T run() throws ClientException;
@@ -20,10 +20,10 @@ public final class ClientStartupRetrier {
             try {
                 return start.run();
             } catch (ClientException | RuntimeException e) {
-                if (i == TRIES) {
+                if (i == ATTEMPTS_MAX) {
                     throw e;
                 }
-                PollingWaiter.pause(REST_MILLIS);
+                PollingWaiter.pause(BACKOFF_MILLIS);
             }
         }
     }

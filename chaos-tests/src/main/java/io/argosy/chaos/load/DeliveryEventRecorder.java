@@ -18,10 +18,10 @@ final class DeliveryEventRecorder {
      * redelivers a message that seems lost in transit. This tests that the broker does not mistake slow processing for
      * such a loss.
      */
-    private static final int LONG_MILLIS = 40_000;
+    private static final int SLOW_PROCESSING_MILLIS = 40_000;
 
-    /** On average, one of every {@code LONG_OF} FIFO messages is deliberately processed very slowly. */
-    private static final int LONG_OF = 100;
+    /** On average, one of every {@code SLOW_MESSAGE_ODDS} FIFO messages is deliberately processed very slowly. */
+    private static final int SLOW_MESSAGE_ODDS = 100;
 
     /**
      * The maximum number of messages that this process deliberately handles very slowly at the same time. The limit
@@ -33,7 +33,7 @@ final class DeliveryEventRecorder {
 
     private final HistoryEventWriter history;
     private final int client;
-    private final Semaphore longOnes;
+    private final Semaphore slowMessagePermits;
 
     /**
      * @param client the process number, unique within the run
@@ -42,7 +42,7 @@ final class DeliveryEventRecorder {
     DeliveryEventRecorder(HistoryEventWriter history, int client, boolean patient) {
         this.history = history;
         this.client = client;
-        this.longOnes = new Semaphore(patient ? SLOW_MESSAGES_MAX : 0);
+        this.slowMessagePermits = new Semaphore(patient ? SLOW_MESSAGES_MAX : 0);
     }
 
     /**
@@ -74,16 +74,16 @@ final class DeliveryEventRecorder {
      */
     private void simulateProcessing(boolean mayBeLong) {
         Random random = ThreadLocalRandom.current();
-        if (mayBeLong && random.nextInt(LONG_OF) == 0 && longOnes.tryAcquire()) {
-            PollingWaiter.pause(LONG_MILLIS);
-            longOnes.release();
+        if (mayBeLong && random.nextInt(SLOW_MESSAGE_ODDS) == 0 && slowMessagePermits.tryAcquire()) {
+            PollingWaiter.pause(SLOW_PROCESSING_MILLIS);
+            slowMessagePermits.release();
         } else {
             PollingWaiter.pause(random.nextInt(SHORT_MILLIS_MAX));
         }
     }
 
     /** Records that a consumer is about to acknowledge a message. */
-    void done(ChaosConsumerGroup group, long id) {
+    void recordAckStart(ChaosConsumerGroup group, long id) {
         history.add(HistoryEvent.acknowledging(group, id, System.nanoTime()).withClient(client));
     }
 

@@ -59,7 +59,7 @@ public final class LoadMain implements Callable<Integer> {
     private int messageGroups = 40;
 
     @Option(names = "--patient", description = "Process some FIFO messages very slowly")
-    private boolean patient;
+    private boolean slowConsumers;
 
     public static void main(String[] args) {
         System.exit(new CommandLine(new LoadMain()).execute(args));
@@ -82,7 +82,7 @@ public final class LoadMain implements Callable<Integer> {
      * Starts a background thread that halts this JVM after a timeout, because closing the clients can take a long time
      * if the cluster has already stopped.
      */
-    private static void haltSoon() {
+    private static void scheduleHalt() {
         Thread halting = new Thread(
                 () -> {
                     PollingWaiter.pause(CLOSE_MILLIS);
@@ -97,7 +97,7 @@ public final class LoadMain implements Callable<Integer> {
     @SuppressWarnings("try") // The consumers run in the background until they are closed.
     public Integer call() throws Exception {
         try (HistoryEventWriter log = new HistoryEventWriter(facts)) {
-            DeliveryEventRecorder recorder = new DeliveryEventRecorder(log, number, patient);
+            DeliveryEventRecorder recorder = new DeliveryEventRecorder(log, number, slowConsumers);
             LongConsumer committing = id -> log.add(HistoryEvent.committing(id, System.nanoTime()));
             Set<ChaosConsumerGroup> joined = EnumSet.copyOf(groups);
             if (useRocketMq) {
@@ -129,7 +129,7 @@ public final class LoadMain implements Callable<Integer> {
                     default -> throw new IllegalArgumentException("unknown command " + word);
                 }
             }
-            haltSoon();
+            scheduleHalt();
         }
         return 0;
     }

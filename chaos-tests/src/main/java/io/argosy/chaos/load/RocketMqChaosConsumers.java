@@ -24,14 +24,14 @@ import org.apache.rocketmq.client.apis.message.MessageView;
 /** Runs the chaos consumers that use the RocketMQ gRPC client. */
 final class RocketMqChaosConsumers implements AutoCloseable {
 
-    private static final Duration AWAIT = Duration.ofSeconds(2);
-    private static final Duration INVISIBLE = Duration.ofSeconds(30);
+    private static final Duration AWAIT_DURATION = Duration.ofSeconds(2);
+    private static final Duration INVISIBLE_DURATION = Duration.ofSeconds(30);
 
     /**
      * How long after receiving a batch the consumer may still process its messages; after that it skips the rest. This
      * is well below the time after which the broker redelivers the messages to other consumers.
      */
-    private static final long FRESH_NANOS = Duration.ofSeconds(15).toNanos();
+    private static final long BATCH_AGE_NANOS_MAX = Duration.ofSeconds(15).toNanos();
 
     private static final int RECEIVERS = 16;
 
@@ -46,12 +46,12 @@ final class RocketMqChaosConsumers implements AutoCloseable {
         for (ChaosConsumerGroup group : groups) {
             if (group == ChaosConsumerGroup.OFFICIAL || group == ChaosConsumerGroup.OFFICIAL_ORDERED) {
                 MessageListener listener =
-                        view -> isDone(group, view, 50) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
+                        view -> tryProcess(group, view, 50) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
                 consumers.add(ClientStartupRetrier.retry(() ->
                         client.pushConsumer(group.groupName(), group.topic().topicName(), listener)));
             } else if (group == ChaosConsumerGroup.OFFICIAL_SIMPLE) {
                 SimpleConsumer consumer = ClientStartupRetrier.retry(() ->
-                        client.simpleConsumer(group.groupName(), group.topic().topicName(), AWAIT));
+                        client.simpleConsumer(group.groupName(), group.topic().topicName(), AWAIT_DURATION));
                 consumers.add(consumer);
                 for (int i = 0; i < RECEIVERS; i++) {
                     threads.execute(() -> receive(group, consumer));
@@ -65,7 +65,8 @@ final class RocketMqChaosConsumers implements AutoCloseable {
      *
      * @param work processes a message body and returns whether to acknowledge it
      */
-    static void push(String endpoints, ChaosConsumerGroup group, Predicate<byte[]> work) throws ClientException {
+    static void startPushConsumer(String endpoints, ChaosConsumerGroup group, Predicate<byte[]> work)
+            throws ClientException {
         MessageListener listener = view -> work.test(body(view)) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE;
         RocketMqClientFactory client = new RocketMqClientFactory(endpoints, true);
         var unused = ClientStartupRetrier.retry(
@@ -84,13 +85,13 @@ final class RocketMqChaosConsumers implements AutoCloseable {
      * @param failsOf how rarely the consumer fails on purpose: the first delivery fails for one of every
      *     {@code failsOf} messages
      */
-    private boolean isDone(ChaosConsumerGroup group, MessageView view, int failsOf) {
+    private boolean tryProcess(ChaosConsumerGroup group, MessageView view, int failsOf) {
         OptionalLong id = recorder.recordDelivery(group, body(view), 0);
         if (view.getDeliveryAttempt() == 1 && view.getMessageId().hashCode() % failsOf == 0) {
             id.ifPresent(known -> recorder.failed(group, known));
             return false;
         }
-        id.ifPresent(known -> recorder.done(group, known));
+        id.ifPresent(known -> recorder.recordAckStart(group, known));
         return true;
     }
 
@@ -112,14 +113,14 @@ final class RocketMqChaosConsumers implements AutoCloseable {
      */
     private void receiveBatch(ChaosConsumerGroup group, SimpleConsumer consumer) throws ClientException {
         Set<String> held = new HashSet<>();
-        List<MessageView> views = consumer.receive(16, INVISIBLE);
+        List<MessageView> views = consumer.receive(16, INVISIBLE_DURATION);
         long cameNanos = System.nanoTime();
         for (MessageView view : views) {
             String messageGroup = view.getMessageGroup().orElseThrow();
-            if (held.contains(messageGroup) || System.nanoTime() - cameNanos > FRESH_NANOS) {
+            if (held.contains(messageGroup) || System.nanoTime() - cameNanos > BATCH_AGE_NANOS_MAX) {
                 continue;
             }
-            if (!isDone(group, view, 300)) {
+            if (!tryProcess(group, view, 300)) {
                 held.add(messageGroup);
                 continue;
             }

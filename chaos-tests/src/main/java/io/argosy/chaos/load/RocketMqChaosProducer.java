@@ -38,7 +38,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
      * The threads that run transactions and recalls (cancellations of delayed messages), because the RocketMQ client
      * offers only blocking methods for these.
      */
-    private final ExecutorService blocking = Executors.newFixedThreadPool(THREADS);
+    private final ExecutorService blockingExecutor = Executors.newFixedThreadPool(THREADS);
 
     /**
      * @param committing called with the message ID just before the producer answers "commit" to the broker's status
@@ -47,7 +47,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
     RocketMqChaosProducer(RocketMqClientFactory client, LongConsumer committing) throws ClientException {
         TransactionChecker checker = view -> {
             long id = TestMessageBody.id(RocketMqChaosConsumers.body(view)).orElseThrow();
-            if (!TestMessageBody.commits(id)) {
+            if (!TestMessageBody.shouldCommit(id)) {
                 return TransactionResolution.ROLLBACK;
             }
             committing.accept(id);
@@ -66,17 +66,17 @@ final class RocketMqChaosProducer implements ChaosProducer {
     }
 
     @Override
-    public CompletableFuture<StoredLocation> toQueue(int queue, byte[] body) {
+    public CompletableFuture<StoredLocation> sendToQueue(int queue, byte[] body) {
         return send(RocketMqClientFactory.message(ChaosTopic.MAIN.topicName(), body));
     }
 
     @Override
-    public CompletableFuture<StoredLocation> toGroup(String messageGroup, byte[] body) {
+    public CompletableFuture<StoredLocation> sendFifo(String messageGroup, byte[] body) {
         return send(RocketMqClientFactory.message(ChaosTopic.SEQUENCES.topicName(), messageGroup, body));
     }
 
     @Override
-    public CompletableFuture<StoredLocation> toFail(byte[] body) {
+    public CompletableFuture<StoredLocation> sendFailing(byte[] body) {
         return send(RocketMqClientFactory.message(ChaosTopic.FAILING.topicName(), body));
     }
 
@@ -89,7 +89,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
                         throw new CompletionException(e);
                     }
                 },
-                blocking);
+                blockingExecutor);
     }
 
     @Override
@@ -134,7 +134,7 @@ final class RocketMqChaosProducer implements ChaosProducer {
 
     @Override
     public void close() {
-        blocking.shutdownNow();
+        blockingExecutor.shutdownNow();
         try {
             producer.close();
         } catch (IOException e) {

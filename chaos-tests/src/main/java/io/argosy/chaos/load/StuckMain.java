@@ -33,9 +33,9 @@ public final class StuckMain implements Callable<Integer> {
         OFFICIAL
     }
 
-    private static final Duration INVISIBLE = Duration.ofSeconds(15);
-    private static final long DIES_MILLIS = 1_000;
-    private static final long HOLDS_MILLIS = 3_600_000;
+    private static final Duration INVISIBLE_DURATION = Duration.ofSeconds(15);
+    private static final long CRASH_DELAY_MILLIS = 1_000;
+    private static final long HANG_MILLIS = 3_600_000;
 
     @Option(names = "--endpoints", required = true)
     private String endpoints = "";
@@ -53,7 +53,7 @@ public final class StuckMain implements Callable<Integer> {
     private ConsumerType type = ConsumerType.PUSH;
 
     @Option(names = "--dies", description = "Exit on that message instead of hanging")
-    private boolean dies;
+    private boolean crashes;
 
     public static void main(String[] args) {
         Runtime.getRuntime().halt(new CommandLine(new StuckMain()).execute(args));
@@ -67,10 +67,11 @@ public final class StuckMain implements Callable<Integer> {
                 var unused = client().pushConsumer(STUCK.groupName())
                         .subscribe(STUCK.topic().topicName())
                         .listener(message ->
-                                isDone(recorder, message.body()) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE)
+                                tryProcess(recorder, message.body()) ? ConsumeResult.SUCCESS : ConsumeResult.FAILURE)
                         .build();
             }
-            case OFFICIAL -> RocketMqChaosConsumers.push(endpoints, STUCK, body -> isDone(recorder, body));
+            case OFFICIAL ->
+                RocketMqChaosConsumers.startPushConsumer(endpoints, STUCK, body -> tryProcess(recorder, body));
             case SIMPLE -> new Thread(() -> receive(recorder), "receive").start();
         }
         while (System.in.read() >= 0) {
@@ -87,8 +88,8 @@ public final class StuckMain implements Callable<Integer> {
         try (SimpleConsumer consumer = ArgosyChaosConsumers.simpleConsumer(client(), STUCK)) {
             while (true) {
                 try {
-                    for (ReceivedMessage message : consumer.receive(32, INVISIBLE)) {
-                        if (isDone(recorder, message.body())) {
+                    for (ReceivedMessage message : consumer.receive(32, INVISIBLE_DURATION)) {
+                        if (tryProcess(recorder, message.body())) {
                             consumer.ack(message);
                         }
                     }
@@ -100,13 +101,13 @@ public final class StuckMain implements Callable<Integer> {
         }
     }
 
-    private boolean isDone(DeliveryEventRecorder recorder, byte[] body) {
+    private boolean tryProcess(DeliveryEventRecorder recorder, byte[] body) {
         OptionalLong id = recorder.recordDelivery(STUCK, body, 0);
         if (id.isPresent() && id.getAsLong() == stuck) {
-            PollingWaiter.pause(dies ? DIES_MILLIS : HOLDS_MILLIS);
+            PollingWaiter.pause(crashes ? CRASH_DELAY_MILLIS : HANG_MILLIS);
             Runtime.getRuntime().halt(1);
         }
-        id.ifPresent(known -> recorder.done(STUCK, known));
+        id.ifPresent(known -> recorder.recordAckStart(STUCK, known));
         return id.isPresent();
     }
 }

@@ -14,7 +14,7 @@ import java.util.function.IntFunction;
 /** Sends the initial messages of a stress workload. */
 final class BacklogPreloader {
 
-    private static final byte[] SMALL = "x".repeat(100).getBytes(StandardCharsets.UTF_8);
+    private static final byte[] SMALL_BODY = "x".repeat(100).getBytes(StandardCharsets.UTF_8);
 
     private BacklogPreloader() {}
 
@@ -23,22 +23,22 @@ final class BacklogPreloader {
     }
 
     static byte[] smallBody() {
-        return SMALL.clone();
+        return SMALL_BODY.clone();
     }
 
     /** @throws IllegalStateException if any send fails, because the workload would then be smaller than intended */
     static void send(ProcessCluster cluster, int count, IntFunction<Message> messages) throws InterruptedException {
         // Allow enough sends in flight to fill batches, but few enough to fit in this process's heap.
-        all(cluster, count, 100_000, (producer, i) -> producer.sendAsync(messages.apply(i)));
+        runConcurrently(cluster, count, 100_000, (producer, i) -> producer.sendAsync(messages.apply(i)));
     }
 
     /** Sends {@code count} transactional messages without committing or rolling back any of them. */
     static void openTransactions(ProcessCluster cluster, int count, int atOnce, IntFunction<Message> messages)
             throws InterruptedException {
-        all(cluster, count, atOnce, (producer, i) -> producer.sendInTransactionAsync(messages.apply(i)));
+        runConcurrently(cluster, count, atOnce, (producer, i) -> producer.sendInTransactionAsync(messages.apply(i)));
     }
 
-    private static void all(
+    private static void runConcurrently(
             ProcessCluster cluster, int count, int atOnce, BiFunction<Producer, Integer, CompletableFuture<?>> send)
             throws InterruptedException {
         Semaphore room = new Semaphore(atOnce);

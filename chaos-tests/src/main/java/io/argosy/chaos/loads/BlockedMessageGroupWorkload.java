@@ -14,32 +14,32 @@ import java.util.List;
  */
 final class BlockedMessageGroupWorkload implements StressWorkload {
 
-    private static final int BUSY = 100_000;
-    private static final int OTHERS = 100;
-    private static final Duration HELD = Duration.ofMinutes(10);
+    private static final int BLOCKED_MESSAGES = 100_000;
+    private static final int OTHER_MESSAGES = 100;
+    private static final Duration INVISIBLE_DURATION = Duration.ofMinutes(10);
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     @Override
     public String run(ProcessCluster cluster) throws Exception {
         cluster.runCli("topic", "create", "orders", "--type", "fifo", "--queues", "1");
-        BacklogPreloader.send(cluster, BUSY, i -> message("busy"));
-        BacklogPreloader.send(cluster, OTHERS, i -> message("other-" + i));
+        BacklogPreloader.send(cluster, BLOCKED_MESSAGES, i -> message("busy"));
+        BacklogPreloader.send(cluster, OTHER_MESSAGES, i -> message("other-" + i));
         int others = 0;
         try (ArgosyClient client = BacklogPreloader.client(cluster);
                 SimpleConsumer consumer = client.simpleConsumer("shipping")
                         .subscribe("orders")
                         .awaitDuration(Duration.ofSeconds(5))
                         .build()) {
-            List<ReceivedMessage> first = consumer.receive(1, HELD);
+            List<ReceivedMessage> first = consumer.receive(1, INVISIBLE_DURATION);
             if (first.size() != 1) {
                 throw new IllegalStateException("the queue is not read");
             }
             long deadline = System.nanoTime() + TIMEOUT.toNanos();
-            while (others < OTHERS && System.nanoTime() - deadline < 0) {
-                others += consumer.receive(32, HELD).size();
+            while (others < OTHER_MESSAGES && System.nanoTime() - deadline < 0) {
+                others += consumer.receive(32, INVISIBLE_DURATION).size();
             }
         }
-        return others + " of " + OTHERS + " messages of other groups arrived";
+        return others + " of " + OTHER_MESSAGES + " messages of other groups arrived";
     }
 
     private static Message message(String group) {

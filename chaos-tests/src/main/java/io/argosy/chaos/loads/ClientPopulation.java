@@ -80,7 +80,7 @@ final class ClientPopulation implements AutoCloseable {
         return unsent.await(1, TimeUnit.MINUTES) ? size : size - unsent.getCount();
     }
 
-    long connected() {
+    long connectedCount() {
         return sessions.values().stream().filter(RawTelemetrySession::isOpen).count();
     }
 

@@ -84,7 +84,7 @@ public final class ConnectionLoads implements Callable<Integer> {
                 try (ClientPopulation population = new ClientPopulation(clients, timer)) {
                     population.connect(target(cluster), Duration.ofSeconds(seconds));
                 }
-                observe(new ReplicaProcessMonitor(cluster));
+                sampleReplicas(new ReplicaProcessMonitor(cluster));
                 for (int round = 1; round <= rounds; round++) {
                     System.out.println("round " + round);
                     runRound(cluster);
@@ -128,15 +128,19 @@ public final class ConnectionLoads implements Callable<Integer> {
             long startNanos = System.nanoTime();
             population.connect(target(cluster), Duration.ofSeconds(seconds));
             double took = secondsSince(startNanos);
-            report(took <= seconds + LATE_SECONDS_MAX, "%d clients connected in %.1f s", population.connected(), took);
+            report(
+                    took <= seconds + LATE_SECONDS_MAX,
+                    "%d clients connected in %.1f s",
+                    population.connectedCount(),
+                    took);
             if (kills) {
                 killLeader(cluster, leader, population);
             }
-            observe(replicas);
-            long held = population.connected();
+            sampleReplicas(replicas);
+            long held = population.connectedCount();
             report(held == clients, "%d connections held", held);
         }
-        observe(replicas);
+        sampleReplicas(replicas);
 
         // A split vote raises the term without electing a leader, so the term cannot count the leaders after a kill.
         long leaders = ReplicaProcessMonitor.leadersSeen(cluster, follower) - leadersBefore;
@@ -159,7 +163,7 @@ public final class ConnectionLoads implements Callable<Integer> {
                 pauses,
                 replicas.heapMib(),
                 replicas.residentMib());
-        long namesrvKib = ReplicaProcessMonitor.resident(namesrvPid).orElse(0);
+        long namesrvKib = ReplicaProcessMonitor.peakRssKib(namesrvPid).orElse(0);
         report(
                 namesrvKib > 0,
                 "name server: longest pause %d ms, peak resident %d MiB",
@@ -189,7 +193,7 @@ public final class ConnectionLoads implements Callable<Integer> {
         report(took <= RESEND_SECONDS_MAX, "%d clients sent within %.1f s of the kill", sent, took);
     }
 
-    private static void observe(ReplicaProcessMonitor replicas) throws IOException, InterruptedException {
+    private static void sampleReplicas(ReplicaProcessMonitor replicas) throws IOException, InterruptedException {
         replicas.sample();
         TimeUnit.SECONDS.sleep(HOLD_SECONDS);
         replicas.sample();

@@ -25,7 +25,7 @@ final class DeadLetterRedriveWorkload implements StressWorkload {
         BacklogPreloader.send(cluster, DEAD_LETTERS, i -> Message.of("work", BacklogPreloader.smallBody()));
 
         int deadLetters = receive(cluster, "failing", "work", DEAD_LETTERS, ConsumeResult.FAILURE);
-        ProcessCluster.ScriptResult sentBack = cluster.argosyResult("dlq", "redrive", "failing", "--timeout", "90s");
+        ProcessCluster.ScriptResult sentBack = cluster.cliResult("dlq", "redrive", "failing", "--timeout", "90s");
 
         int again = receive(cluster, "failing", "work", DEAD_LETTERS, ConsumeResult.SUCCESS);
 

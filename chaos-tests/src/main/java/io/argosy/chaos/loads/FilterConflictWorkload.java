@@ -23,10 +23,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class FilterConflictWorkload implements StressWorkload {
 
     private static final int MESSAGES = 800_000;
-    private static final int RARE = 10_000;
+    private static final int RARE_TAG_INTERVAL = 10_000;
     private static final int GROUPS = 8;
-    private static final Duration READ_FOR = Duration.ofSeconds(60);
-    private static final Duration INVISIBLE = Duration.ofMinutes(1);
+    private static final Duration READ_DURATION = Duration.ofSeconds(60);
+    private static final Duration INVISIBLE_DURATION = Duration.ofMinutes(1);
 
     @Override
     public String run(ProcessCluster cluster) throws Exception {
@@ -34,13 +34,13 @@ final class FilterConflictWorkload implements StressWorkload {
                 cluster,
                 MESSAGES,
                 i -> Message.builder("events", BacklogPreloader.smallBody())
-                        .tag(i % RARE == 0 ? "rare" : "common")
+                        .tag(i % RARE_TAG_INTERVAL == 0 ? "rare" : "common")
                         .build());
         AtomicInteger rare = new AtomicInteger();
         AtomicInteger all = new AtomicInteger();
         ExecutorService threads = Executors.newFixedThreadPool(2 * GROUPS);
         try (ArgosyClient client = BacklogPreloader.client(cluster)) {
-            long deadline = System.nanoTime() + READ_FOR.toNanos();
+            long deadline = System.nanoTime() + READ_DURATION.toNanos();
             List<Future<?>> reading = new ArrayList<>();
             for (int i = 0; i < GROUPS; i++) {
                 String group = "group-" + i;
@@ -53,7 +53,7 @@ final class FilterConflictWorkload implements StressWorkload {
         } finally {
             threads.shutdownNow();
         }
-        return rare + " of " + GROUPS * MESSAGES / RARE + " rare messages arrived, and " + all
+        return rare + " of " + GROUPS * MESSAGES / RARE_TAG_INTERVAL + " rare messages arrived, and " + all
                 + " to the slow consumers";
     }
 
@@ -65,7 +65,7 @@ final class FilterConflictWorkload implements StressWorkload {
                 .awaitDuration(Duration.ofSeconds(2))
                 .build()) {
             while (System.nanoTime() - deadline < 0) {
-                List<ReceivedMessage> messages = consumer.receive(32, INVISIBLE);
+                List<ReceivedMessage> messages = consumer.receive(32, INVISIBLE_DURATION);
                 got.addAndGet(messages.size());
                 if (!messages.isEmpty()) {
                     consumer.ack(messages);

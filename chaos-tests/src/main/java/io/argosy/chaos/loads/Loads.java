@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 public final class Loads implements Callable<Integer> {
 
     /** The JVM options that limit each broker to a third of its default heap. */
-    private static final String HEAP = "-Xms256m -Xmx256m";
+    private static final String HEAP_OPTIONS = "-Xms256m -Xmx256m";
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
@@ -50,7 +50,7 @@ public final class Loads implements Callable<Integer> {
         boolean good = true;
         boolean first = true;
         for (StressWorkloadType type : one == null ? List.of(StressWorkloadType.values()) : List.of(one)) {
-            try (ProcessCluster cluster = clusterOptions.cluster(Map.of("ARGOSY_JAVA_OPTS", HEAP))) {
+            try (ProcessCluster cluster = clusterOptions.cluster(Map.of("ARGOSY_JAVA_OPTS", HEAP_OPTIONS))) {
                 if (!first) {
                     cluster.wipe();
                 }
@@ -72,9 +72,9 @@ public final class Loads implements Callable<Integer> {
         long startNanos = System.nanoTime();
         boolean done = false;
         String outcome;
-        Future<String> load = thread.submit(() -> type.load().run(cluster));
+        Future<String> load = thread.submit(() -> type.createWorkload().run(cluster));
         try {
-            outcome = await(load, replicas, startNanos + TimeUnit.MINUTES.toNanos(minutes));
+            outcome = awaitResult(load, replicas, startNanos + TimeUnit.MINUTES.toNanos(minutes));
             done = load.isDone() && !load.isCancelled();
         } catch (ExecutionException e) {
             outcome = "failed: " + e.getCause();
@@ -90,7 +90,7 @@ public final class Loads implements Callable<Integer> {
     }
 
     /** Waits for the workload's result. Cancels the workload if the deadline passes or a replica exits. */
-    private static String await(Future<String> load, ReplicaProcessMonitor replicas, long deadlineNanos)
+    private static String awaitResult(Future<String> load, ReplicaProcessMonitor replicas, long deadlineNanos)
             throws ExecutionException, InterruptedException, IOException {
         while (true) {
             try {

@@ -25,10 +25,10 @@ final class ManySubscriptionsWorkload implements StressWorkload {
      * The number of subscriptions that each test client declares. The load is spread over several clients because the
      * broker rejects a client with too many subscriptions.
      */
-    private static final int PER_CLIENT = 4_000;
+    private static final int SUBSCRIPTIONS_PER_CLIENT = 4_000;
 
     private static final int REJECTED = 10_000;
-    private static final int SECONDS = 30;
+    private static final int RUN_SECONDS = 30;
 
     @Override
     public String run(ProcessCluster cluster) throws Exception {
@@ -38,15 +38,16 @@ final class ManySubscriptionsWorkload implements StressWorkload {
         try {
             RawTelemetrySession greedy = new RawTelemetrySession(address, "greedy", settings(0, REJECTED));
             clients.add(greedy);
-            Code rejection = greedy.answer().getStatus().getCode();
+            Code rejection = greedy.awaitResponse().getStatus().getCode();
             int known = 0;
-            for (int i = 1; i <= SUBSCRIPTIONS / PER_CLIENT; i++) {
-                RawTelemetrySession client = new RawTelemetrySession(address, "client-" + i, settings(i, PER_CLIENT));
+            for (int i = 1; i <= SUBSCRIPTIONS / SUBSCRIPTIONS_PER_CLIENT; i++) {
+                RawTelemetrySession client =
+                        new RawTelemetrySession(address, "client-" + i, settings(i, SUBSCRIPTIONS_PER_CLIENT));
                 clients.add(client);
-                known += client.answer().getStatus().getCode() == Code.OK ? PER_CLIENT : 0;
+                known += client.awaitResponse().getStatus().getCode() == Code.OK ? SUBSCRIPTIONS_PER_CLIENT : 0;
             }
             double before = ReplicaProcessMonitor.cpuSeconds(cluster, leader);
-            for (int second = 0; second < SECONDS; second++) {
+            for (int second = 0; second < RUN_SECONDS; second++) {
                 clients.forEach(RawTelemetrySession::heartbeat);
                 TimeUnit.SECONDS.sleep(1);
             }
@@ -57,7 +58,7 @@ final class ManySubscriptionsWorkload implements StressWorkload {
                     REJECTED,
                     rejection,
                     ReplicaProcessMonitor.cpuSeconds(cluster, leader) - before,
-                    SECONDS);
+                    RUN_SECONDS);
         } finally {
             clients.forEach(RawTelemetrySession::close);
         }

@@ -18,13 +18,13 @@ final class OrphanedTransactionsWorkload implements StressWorkload {
      * How long the transactions are left open. This covers several of the broker's attempts to ask a producer for their
      * status, which start after 6 s and repeat every 30 s.
      */
-    private static final long SECONDS = 75;
+    private static final long RUN_SECONDS = 75;
 
     @Override
     public String run(ProcessCluster cluster) throws Exception {
         byte[] body = new byte[BODY_BYTES];
         BacklogPreloader.openTransactions(cluster, TRANSACTIONS, CONCURRENCY, i -> Message.of("payments", body));
-        TimeUnit.SECONDS.sleep(SECONDS);
-        return TRANSACTIONS + " transactions open for " + SECONDS + " s";
+        TimeUnit.SECONDS.sleep(RUN_SECONDS);
+        return TRANSACTIONS + " transactions open for " + RUN_SECONDS + " s";
     }
 }

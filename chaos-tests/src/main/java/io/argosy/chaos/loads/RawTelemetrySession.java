@@ -31,7 +31,8 @@ final class RawTelemetrySession implements AutoCloseable {
     private static final Metadata.Key<String> CLIENT_ID =
             Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER);
 
-    private static final Executor RETRY = CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS, Runnable::run);
+    private static final Executor RETRY_EXECUTOR =
+            CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS, Runnable::run);
 
     private final ManagedChannel channel;
     private final MessagingServiceStub stub;
@@ -68,7 +69,7 @@ final class RawTelemetrySession implements AutoCloseable {
     }
 
     /** Waits for the broker's response to the client settings that this session sent when it connected. */
-    TelemetryCommand answer() throws Exception {
+    TelemetryCommand awaitResponse() throws Exception {
         return response.get(30, TimeUnit.SECONDS);
     }
 
@@ -92,7 +93,7 @@ final class RawTelemetrySession implements AutoCloseable {
             if (stored.get()) {
                 onStored.run();
             } else if (!channel.isShutdown()) {
-                RETRY.execute(() -> sendUntilStored(message, onStored));
+                RETRY_EXECUTOR.execute(() -> sendUntilStored(message, onStored));
             }
         };
         stub.withDeadlineAfter(3, TimeUnit.SECONDS)

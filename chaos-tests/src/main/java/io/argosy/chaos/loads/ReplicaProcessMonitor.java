@@ -17,14 +17,14 @@ import java.util.stream.LongStream;
 final class ReplicaProcessMonitor {
 
     private static final int MIB = 1 << 20;
-    private static final Pattern TERM = metric("argosy_raft_term");
-    private static final Pattern LEADERS = metric("argosy_raft_leader_changes_total");
-    private static final Pattern HEAP = metric("jvm_memory_used_bytes", "area=\"heap\"");
-    private static final Pattern CPU = metric("process_cpu_time_ns_total");
-    private static final Pattern RESIDENT = Pattern.compile("^VmHWM:\\s+(\\d+) kB$", Pattern.MULTILINE);
+    private static final Pattern TERM_METRIC = metric("argosy_raft_term");
+    private static final Pattern LEADER_CHANGES_METRIC = metric("argosy_raft_leader_changes_total");
+    private static final Pattern HEAP_METRIC = metric("jvm_memory_used_bytes", "area=\"heap\"");
+    private static final Pattern CPU_METRIC = metric("process_cpu_time_ns_total");
+    private static final Pattern PEAK_RSS_PATTERN = Pattern.compile("^VmHWM:\\s+(\\d+) kB$", Pattern.MULTILINE);
 
     private final ProcessCluster cluster;
-    private final List<Long> processes = new ArrayList<>();
+    private final List<Long> pids = new ArrayList<>();
     private final long[] heapBytes;
     private final long[] residentKib;
     private final TreeSet<Integer> exitedReplicas = new TreeSet<>();
@@ -37,7 +37,7 @@ final class ReplicaProcessMonitor {
         heapBytes = new long[cluster.nodes()];
         residentKib = new long[cluster.nodes()];
         for (int replica = 1; replica <= cluster.nodes(); replica++) {
-            processes.add(pid(cluster, "broker-" + replica));
+            pids.add(pid(cluster, "broker-" + replica));
         }
         sample();
         firstTerm = term;
@@ -49,7 +49,7 @@ final class ReplicaProcessMonitor {
     }
 
     static long leadersSeen(ProcessCluster cluster, int replica) {
-        return (long) sum(LEADERS, cluster.metrics(replica));
+        return (long) sum(LEADER_CHANGES_METRIC, cluster.metrics(replica));
     }
 
     static int leader(ProcessCluster cluster) {
@@ -61,29 +61,29 @@ final class ReplicaProcessMonitor {
     }
 
     static double cpuSeconds(ProcessCluster cluster, int replica) {
-        return sum(CPU, cluster.metrics(replica)) / 1e9;
+        return sum(CPU_METRIC, cluster.metrics(replica)) / 1e9;
     }
 
     /** Reads each replica's current memory use and Raft term, and returns whether all replicas are still running. */
     boolean sample() throws IOException {
-        for (int i = 0; i < processes.size(); i++) {
-            OptionalLong resident = resident(processes.get(i));
+        for (int i = 0; i < pids.size(); i++) {
+            OptionalLong resident = peakRssKib(pids.get(i));
             if (resident.isEmpty()) {
                 exitedReplicas.add(i + 1);
                 continue;
             }
             residentKib[i] = Math.max(residentKib[i], resident.getAsLong());
             String metrics = cluster.metrics(i + 1);
-            heapBytes[i] = Math.max(heapBytes[i], (long) sum(HEAP, metrics));
-            term = Math.max(term, (long) sum(TERM, metrics));
+            heapBytes[i] = Math.max(heapBytes[i], (long) sum(HEAP_METRIC, metrics));
+            term = Math.max(term, (long) sum(TERM_METRIC, metrics));
         }
         return exitedReplicas.isEmpty();
     }
 
     /** Returns the peak resident memory of a process in KiB, or empty if the process has exited. */
-    static OptionalLong resident(long pid) throws IOException {
+    static OptionalLong peakRssKib(long pid) throws IOException {
         Path status = Path.of("/proc/" + pid + "/status");
-        Matcher found = RESIDENT.matcher(Files.exists(status) ? Files.readString(status) : "");
+        Matcher found = PEAK_RSS_PATTERN.matcher(Files.exists(status) ? Files.readString(status) : "");
         return found.find() ? OptionalLong.of(Long.parseLong(found.group(1))) : OptionalLong.empty();
     }
 
@@ -114,14 +114,14 @@ final class ReplicaProcessMonitor {
     }
 
     String heapMib() {
-        return mib(heapBytes, MIB);
+        return formatMib(heapBytes, MIB);
     }
 
     String residentMib() {
-        return mib(residentKib, 1024);
+        return formatMib(residentKib, 1024);
     }
 
-    private static String mib(long[] values, int unit) {
+    private static String formatMib(long[] values, int unit) {
         return LongStream.of(values)
                 .mapToObj(value -> Long.toString(value / unit))
                 .collect(Collectors.joining(" "));

@@ -11,7 +11,7 @@ enum StressWorkloadType {
     subscriptions,
     held;
 
-    StressWorkload load() {
+    StressWorkload createWorkload() {
         return switch (this) {
             case redrive -> new DeadLetterRedriveWorkload();
             case orphans -> new OrphanedTransactionsWorkload();

@@ -16,7 +16,7 @@ final class TransactionChecksWorkload implements StressWorkload {
 
     private static final int TRANSACTIONS = 50_000;
     private static final int CONCURRENCY = 2_000;
-    private static final int SECONDS = 75;
+    private static final int RUN_SECONDS = 75;
 
     @Override
     public String run(ProcessCluster cluster) throws Exception {
@@ -29,11 +29,11 @@ final class TransactionChecksWorkload implements StressWorkload {
                 .build();
         try (RawTelemetrySession producer = new RawTelemetrySession(
                 cluster.replicaAddress(ReplicaProcessMonitor.follower(cluster)), "producer", settings)) {
-            for (int i = 0; i < SECONDS; i++) {
+            for (int i = 0; i < RUN_SECONDS; i++) {
                 producer.heartbeat();
                 TimeUnit.SECONDS.sleep(1);
             }
-            return "in " + SECONDS + " s the producer was asked " + producer.statusChecks() + " times about "
+            return "in " + RUN_SECONDS + " s the producer was asked " + producer.statusChecks() + " times about "
                     + TRANSACTIONS + " transactions";
         }
     }

@@ -16,13 +16,13 @@ final class UnackedMessagesWorkload implements StressWorkload {
 
     private static final int MESSAGES = 145_000;
     private static final int GROUPS = 6;
-    private static final Duration HELD = Duration.ofMinutes(30);
+    private static final Duration INVISIBLE_DURATION = Duration.ofMinutes(30);
 
     /**
      * The number of consecutive empty receive responses after which the test assumes that a consumer group has reached
      * the broker's limit on unacknowledged messages.
      */
-    private static final int EMPTY_MAX = 3;
+    private static final int EMPTY_RECEIVES_MAX = 3;
 
     @Override
     public String run(ProcessCluster cluster) throws Exception {
@@ -33,7 +33,7 @@ final class UnackedMessagesWorkload implements StressWorkload {
             List<Future<Integer>> taking = new ArrayList<>();
             for (int i = 0; i < GROUPS; i++) {
                 String group = "group-" + i;
-                taking.add(threads.submit(() -> take(client, group)));
+                taking.add(threads.submit(() -> receiveWithoutAck(client, group)));
             }
             for (Future<Integer> future : taking) {
                 held += future.get();
@@ -44,14 +44,14 @@ final class UnackedMessagesWorkload implements StressWorkload {
         return held + " of " + GROUPS * MESSAGES + " messages are held";
     }
 
-    private static int take(ArgosyClient client, String group) {
+    private static int receiveWithoutAck(ArgosyClient client, String group) {
         int held = 0;
         try (SimpleConsumer consumer = client.simpleConsumer(group)
                 .subscribe("jobs")
                 .awaitDuration(Duration.ofSeconds(3))
                 .build()) {
-            for (int empty = 0; empty < EMPTY_MAX && held < MESSAGES; ) {
-                int got = consumer.receive(1024, HELD).size();
+            for (int empty = 0; empty < EMPTY_RECEIVES_MAX && held < MESSAGES; ) {
+                int got = consumer.receive(1024, INVISIBLE_DURATION).size();
                 held += got;
                 empty = got == 0 ? empty + 1 : 0;
             }

@@ -32,11 +32,11 @@ final class RecordedMessage {
         private long startMillis = Long.MAX_VALUE;
         private long succeededMillis = Long.MAX_VALUE;
 
-        synchronized void began(long millis) {
+        synchronized void recordStart(long millis) {
             startMillis = Math.min(startMillis, millis);
         }
 
-        synchronized void succeeded(long millis) {
+        synchronized void recordSuccess(long millis) {
             succeededMillis = Math.min(succeededMillis, millis);
         }
 
@@ -44,7 +44,7 @@ final class RecordedMessage {
          * Returns whether this request had been sent by the given time. If so, a backup restored to that time may
          * contain the request's effect.
          */
-        synchronized boolean beganBy(long millis) {
+        synchronized boolean startedBy(long millis) {
             return startMillis <= millis;
         }
 
@@ -84,7 +84,7 @@ final class RecordedMessage {
      * Records that a client learned this message's queue offset, from a send response or a delivery. Only the earliest
      * such observation is kept.
      */
-    synchronized void sawOffset(long queueOffset, long millis) {
+    synchronized void recordOffset(long queueOffset, long millis) {
         if (millis < offsetKnownMillis) {
             offset = queueOffset;
             offsetKnownMillis = millis;

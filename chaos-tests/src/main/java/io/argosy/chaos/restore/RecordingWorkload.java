@@ -46,7 +46,7 @@ final class RecordingWorkload implements AutoCloseable {
     private static final int THREADS = 16;
     private static final int RECEIVERS = 2;
     private static final int PAUSE_MILLIS_MAX = 3_000;
-    private static final Duration INVISIBLE = Duration.ofSeconds(10);
+    private static final Duration INVISIBLE_DURATION = Duration.ofSeconds(10);
 
     /**
      * The maximum number of messages that the test deliberately leaves delayed or in an open transaction. The test
@@ -61,7 +61,7 @@ final class RecordingWorkload implements AutoCloseable {
     private final SplittableRandom random;
     private final Producer producer;
     private final SimpleConsumer consumer;
-    private int unresolved;
+    private int unresolvedCount;
 
     /** @param rate the number of messages to send per second, as long as the brokers respond */
     RecordingWorkload(String endpoints, int rate, SplittableRandom random) throws ClientException {
@@ -88,7 +88,7 @@ final class RecordingWorkload implements AutoCloseable {
     /** Returns whether a send that began after the given time has succeeded. */
     boolean hasSentAfter(long millis) {
         long now = System.currentTimeMillis();
-        return history().stream().anyMatch(message -> !message.send.beganBy(millis) && message.send.succeededBy(now));
+        return history().stream().anyMatch(message -> !message.send.startedBy(millis) && message.send.succeededBy(now));
     }
 
     static long idOf(Collection<String> keys) {
@@ -110,7 +110,7 @@ final class RecordingWorkload implements AutoCloseable {
         history.put(message.id, message);
         int pauseMillis = random.nextInt(PAUSE_MILLIS_MAX);
         boolean waits = kind != Kind.NORMAL && kind != Kind.DUE_SOON;
-        boolean staysUnresolved = waits && random.nextInt(10) == 0 && unresolved++ < UNRESOLVED_MAX;
+        boolean staysUnresolved = waits && random.nextInt(10) == 0 && unresolvedCount++ < UNRESOLVED_MAX;
         threads.execute(() -> {
             try {
                 record(message.send, () -> send(message, pauseMillis))
@@ -138,7 +138,7 @@ final class RecordingWorkload implements AutoCloseable {
         return switch (message.kind) {
             case NORMAL -> {
                 long offset = ((SendReceiptImpl) producer.send(builder.build())).getOffset();
-                message.sawOffset(offset, System.currentTimeMillis());
+                message.recordOffset(offset, System.currentTimeMillis());
                 yield () -> true;
             }
             case DUE_SOON ->
@@ -168,7 +168,7 @@ final class RecordingWorkload implements AutoCloseable {
     }
 
     private void receive() {
-        List<MessageView> received = record(new Request(), () -> consumer.receive(32, INVISIBLE))
+        List<MessageView> received = record(new Request(), () -> consumer.receive(32, INVISIBLE_DURATION))
                 .orElseGet(() -> {
                     PollingWaiter.pause(100);
                     return List.of();
@@ -178,14 +178,14 @@ final class RecordingWorkload implements AutoCloseable {
             if (message == null) {
                 continue; // Unknown message. The final check finds it in its queue and reports it as never sent.
             }
-            message.sawOffset(((MessageViewImpl) view).getOffset(), System.currentTimeMillis());
+            message.recordOffset(((MessageViewImpl) view).getOffset(), System.currentTimeMillis());
             // Leave every tenth message unacknowledged on its first delivery. The backup must then restore individual
             // unacknowledged messages, and not just one committed offset per queue.
             if (message.id % 10 != 0 || view.getDeliveryAttempt() > 1) {
-                message.ack.began(System.currentTimeMillis());
+                message.ack.recordStart(System.currentTimeMillis());
                 var unused = consumer.ackAsync(view).whenComplete((nothing, failure) -> {
                     if (failure == null) {
-                        message.ack.succeeded(System.currentTimeMillis());
+                        message.ack.recordSuccess(System.currentTimeMillis());
                     } else {
                         failedRequests.incrementAndGet();
                     }
@@ -199,10 +199,10 @@ final class RecordingWorkload implements AutoCloseable {
      * while the leader is down; the call's outcome is then unknown.
      */
     private <T> Optional<T> record(Request request, Callable<T> call) {
-        request.began(System.currentTimeMillis());
+        request.recordStart(System.currentTimeMillis());
         try {
             T response = call.call();
-            request.succeeded(System.currentTimeMillis());
+            request.recordSuccess(System.currentTimeMillis());
             return Optional.of(response);
         } catch (Exception e) {
             failedRequests.incrementAndGet();

@@ -39,9 +39,9 @@ final class RestoreChecker {
     /**
      * The result of checking one restore from a backup.
      *
-     * @param checked for each kind of expectation, the number of messages that were checked against it
+     * @param checkCounts for each kind of expectation, the number of messages that were checked against it
      */
-    record Result(List<Violation> violations, Map<Expectation, Long> checked) {}
+    record Result(List<Violation> violations, Map<Expectation, Long> checkCounts) {}
 
     private enum Location {
         ABSENT,
@@ -52,7 +52,7 @@ final class RestoreChecker {
     private final long timeMillis;
     private final RestoredState restored;
     private final List<Violation> violations = new ArrayList<>();
-    private final Map<Expectation, Long> checked = new EnumMap<>(Expectation.class);
+    private final Map<Expectation, Long> checkCounts = new EnumMap<>(Expectation.class);
 
     private RestoreChecker(long timeMillis, RestoredState restored) {
         this.timeMillis = timeMillis;
@@ -79,8 +79,8 @@ final class RestoreChecker {
             offsets.put(message.id(), message.offset());
             put(places, message.id(), Location.QUEUED);
         }
-        restored.pending().forEach(id -> put(places, id, Location.WAITING));
-        for (long id : restored.delivered()) {
+        restored.pendingIds().forEach(id -> put(places, id, Location.WAITING));
+        for (long id : restored.deliveredIds()) {
             if (!offsets.containsKey(id)) {
                 report(GuaranteeViolation.VANISHED, id, "was delivered, but is in no queue");
             }
@@ -96,7 +96,7 @@ final class RestoreChecker {
             }
         }
         places.keySet().forEach(id -> report(GuaranteeViolation.PHANTOM, id, "was never sent"));
-        return new Result(List.copyOf(violations), checked);
+        return new Result(List.copyOf(violations), checkCounts);
     }
 
     private void put(Map<Long, Location> places, long id, Location place) {
@@ -118,7 +118,8 @@ final class RestoreChecker {
                         case QUEUED -> Expectation.QUEUED;
                         case WAITING ->
                             message.kind == Kind.DUE_TOMORROW ? Expectation.DELAYED : Expectation.OPEN_TRANSACTION;
-                        case ABSENT -> message.send.beganBy(timeMillis) ? Expectation.CANCELED : Expectation.SENT_LATER;
+                        case ABSENT ->
+                            message.send.startedBy(timeMillis) ? Expectation.CANCELED : Expectation.SENT_LATER;
                     });
         }
     }
@@ -128,11 +129,11 @@ final class RestoreChecker {
         if (!message.send.succeededBy(timeMillis)) {
             allowed.add(Location.ABSENT);
         }
-        if (message.send.beganBy(timeMillis) && !message.resolution.succeededBy(timeMillis)) {
+        if (message.send.startedBy(timeMillis) && !message.resolution.succeededBy(timeMillis)) {
             allowed.add(
                     message.kind == Kind.NORMAL || message.kind == Kind.DUE_SOON ? Location.QUEUED : Location.WAITING);
         }
-        if (message.resolution.beganBy(timeMillis)) {
+        if (message.resolution.startedBy(timeMillis)) {
             allowed.add(message.kind == Kind.COMMITTED ? Location.QUEUED : Location.ABSENT);
         }
         // If a client had seen the message's queue offset by the restore point, the message must be in a queue. This
@@ -144,13 +145,13 @@ final class RestoreChecker {
     }
 
     private GuaranteeViolation violationOf(RecordedMessage message, Location place) {
-        if (!message.send.beganBy(timeMillis)) {
+        if (!message.send.startedBy(timeMillis)) {
             return GuaranteeViolation.PHANTOM;
         }
         if (place != Location.QUEUED) {
             return GuaranteeViolation.LOST;
         }
-        if (message.resolution.beganBy(timeMillis)) {
+        if (message.resolution.startedBy(timeMillis)) {
             return GuaranteeViolation.ABORTED;
         }
         return message.kind == Kind.DUE_TOMORROW ? GuaranteeViolation.EARLY : GuaranteeViolation.BEFORE_COMMIT;
@@ -164,13 +165,13 @@ final class RestoreChecker {
     }
 
     private void checkProgress(RecordedMessage message) {
-        boolean delivered = restored.delivered().contains(message.id);
+        boolean delivered = restored.deliveredIds().contains(message.id);
         if (message.ack.succeededBy(timeMillis)) {
             count(Expectation.CONSUMED);
             if (delivered) {
                 report(GuaranteeViolation.AFTER_ACK, message.id, "was acknowledged, but is delivered again");
             }
-        } else if (!message.ack.beganBy(timeMillis)) {
+        } else if (!message.ack.startedBy(timeMillis)) {
             count(Expectation.UNCONSUMED);
             if (!delivered) {
                 report(GuaranteeViolation.UNDELIVERED, message.id, "was not acknowledged, but is not delivered");
@@ -179,7 +180,7 @@ final class RestoreChecker {
     }
 
     private void count(Expectation fact) {
-        checked.merge(fact, 1L, Long::sum);
+        checkCounts.merge(fact, 1L, Long::sum);
     }
 
     private void report(GuaranteeViolation kind, long id, String detail) {

@@ -52,7 +52,7 @@ public final class RestoreRun implements Callable<Integer> {
     private final PrintStream out;
     private final long startMillis = System.currentTimeMillis();
     private final Map<GuaranteeViolation, Long> violations = new EnumMap<>(GuaranteeViolation.class);
-    private final Set<Expectation> untested = EnumSet.allOf(Expectation.class);
+    private final Set<Expectation> untestedExpectations = EnumSet.allOf(Expectation.class);
     private int kills;
 
     @Mixin
@@ -102,7 +102,7 @@ public final class RestoreRun implements Callable<Integer> {
                 restoring.put("ARGOSY_RESTORE_TO", Instant.ofEpochMilli(time).toString());
                 restore(cluster, cluster.withEnvironment(restoring));
                 check(load.history(), time, RestoredStateReader.read(cluster, awaitLeader(cluster)));
-                cluster.script("kill", "all");
+                cluster.runScript("kill", "all");
             }
             String key = directory.resolve("backup.key").toString();
             print(cluster.runCli("backup", "verify", "--from", url, "--key-file", key, "--read"));
@@ -115,7 +115,8 @@ public final class RestoreRun implements Callable<Integer> {
         cluster.start();
         cluster.runCli("topic", "create", RecordingWorkload.TOPIC, "--queues", "4");
         cluster.runCli("backup", "enable");
-        PollingWaiter.await("the backup is restorable", () -> backup(cluster).getState() == BackupInfo.State.ARCHIVING);
+        PollingWaiter.await(
+                "the backup is restorable", () -> backupInfo(cluster).getState() == BackupInfo.State.ARCHIVING);
         print("the backup is running");
     }
 
@@ -143,8 +144,8 @@ public final class RestoreRun implements Callable<Integer> {
             PollingWaiter.await("a send succeeds", () -> load.hasSentAfter(killedMillis));
         }
         long lastMillis = System.currentTimeMillis();
-        PollingWaiter.await("the backup catches up", () -> backup(cluster).getArchivedMillis() > lastMillis);
-        cluster.script("kill", "all");
+        PollingWaiter.await("the backup catches up", () -> backupInfo(cluster).getArchivedMillis() > lastMillis);
+        cluster.runScript("kill", "all");
         print("killed all replicas");
         return fractions.stream()
                 .map(fraction -> firstMillis + (long) (fraction * (lastMillis - firstMillis)))
@@ -155,7 +156,7 @@ public final class RestoreRun implements Callable<Integer> {
         IntStream.rangeClosed(1, cluster.nodes()).forEach(cluster::wipe);
         // Run the start script in the background. It waits for the client ports, and restored replicas open those only
         // after the "backup promote" command below.
-        CompletableFuture<String> started = CompletableFuture.supplyAsync(() -> restoring.script("restart", "all"));
+        CompletableFuture<String> started = CompletableFuture.supplyAsync(() -> restoring.runScript("restart", "all"));
         try {
             PollingWaiter.await("the replicas start", () -> started.isDone() || cluster.isAlive(1));
             String admin = "127.0.0.1:" + (cluster.replicaPort(1) + 2);
@@ -169,13 +170,13 @@ public final class RestoreRun implements Callable<Integer> {
     private void check(Collection<RecordedMessage> history, long timeMillis, RestoredState restored) {
         RestoreChecker.Result result = RestoreChecker.check(history, timeMillis, restored);
         print("restored to " + Instant.ofEpochMilli(timeMillis) + ": "
-                + result.violations().size() + " violations; checked " + result.checked());
+                + result.violations().size() + " violations; checked " + result.checkCounts());
         result.violations().stream()
                 .limit(EXAMPLES_MAX)
                 .forEach(violation ->
                         print(violation.kind() + ": message " + violation.id() + " " + violation.detail()));
         result.violations().forEach(violation -> violations.merge(violation.kind(), 1L, Long::sum));
-        untested.removeAll(result.checked().keySet());
+        untestedExpectations.removeAll(result.checkCounts().keySet());
     }
 
     private static int awaitLeader(ProcessCluster cluster) {
@@ -190,9 +191,9 @@ public final class RestoreRun implements Callable<Integer> {
         return leader[0];
     }
 
-    private static BackupInfo backup(ProcessCluster cluster) {
+    private static BackupInfo backupInfo(ProcessCluster cluster) {
         try (ReplicaAdminConnections admin = new ReplicaAdminConnections()) {
-            return admin.of(cluster, awaitLeader(cluster))
+            return admin.stubOf(cluster, awaitLeader(cluster))
                     .describeReplica(DescribeReplicaRequest.getDefaultInstance())
                     .getBackup();
         }
@@ -220,10 +221,10 @@ public final class RestoreRun implements Callable<Integer> {
                 stored,
                 load.failedRequests(),
                 violations.isEmpty() ? "none" : violations);
-        if (!untested.isEmpty()) {
-            out.println("no restore tested " + untested + "; use a higher --rate");
+        if (!untestedExpectations.isEmpty()) {
+            out.println("no restore tested " + untestedExpectations + "; use a higher --rate");
         }
-        boolean passed = violations.isEmpty() && untested.isEmpty();
+        boolean passed = violations.isEmpty() && untestedExpectations.isEmpty();
         out.println(passed ? "PASSED" : "FAILED");
         ObjectMapper mapper = new ObjectMapper();
         ObjectNode result = mapper.createObjectNode().put("scenario", "S16").put("seed", options.seed());

@@ -8,16 +8,16 @@ import java.util.Set;
  * The contents of a restored broker group, after the delayed messages that were due have entered their queues.
  *
  * @param queued the messages in the queues, with each queue in offset order
- * @param pending the IDs of the delayed messages that are not due, and of the open transactions
- * @param delivered the IDs of the messages that the consumer group received after the restore
+ * @param pendingIds the IDs of the delayed messages that are not due, and of the open transactions
+ * @param deliveredIds the IDs of the messages that the consumer group received after the restore
  */
-record RestoredState(List<QueuedMessage> queued, List<Long> pending, Set<Long> delivered) {
+record RestoredState(List<QueuedMessage> queued, List<Long> pendingIds, Set<Long> deliveredIds) {
 
     record QueuedMessage(long id, int queueId, long offset, ByteBuffer body) {}
 
     RestoredState {
         queued = List.copyOf(queued);
-        pending = List.copyOf(pending);
-        delivered = Set.copyOf(delivered);
+        pendingIds = List.copyOf(pendingIds);
+        deliveredIds = Set.copyOf(deliveredIds);
     }
 }

@@ -42,7 +42,7 @@ final class RestoredStateReader {
     static RestoredState read(ProcessCluster cluster, int leader) throws ClientException, IOException {
         List<Long> waiting = pendingIds(cluster, leader);
         try (ArgosyClient client = ProcessCluster.client(cluster.endpoints()).build()) {
-            return new RestoredState(queued(client), waiting, consumeRest(cluster, leader));
+            return new RestoredState(queuedMessages(client), waiting, consumeBacklog(cluster, leader));
         }
     }
 
@@ -54,14 +54,14 @@ final class RestoredStateReader {
             // checker later reports any that have not.
             boolean unused = PollingWaiter.waitUntil(TIMEOUT, () -> {
                 timers.clear();
-                timers.addAll(admin.of(cluster, leader)
+                timers.addAll(admin.stubOf(cluster, leader)
                         .listTimers(ListTimersRequest.getDefaultInstance())
                         .getTimersList());
                 return timers.stream().allMatch(timer -> timer.getDueMillis() > soonMillis);
             });
             List<Long> ids = new ArrayList<>();
             timers.forEach(timer -> ids.add(idOf(timer.getKeysList())));
-            admin.of(cluster, leader)
+            admin.stubOf(cluster, leader)
                     .listTransactions(ListTransactionsRequest.getDefaultInstance())
                     .getTransactionsList()
                     .forEach(transaction -> ids.add(idOf(transaction.getKeysList())));
@@ -69,7 +69,7 @@ final class RestoredStateReader {
         }
     }
 
-    private static List<QueuedMessage> queued(ArgosyClient client) {
+    private static List<QueuedMessage> queuedMessages(ArgosyClient client) {
         List<QueuedMessage> messages = new ArrayList<>();
         try (PullConsumer reader = client.pullConsumer("chaos-checker").build()) {
             for (QueueRef queue : client.queues(TOPIC)) {
@@ -97,7 +97,7 @@ final class RestoredStateReader {
      * Consumes messages until the test's consumer group has no lag, and returns their IDs. Gives up after a timeout;
      * the checker then reports the missing messages.
      */
-    private static Set<Long> consumeRest(ProcessCluster cluster, int leader) throws ClientException, IOException {
+    private static Set<Long> consumeBacklog(ProcessCluster cluster, int leader) throws ClientException, IOException {
         Set<Long> delivered = new HashSet<>();
         try (SimpleConsumer consumer = new RocketMqClientFactory(cluster.endpoints(), false)
                 .simpleConsumer(GROUP, TOPIC, Duration.ofSeconds(1))) {
@@ -117,7 +117,7 @@ final class RestoredStateReader {
     private static boolean hasNoLag(ProcessCluster cluster, int leader) {
         try (ReplicaAdminConnections admin = new ReplicaAdminConnections()) {
             return admin
-                    .of(cluster, leader)
+                    .stubOf(cluster, leader)
                     .listGroups(ListGroupsRequest.newBuilder().setFigures(true).build())
                     .getFiguresList()
                     .stream()

@@ -18,17 +18,17 @@ final class AckLatencyTimeline {
 
     private final List<SecondStats> seconds = new ArrayList<>();
 
-    synchronized void acknowledged(ClientLibrary library, long atMillis, long tookMillis) {
+    synchronized void recordAck(ClientLibrary library, long atMillis, long tookMillis) {
         int second = (int) Math.max(0, atMillis / 1000);
         while (seconds.size() <= second) {
             seconds.add(new SecondStats());
         }
         SecondStats in = seconds.get(second);
         in.counts[library.ordinal()]++;
-        in.latencies[library.ordinal()][step(tookMillis)]++;
+        in.latencies[library.ordinal()][bucketOf(tookMillis)]++;
     }
 
-    private static int step(long millis) {
+    private static int bucketOf(long millis) {
         return millis <= 1 ? 0 : Math.min(BUCKETS - 1, (int) Math.round(2 * Math.log((double) millis) / Math.log(2)));
     }
 

@@ -39,7 +39,7 @@ final class BrokerProcessFaults {
         context.cluster().pause(leader);
         try {
             context.sustainFault();
-            context.requireDeposed(leader);
+            context.requireLeaderChange(leader);
         } finally {
             context.cluster().resume(leader);
         }
@@ -83,8 +83,8 @@ final class BrokerProcessFaults {
     private BrokerProcessFaults() {}
 
     private static void stopAll(FaultInjectionContext context) {
-        context.cluster().script("kill", "all");
-        context.cluster().script("restart", "all");
+        context.cluster().runScript("kill", "all");
+        context.cluster().runScript("restart", "all");
     }
 
     private static void killAndRestart(FaultInjectionContext context, int replica) {

@@ -34,9 +34,9 @@ final class ChaosClientProcesses implements AutoCloseable {
      * The number that identifies the first client process. Lower numbers are reserved for producers that run inside the
      * test runner's own JVM.
      */
-    static final int FIRST = 1;
+    static final int FIRST_CLIENT_ID = 1;
 
-    private static final long END_SECONDS = 60;
+    private static final long EXIT_TIMEOUT_SECONDS = 60;
 
     /**
      * The configuration of the client processes.
@@ -46,7 +46,7 @@ final class ChaosClientProcesses implements AutoCloseable {
      * @param withRocketMq whether an additional process uses the RocketMQ gRPC client
      * @param node the Node.js client scripts, if a Node.js process consumes FIFO messages
      * @param messageGroups the number of message groups per producer
-     * @param patient whether consumers process some FIFO messages very slowly
+     * @param slowConsumers whether consumers process some FIFO messages very slowly
      */
     record WorkloadConfig(
             String endpoints,
@@ -58,7 +58,7 @@ final class ChaosClientProcesses implements AutoCloseable {
             boolean withRocketMq,
             Optional<NodeJsScriptRunner> node,
             int messageGroups,
-            boolean patient) {}
+            boolean slowConsumers) {}
 
     private static final class ClientProcess {
         private final IntFunction<Process> launcher;
@@ -82,7 +82,7 @@ final class ChaosClientProcesses implements AutoCloseable {
     private final WorkloadConfig work;
     private final HistoryFileTailer tailer;
     private final List<ClientProcess> clients = new ArrayList<>();
-    private int next = FIRST;
+    private int nextClientId = FIRST_CLIENT_ID;
 
     /** @param directory the directory for the clients' history and log files */
     ChaosClientProcesses(Path directory, WorkloadConfig work, HistoryFileTailer tailer) {
@@ -109,12 +109,12 @@ final class ChaosClientProcesses implements AutoCloseable {
     }
 
     private void add(IntFunction<Process> launcher) {
-        clients.add(new ClientProcess(launcher, newNumber()));
+        clients.add(new ClientProcess(launcher, newClientId()));
     }
 
     /** Allocates a number for a new producer or consumer process. */
-    int newNumber() {
-        return next++;
+    int newClientId() {
+        return nextClientId++;
     }
 
     /** Returns the path of a client's history or log file. */
@@ -141,7 +141,7 @@ final class ChaosClientProcesses implements AutoCloseable {
         if (library == ClientLibrary.OFFICIAL) {
             options.add("--official");
         }
-        if (work.patient) {
+        if (work.slowConsumers) {
             options.add("--patient");
         }
         return start(LoadMain.class, library, number, options);
@@ -179,9 +179,9 @@ final class ChaosClientProcesses implements AutoCloseable {
                 Locale.ROOT,
                 "{\"topic\": \"%s\", \"awaitMillis\": 2000, %s, %s, %s}",
                 ChaosTopic.SEQUENCES.topicName(),
-                ofGroup("push", ChaosConsumerGroup.NODE_ORDERED),
-                ofGroup("simple", ChaosConsumerGroup.NODE_SIMPLE),
-                HistoryEventWriter.jsonMembers());
+                groupJson("push", ChaosConsumerGroup.NODE_ORDERED),
+                groupJson("simple", ChaosConsumerGroup.NODE_SIMPLE),
+                HistoryEventWriter.formatAsJsonFields());
         return start(
                 scripts.command(
                         directory, "ordered.js", work.endpoints, facts.toString(), Integer.toString(number), numbers),
@@ -190,7 +190,7 @@ final class ChaosClientProcesses implements AutoCloseable {
     }
 
     @SuppressWarnings("EnumOrdinal") // Enum ordinals are safe, because they are not kept beyond one test run.
-    private static String ofGroup(String way, ChaosConsumerGroup group) {
+    private static String groupJson(String way, ChaosConsumerGroup group) {
         return String.format(
                 Locale.ROOT, "\"%s\": {\"title\": \"%s\", \"number\": %d}", way, group.groupName(), group.ordinal());
     }
@@ -206,7 +206,7 @@ final class ChaosClientProcesses implements AutoCloseable {
                     throw new IllegalStateException("client " + number + " did not start; see " + directory);
                 }
             }
-            tailer.follow(facts, library);
+            tailer.tailFile(facts, library);
             return process;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -243,8 +243,8 @@ final class ChaosClientProcesses implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        tailer.history().clientDied(client.number, System.nanoTime());
-        client.start(newNumber());
+        tailer.history().onClientExit(client.number, System.nanoTime());
+        client.start(newClientId());
     }
 
     /** Suspends a client with SIGSTOP for as long as the action runs. */
@@ -256,7 +256,7 @@ final class ChaosClientProcesses implements AutoCloseable {
             action.run();
         } finally {
             signal("CONT", client.process);
-            tailer.history().clientPaused(client.number, pausedNanos, System.nanoTime());
+            tailer.history().onClientPaused(client.number, pausedNanos, System.nanoTime());
         }
     }
 
@@ -295,11 +295,11 @@ final class ChaosClientProcesses implements AutoCloseable {
     /** Stops the clients by closing their standard input. */
     @Override
     public void close() {
-        tailer.history().consumersLeave(System.nanoTime());
+        tailer.history().onConsumersStopping(System.nanoTime());
         clients.forEach(client -> client.commands.close());
         for (ClientProcess client : clients) {
             try {
-                if (!client.process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
+                if (!client.process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                     client.process.destroyForcibly();
                 }
             } catch (InterruptedException e) {

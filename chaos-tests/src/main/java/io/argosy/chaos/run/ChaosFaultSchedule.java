@@ -7,35 +7,35 @@ import java.util.Random;
 /** Chooses the order of faults from the seed. Every fault is injected once before any is repeated. */
 final class ChaosFaultSchedule {
 
-    private static final int REST_MILLIS = 500;
+    private static final int PAUSE_MILLIS = 500;
     private static final int REST_MORE_MILLIS = 1_500;
 
-    private final boolean mixed;
-    private final List<ChaosFault> possible;
+    private final boolean randomOrder;
+    private final List<ChaosFault> allFaults;
     private final Random random;
-    private final List<ChaosFault> remaining = new ArrayList<>();
+    private final List<ChaosFault> remainingFaults = new ArrayList<>();
 
-    /** @param mixed whether to inject the faults in random order instead of the order of {@code possible} */
-    ChaosFaultSchedule(List<ChaosFault> possible, long seed, boolean mixed) {
-        this.mixed = mixed;
-        this.possible = List.copyOf(possible);
+    /** @param randomOrder whether to inject the faults in random order instead of the order of {@code allFaults} */
+    ChaosFaultSchedule(List<ChaosFault> allFaults, long seed, boolean randomOrder) {
+        this.randomOrder = randomOrder;
+        this.allFaults = List.copyOf(allFaults);
         this.random = new Random(seed);
     }
 
     /** Returns the number of distinct faults in this schedule. */
     int size() {
-        return possible.size();
+        return allFaults.size();
     }
 
     ChaosFault next() {
-        if (remaining.isEmpty()) {
-            remaining.addAll(possible);
+        if (remainingFaults.isEmpty()) {
+            remainingFaults.addAll(allFaults);
         }
-        return remaining.remove(mixed ? random.nextInt(remaining.size()) : 0);
+        return remainingFaults.remove(randomOrder ? random.nextInt(remainingFaults.size()) : 0);
     }
 
     /** Returns a random pause before the next fault, during which the clients can make progress. */
-    long restMillis() {
-        return (long) REST_MILLIS + random.nextInt(REST_MORE_MILLIS);
+    long nextPauseMillis() {
+        return (long) PAUSE_MILLIS + random.nextInt(REST_MORE_MILLIS);
     }
 }

@@ -26,7 +26,7 @@ final class ChaosHtmlReport {
     private static final Map<ClientLibrary, String> COLOURS =
             Map.of(ClientLibrary.ARGOSY, "#0b6e99", ClientLibrary.OFFICIAL, "#c4622d");
 
-    private static final String HEAD = """
+    private static final String HTML_HEAD = """
             <!doctype html>
             <html lang="en">
             <meta charset="utf-8">
@@ -45,13 +45,13 @@ final class ChaosHtmlReport {
 
     private final ChaosRunResult outcome;
     private final AckLatencyTimeline timeline;
-    private final Map<Long, List<String>> evidence;
+    private final Map<Long, List<String>> tracesById;
     private final StringBuilder page = new StringBuilder();
 
-    private ChaosHtmlReport(ChaosRunResult outcome, AckLatencyTimeline timeline, Map<Long, List<String>> evidence) {
+    private ChaosHtmlReport(ChaosRunResult outcome, AckLatencyTimeline timeline, Map<Long, List<String>> tracesById) {
         this.outcome = outcome;
         this.timeline = timeline;
-        this.evidence = evidence;
+        this.tracesById = tracesById;
     }
 
     static void write(Path file, ChaosRunResult outcome, AckLatencyTimeline timeline, Map<Long, List<String>> evidence)
@@ -81,31 +81,33 @@ final class ChaosHtmlReport {
 
     private String page() {
         String title = "Chaos run " + outcome.scenario() + ", seed " + outcome.seed();
-        page.append(HEAD.replace("@title@", text(title)));
-        page.append("<h1>").append(text(title)).append(": <span class=").append(outcome.isGood() ? "good" : "bad");
-        page.append(outcome.isGood() ? ">passed" : ">failed").append("</span></h1>\n<p>");
+        page.append(HTML_HEAD.replace("@title@", text(title)));
+        page.append("<h1>").append(text(title)).append(": <span class=").append(outcome.passed() ? "good" : "bad");
+        page.append(outcome.passed() ? ">passed" : ">failed").append("</span></h1>\n<p>");
         page.append(text(outcome.scenario().title())).append("</p>\n");
-        outcome.brokenOff().ifPresent(reason -> append("<p class=bad>Broken off: %s</p>\n", text(reason)));
-        totals();
-        chart("Acknowledged per second", (library, second) -> timeline.count(library, second), false);
-        chart(
+        outcome.abortReason().ifPresent(reason -> append("<p class=bad>Broken off: %s</p>\n", text(reason)));
+        appendTotals();
+        appendChart("Acknowledged per second", (library, second) -> timeline.count(library, second), false);
+        appendChart(
                 "Time to the acknowledgement, p99, ms",
                 (library, second) -> timeline.percentile(library, second, 99),
                 true);
-        gaps();
-        faults();
-        anomalies();
+        appendAckGaps();
+        appendFaults();
+        appendAnomalies();
         return page.append("</html>\n").toString();
     }
 
-    private void totals() {
+    private void appendTotals() {
         ChaosHistoryChecker.Totals totals = outcome.totals();
         page.append(
                 "<table><tr><th class=n>sent<th class=n>acknowledged<th class=n>failed or cancelled<th class=n>unknown"
                         + "<th class=n>delivered<th class=n>again<th class=n>faults<th class=n>new leaders<th class=n>seconds</tr>\n<tr>");
         page.append(cells(totals.sent(), totals.stored(), totals.failed(), totals.unknown(), totals.delivered()));
         page.append(cells(totals.again(), outcome.injectedFaults().size(), outcome.failovers(), outcome.seconds()));
-        page.append("</tr></table>\n<p>Replicas: ").append(text(outcome.logs())).append("</p>\n");
+        page.append("</tr></table>\n<p>Replicas: ")
+                .append(text(outcome.logComparison()))
+                .append("</p>\n");
     }
 
     private List<ClientLibrary> libraries() {
@@ -113,16 +115,16 @@ final class ChaosHtmlReport {
     }
 
     private interface TimeSeries {
-        double at(ClientLibrary library, int second);
+        double valueAt(ClientLibrary library, int second);
     }
 
     /** Draws a chart with one line per client library, and shades the periods in which faults were active. */
-    private void chart(String title, TimeSeries reading, boolean logarithmic) {
+    private void appendChart(String title, TimeSeries reading, boolean logarithmic) {
         int seconds = Math.max(1, timeline.seconds());
         ToDoubleFunction<Double> scale = value -> logarithmic ? Math.log10(Math.max(1, value)) : value;
         double max = IntStream.range(0, timeline.seconds())
-                .mapToDouble(second ->
-                        Math.max(reading.at(ClientLibrary.ARGOSY, second), reading.at(ClientLibrary.OFFICIAL, second)))
+                .mapToDouble(second -> Math.max(
+                        reading.valueAt(ClientLibrary.ARGOSY, second), reading.valueAt(ClientLibrary.OFFICIAL, second)))
                 .max()
                 .orElse(1);
         double top = Math.max(1, scale.applyAsDouble(max));
@@ -142,7 +144,7 @@ final class ChaosHtmlReport {
                 append(
                         "%.1f,%.1f ",
                         (second + 0.5) / seconds * WIDTH,
-                        HEIGHT - scale.applyAsDouble(reading.at(library, second)) / top * (HEIGHT - 10));
+                        HEIGHT - scale.applyAsDouble(reading.valueAt(library, second)) / top * (HEIGHT - 10));
             }
             page.append("\"/>\n");
         }
@@ -158,10 +160,10 @@ final class ChaosHtmlReport {
         page.append("<span style=\"color:#e8c4c0\">&#9632;</span> a fault is active</p>\n");
     }
 
-    private void gaps() {
+    private void appendAckGaps() {
         page.append("<h2>Longest time without an acknowledgement, ms</h2>\n<table><tr><th>fault<th>client"
                 + "<th class=n>times<th class=n>p50<th class=n>p99<th class=n>max</tr>\n");
-        outcome.gaps()
+        outcome.writeGaps()
                 .forEach((name, byLibrary) -> byLibrary.forEach((library, gaps) -> {
                     append("<tr><td>%s<td>%s", text(name), library.name().toLowerCase(Locale.ROOT));
                     append("%s</tr>\n", cells(gaps.count(), gaps.p50(), gaps.p99(), gaps.max()));
@@ -169,7 +171,7 @@ final class ChaosHtmlReport {
         page.append("</table>\n");
     }
 
-    private void faults() {
+    private void appendFaults() {
         page.append("<h2>Faults</h2>\n<table><tr><th class=n>at, s<th class=n>for, ms<th>fault<th>effect</tr>\n");
         for (InjectedFaultResult done : outcome.injectedFaults()) {
             String times = cells(done.beginMillis() / 1000, done.endMillis() - done.beginMillis());
@@ -181,7 +183,7 @@ final class ChaosHtmlReport {
         page.append("</table>\n");
     }
 
-    private void anomalies() {
+    private void appendAnomalies() {
         page.append("<h2>Broken promises</h2>\n");
         if (outcome.anomalies().isEmpty()) {
             page.append("<p class=good>None.</p>\n");
@@ -193,14 +195,14 @@ final class ChaosHtmlReport {
             if (count > 0) {
                 append(
                         "<tr><td>%s%s<td>%s</tr>\n",
-                        text(ChaosTextReport.label(kind)), cells(count), text(kind.meaning()));
+                        text(ChaosTextReport.label(kind)), cells(count), text(kind.description()));
             }
         }
         page.append("</table>\n");
         for (AnomalyCollector.Example example : outcome.anomalies().examples()) {
             String what = example.description() + ChaosTextReport.precedingFault(outcome, example);
             append("<p><b>%s</b>: %s</p>\n", text(ChaosTextReport.label(example.kind())), text(what));
-            append("<pre>%s</pre>\n", text(String.join("\n", evidence.getOrDefault(example.id(), List.of()))));
+            append("<pre>%s</pre>\n", text(String.join("\n", tracesById.getOrDefault(example.id(), List.of()))));
         }
     }
 }

@@ -22,14 +22,14 @@ final class ChaosResultWriter {
         Map<String, Object> result = new LinkedHashMap<>();
         result.put("scenario", outcome.scenario());
         result.put("seed", outcome.seed());
-        result.put("passed", outcome.isGood());
+        result.put("passed", outcome.passed());
         result.put("seconds", outcome.seconds());
-        result.put("faults", outcome.faults());
+        result.put("faults", outcome.faultCounts());
         result.put("failovers", outcome.failovers());
         result.put("totals", outcome.totals());
         result.put("anomalies", anomalies);
-        result.put("gaps", outcome.gaps());
-        result.put("logs", outcome.logs());
+        result.put("gaps", outcome.writeGaps());
+        result.put("logs", outcome.logComparison());
         new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT).writeValue(file.toFile(), result);
     }
 }

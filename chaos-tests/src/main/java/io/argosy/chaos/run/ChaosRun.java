@@ -91,8 +91,10 @@ public final class ChaosRun implements Callable<Integer> {
             out.printf(Locale.ROOT, "planted: %s%n", fault.get().description());
             if (fault.get().scenario().equals(FloodRun.SCENARIO)) {
                 AnomalyCollector anomalies =
-                        FloodRun.runWithFault(out, clusterOptions, rate, seed, compile(fault.get()));
-                return conclude(fault.get(), anomalies.count(fault.get().sign().orElseThrow()) > 0);
+                        FloodRun.runWithFault(out, clusterOptions, rate, seed, compilePlantedBug(fault.get()));
+                return reportDetection(
+                        fault.get(),
+                        anomalies.count(fault.get().expectedViolation().orElseThrow()) > 0);
             }
             scenario = ChaosScenario.valueOf(fault.get().scenario());
         }
@@ -112,25 +114,25 @@ public final class ChaosRun implements Callable<Integer> {
             }
             Map<String, String> environment = scenario.environment();
             if (fault.isPresent()) {
-                environment.putAll(compile(fault.get()));
+                environment.putAll(compilePlantedBug(fault.get()));
             }
             ChaosRunResult outcome = run(cluster.withEnvironment(environment), directory);
             if (fault.isPresent()) {
-                return conclude(fault.get(), fault.get().isFoundBy(outcome));
+                return reportDetection(fault.get(), fault.get().isFoundBy(outcome));
             }
-            return outcome.isGood() ? 0 : 1;
+            return outcome.passed() ? 0 : 1;
         }
     }
 
     /** Returns the environment that makes brokers load the planted fault. */
-    private Map<String, String> compile(PlantedBrokerBug fault) throws IOException {
+    private Map<String, String> compilePlantedBug(PlantedBrokerBug fault) throws IOException {
         Path directory = clusterOptions.cluster(Map.of()).directory().toAbsolutePath();
         RunDirectoryCleaner.delete(directory.resolve("planted"));
         return Map.of(
                 "CHAOS_RELEASE", fault.compile(clusterOptions.home(), directory).toString());
     }
 
-    private int conclude(PlantedBrokerBug fault, boolean found) {
+    private int reportDetection(PlantedBrokerBug fault, boolean found) {
         out.printf(Locale.ROOT, "%s: %s%n", found ? "FOUND" : "NOT FOUND", fault.description());
         return found ? 0 : 1;
     }
@@ -160,13 +162,14 @@ public final class ChaosRun implements Callable<Integer> {
                 .collect(Collectors.toSet());
         Map<Long, List<String>> evidence = ids.isEmpty()
                 ? Map.of()
-                : FailureTraceExtractor.of(ids, tailer.files(), tailer.history().baseNanos());
+                : FailureTraceExtractor.extract(
+                        ids, tailer.files(), tailer.history().baseNanos());
         new ChaosTextReport(out).print(outcome, evidence);
         Path page = directory.resolve("report.html");
         ChaosHtmlReport.write(page, outcome, tailer.timeline(), evidence);
         ChaosResultWriter.write(directory.resolve("result.json"), outcome);
         out.println("the whole report: " + page);
-        if (outcome.isGood()) {
+        if (outcome.passed()) {
             deleteTraces(directory);
         } else {
             out.println(

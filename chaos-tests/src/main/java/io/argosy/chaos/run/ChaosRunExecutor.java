@@ -44,7 +44,7 @@ final class ChaosRunExecutor {
     private static final Duration DELIVERY_TIMEOUT = Duration.ofMinutes(3);
 
     /** The timeout for all clients to start, sized for a busy machine. */
-    private static final Duration START = Duration.ofMinutes(5);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
     /**
      * The consumer lag that the test regards as normal, in seconds' worth of sent messages. Some lag is expected,
@@ -59,21 +59,27 @@ final class ChaosRunExecutor {
      * A shorter wait for outstanding deliveries. It is used when a bug was deliberately added to the broker, so that
      * some messages are expected never to arrive.
      */
-    private static final Duration SHORT_DELIVERY = Duration.ofSeconds(20);
+    private static final Duration SHORT_DELIVERY_TIMEOUT = Duration.ofSeconds(20);
 
     /**
      * @param seconds how long to inject faults; each fault is injected at least once regardless
      * @param faultsMax how many of the scenario's faults to use, counted from its first
      * @param rate the number of messages per second
      * @param seed determines the order and targets of the faults
-     * @param patient whether to use the full timeout for the final deliveries
+     * @param slowConsumers whether to use the full timeout for the final deliveries
      * @param home the source checkout or an unpacked distribution
      */
     record RunOptions(
-            ChaosScenario scenario, int seconds, int faultsMax, int rate, long seed, boolean patient, Path home) {}
+            ChaosScenario scenario,
+            int seconds,
+            int faultsMax,
+            int rate,
+            long seed,
+            boolean slowConsumers,
+            Path home) {}
 
     private final ProcessCluster cluster;
-    private final Optional<ProcessCluster> earlier;
+    private final Optional<ProcessCluster> oldReleaseCluster;
     private final ClusterLinkProxies links;
     private final HistoryFileTailer tailer;
     private final RunOptions options;
@@ -90,17 +96,17 @@ final class ChaosRunExecutor {
 
     /**
      * @param cluster the running cluster
-     * @param earlier a handle to the same cluster that starts brokers of an earlier release
+     * @param oldReleaseCluster a handle to the same cluster that starts brokers of an earlier release
      */
     ChaosRunExecutor(
             ProcessCluster cluster,
-            Optional<ProcessCluster> earlier,
+            Optional<ProcessCluster> oldReleaseCluster,
             ClusterLinkProxies links,
             HistoryFileTailer tailer,
             RunOptions options,
             PrintStream out) {
         this.cluster = cluster;
-        this.earlier = earlier;
+        this.oldReleaseCluster = oldReleaseCluster;
         this.links = links;
         this.tailer = tailer;
         this.options = options;
@@ -141,7 +147,7 @@ final class ChaosRunExecutor {
         Optional<String> brokenOff = Optional.empty();
         try (ArgosyClient client = ProcessCluster.client(cluster.endpoints()).build();
                 LeaderElectionMonitor elections = new LeaderElectionMonitor(cluster, members, tailer.history());
-                FinalQueueReader reading = new FinalQueueReader(client, tailer.history(), scenario.trims())) {
+                FinalQueueReader reading = new FinalQueueReader(client, tailer.history(), scenario.trimsLog())) {
             try (var clients = new ChaosClientProcesses(cluster.directory().toAbsolutePath(), work, tailer)) {
                 FaultInjectionContext context = new FaultInjectionContext(
                         cluster, members, links, clients, tailer, client, new Random(options.seed), groups);
@@ -149,16 +155,16 @@ final class ChaosRunExecutor {
                 if (clients.count() == 0) {
                     throw new IllegalStateException("this scenario needs the RocketMQ gRPC client");
                 }
-                awaitBegin(client, clients, groups);
+                awaitFirstSends(client, clients, groups);
                 injectFaults(
                         new ChaosFaultSchedule(
-                                scenario.faults(cluster, earlier).stream()
+                                scenario.faults(cluster, oldReleaseCluster).stream()
                                         .limit(options.faultsMax)
                                         .toList(),
                                 options.seed,
-                                scenario.isMixed()),
+                                scenario.hasRandomOrder()),
                         context);
-                scenario.last(cluster).ifPresent(fault -> injectFaults(fault, context));
+                scenario.finalStep(cluster).ifPresent(fault -> injectFaults(fault, context));
                 clients.stopAndAwait();
                 awaitDeliveries(groups, reading);
                 clients.requireAlive();
@@ -170,10 +176,10 @@ final class ChaosRunExecutor {
             if (!reading.results()) {
                 groups.remove(ChaosConsumerGroup.PROCESSING);
             }
-            if (scenario.trims()) {
+            if (scenario.trimsLog()) {
                 checkDeletions(groups, reading);
             }
-            detectedFailure = detectedFailure.or(() -> difference(reading));
+            detectedFailure = detectedFailure.or(() -> findReplicaMismatch(reading));
         } catch (RuntimeException e) {
             brokenOff = Optional.of(e instanceof IllegalStateException ? String.valueOf(e.getMessage()) : e.toString());
             out.println("  aborted: " + brokenOff.get());
@@ -184,7 +190,7 @@ final class ChaosRunExecutor {
         long committed = awaitCommitted();
         cluster.stop();
         String logs = detectedFailure.map(problem -> problem + "; ").orElse("")
-                + ReplicaLogComparer.of(cluster, members.get(), committed);
+                + ReplicaLogComparer.compare(cluster, members.get(), committed);
         return new ChaosRunResult(
                 scenario,
                 options.seed,
@@ -192,7 +198,7 @@ final class ChaosRunExecutor {
                 List.copyOf(injectedFaults),
                 history.finish(groups, brokenOff.isEmpty()),
                 history.anomalies(),
-                logs.startsWith(ReplicaLogComparer.EQUAL),
+                logs.startsWith(ReplicaLogComparer.EQUAL_LOGS),
                 logs,
                 brokenOff,
                 work.withRocketMq());
@@ -202,7 +208,7 @@ final class ChaosRunExecutor {
      * Makes each replica the leader in turn, reads all queues from it, and describes the first difference between
      * replicas, if any. Comparing the Raft logs is not enough, because each replica builds its own queue index.
      */
-    private Optional<String> difference(FinalQueueReader reading) {
+    private Optional<String> findReplicaMismatch(FinalQueueReader reading) {
         int first = members.get().stream().filter(cluster::isLeader).findFirst().orElse(0);
         Map<QueueRef, QueueDigest> served = reading.queueDigests(cluster.endpoints());
         for (int replica : members.get()) {
@@ -210,7 +216,7 @@ final class ChaosRunExecutor {
                 String number = Integer.toString(replica);
                 PollingWaiter.await(
                         "replica " + replica + " takes over",
-                        () -> cluster.argosyResult("raft", "transfer", "--timeout", "30s", "--to", number)
+                        () -> cluster.cliResult("raft", "transfer", "--timeout", "30s", "--to", number)
                                                 .exitCode()
                                         == 0
                                 || cluster.isLeader(replica));
@@ -220,7 +226,7 @@ final class ChaosRunExecutor {
                     // Compare a queue only if it starts at the same offset on both replicas, because each replica
                     // deletes old messages independently.
                     if (before != null
-                            && before.begin() == queue.getValue().begin()
+                            && before.startOffset() == queue.getValue().startOffset()
                             && !before.equals(queue.getValue())) {
                         return Optional.of("DIFFERENT: replica " + replica + " serves " + queue.getKey() + " as "
                                 + queue.getValue() + ", replica " + first + " as " + before);
@@ -232,10 +238,10 @@ final class ChaosRunExecutor {
     }
 
     /** Waits until the clients are sending. A process's first connection takes seconds on a busy machine. */
-    private void awaitBegin(ArgosyClient client, ChaosClientProcesses clients, Set<ChaosConsumerGroup> groups) {
+    private void awaitFirstSends(ArgosyClient client, ChaosClientProcesses clients, Set<ChaosConsumerGroup> groups) {
         long startNanos = System.nanoTime();
-        if (!PollingWaiter.waitUntil(START, () -> hasRoute(client, ChaosTopic.MAIN))
-                || !PollingWaiter.waitUntil(START, () -> {
+        if (!PollingWaiter.waitUntil(START_TIMEOUT, () -> hasRoute(client, ChaosTopic.MAIN))
+                || !PollingWaiter.waitUntil(START_TIMEOUT, () -> {
                     clients.requireAlive();
                     return tailer.hasAcksSince(startNanos, options.rate / 5);
                 })) {
@@ -243,7 +249,7 @@ final class ChaosRunExecutor {
         }
         // Give the consumers time to catch up, but continue even if they do not: consumer lag violates no guarantee.
         boolean unused = PollingWaiter.waitUntil(
-                SHORT_DELIVERY, () -> outstandingCount(groups) < NORMAL_LAG_SECONDS * options.rate);
+                SHORT_DELIVERY_TIMEOUT, () -> outstandingCount(groups) < NORMAL_LAG_SECONDS * options.rate);
     }
 
     /** Waits until all replicas reach the highest commit index, and returns that index. */
@@ -251,7 +257,7 @@ final class ChaosRunExecutor {
         long committed =
                 members.get().stream().mapToLong(cluster::commitIndex).max().orElse(0);
         boolean unused = PollingWaiter.waitUntil(
-                SHORT_DELIVERY,
+                SHORT_DELIVERY_TIMEOUT,
                 () -> members.get().stream().allMatch(replica -> cluster.commitIndex(replica) >= committed));
         return committed;
     }
@@ -266,7 +272,7 @@ final class ChaosRunExecutor {
             cluster.runCli(words.toArray(String[]::new));
         }
         if (scenario.groups().contains(ChaosConsumerGroup.PROCESSING)) {
-            cluster.runCli("topic", "create", ChaosConsumerGroup.RESULTS, "--queues", "2");
+            cluster.runCli("topic", "create", ChaosConsumerGroup.RESULTS_TOPIC, "--queues", "2");
         }
         String attempts = Integer.toString(ChaosConsumerGroup.FEW_ATTEMPTS);
         for (ChaosConsumerGroup group : List.of(ChaosConsumerGroup.REFUSING, ChaosConsumerGroup.STUCK)) {
@@ -296,14 +302,14 @@ final class ChaosRunExecutor {
      * reported later, when the recorded events are checked.
      */
     private void awaitDeliveries(Set<ChaosConsumerGroup> groups, FinalQueueReader reading) {
-        Duration limit = options.patient ? DELIVERY_TIMEOUT : SHORT_DELIVERY;
+        Duration limit = options.slowConsumers ? DELIVERY_TIMEOUT : SHORT_DELIVERY_TIMEOUT;
         ChaosHistoryChecker history = tailer.history();
         boolean unused = awaitBacklog(groups, limit);
         if (scenario.messageKinds().contains(ChaosMessageKind.HALF)) {
             // Killed producers leave transactions open. Wait until the broker has resolved them by asking other
             // producers.
             boolean over = PollingWaiter.waitUntil(limit, () -> cluster.openTransactions() == 0);
-            if (!over && options.patient) {
+            if (!over && options.slowConsumers) {
                 detectedFailure = Optional.of("UNDECIDED transactions are left");
             }
         }
@@ -313,10 +319,11 @@ final class ChaosRunExecutor {
         unused = awaitBacklog(groups, limit)
                 && PollingWaiter.waitUntil(
                         limit,
-                        () -> (history.failing() == 0
-                                        || reading.countDeadLetters(ChaosConsumerGroup.REFUSING) >= history.failing())
+                        () -> (history.expectedDeadLetters() == 0
+                                        || reading.countDeadLetters(ChaosConsumerGroup.REFUSING)
+                                                >= history.expectedDeadLetters())
                                 && (!groups.contains(ChaosConsumerGroup.PROCESSING)
-                                        || reading.countResults() >= history.failing()));
+                                        || reading.countResults() >= history.expectedDeadLetters()));
     }
 
     /**
@@ -364,7 +371,7 @@ final class ChaosRunExecutor {
         while (System.nanoTime() - endNanos < 0 || injectedFaults.size() < each) {
             ChaosFault fault = plan.next();
             injectFaults(fault, context);
-            PollingWaiter.pause(plan.restMillis() + scenario.calmMillis());
+            PollingWaiter.pause(plan.nextPauseMillis() + scenario.extraPauseMillis());
         }
     }
 
@@ -387,12 +394,12 @@ final class ChaosRunExecutor {
             });
             context.members().forEach(context::awaitReady);
         } catch (RuntimeException e) {
-            injectedFaults.add(struck(fault, startNanos, System.nanoTime(), false, idle));
+            injectedFaults.add(faultResult(fault, startNanos, System.nanoTime(), false, idle));
             throw new IllegalStateException(fault.name() + ": " + e.getMessage(), e);
         }
         tailer.catchUp();
         tailer.history().onFaultPeriod(startNanos - IN_FLIGHT_NANOS, System.nanoTime() + IN_FLIGHT_NANOS);
-        InjectedFaultResult done = struck(fault, startNanos, healedNanos, context.leader() != leader, idle);
+        InjectedFaultResult done = faultResult(fault, startNanos, healedNanos, context.leader() != leader, idle);
         injectedFaults.add(done);
         out.printf(
                 Locale.ROOT,
@@ -401,11 +408,11 @@ final class ChaosRunExecutor {
                 done.beginMillis() / 1000,
                 fault.name(),
                 ChaosTextReport.label(done.gapMillis()),
-                tailer.acknowledged(),
+                tailer.ackCount(),
                 idle.map(reason -> "  NO EFFECT: " + reason).orElse(""));
     }
 
-    private InjectedFaultResult struck(
+    private InjectedFaultResult faultResult(
             ChaosFault fault, long startNanos, long healedNanos, boolean newLeader, Optional<String> idle) {
         Map<ClientLibrary, Long> gaps = new EnumMap<>(ClientLibrary.class);
         for (ClientLibrary library : ClientLibrary.values()) {

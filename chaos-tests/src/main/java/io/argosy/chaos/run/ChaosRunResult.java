@@ -15,7 +15,7 @@ import java.util.Optional;
  *
  * @param seconds the duration of the run
  * @param logsEqual whether all replicas have the same log
- * @param brokenOff the reason why the run was aborted, or empty if it completed
+ * @param abortReason the reason why the run was aborted, or empty if it completed
  * @param withRocketMq whether the RocketMQ gRPC client took part
  */
 record ChaosRunResult(
@@ -26,8 +26,8 @@ record ChaosRunResult(
         ChaosHistoryChecker.Totals totals,
         AnomalyCollector anomalies,
         boolean logsEqual,
-        String logs,
-        Optional<String> brokenOff,
+        String logComparison,
+        Optional<String> abortReason,
         boolean withRocketMq) {
 
     /**
@@ -36,8 +36,8 @@ record ChaosRunResult(
      */
     record WriteGapStats(int count, long p50, long p99, long max) {}
 
-    boolean isGood() {
-        return brokenOff.isEmpty()
+    boolean passed() {
+        return abortReason.isEmpty()
                 && logsEqual
                 && anomalies.isEmpty()
                 && injectedFaults.stream()
@@ -48,7 +48,7 @@ record ChaosRunResult(
         return injectedFaults.stream().filter(InjectedFaultResult::newLeader).count();
     }
 
-    Map<ChaosFault.Kind, Integer> faults() {
+    Map<ChaosFault.Kind, Integer> faultCounts() {
         Map<ChaosFault.Kind, Integer> faults = new EnumMap<>(ChaosFault.Kind.class);
         injectedFaults.forEach(done -> faults.merge(done.fault().kind(), 1, Integer::sum));
         return faults;
@@ -58,7 +58,7 @@ record ChaosRunResult(
      * Returns statistics of write unavailability (the longest time without a successful send) for each fault and client
      * library. Faults are keyed by name, in the order in which they were first injected.
      */
-    Map<String, Map<ClientLibrary, WriteGapStats>> gaps() {
+    Map<String, Map<ClientLibrary, WriteGapStats>> writeGaps() {
         Map<String, Map<ClientLibrary, List<Long>>> all = new LinkedHashMap<>();
         for (InjectedFaultResult done : injectedFaults) {
             Map<ClientLibrary, List<Long>> of =
@@ -70,13 +70,13 @@ record ChaosRunResult(
         Map<String, Map<ClientLibrary, WriteGapStats>> result = new LinkedHashMap<>();
         all.forEach((name, byLibrary) -> {
             Map<ClientLibrary, WriteGapStats> of = new EnumMap<>(ClientLibrary.class);
-            byLibrary.forEach((library, millis) -> of.put(library, gaps(millis)));
+            byLibrary.forEach((library, millis) -> of.put(library, writeGaps(millis)));
             result.put(name, of);
         });
         return result;
     }
 
-    private static WriteGapStats gaps(List<Long> millis) {
+    private static WriteGapStats writeGaps(List<Long> millis) {
         List<Long> sorted = millis.stream().sorted().toList();
         int count = sorted.size();
         long p99 = sorted.get((int) Math.ceil(count * 0.99) - 1);

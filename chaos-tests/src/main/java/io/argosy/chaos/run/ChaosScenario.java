@@ -63,7 +63,7 @@ enum ChaosScenario {
      * Broker settings that make log segments small, so that the test soon has sealed (no longer written) segments to
      * corrupt.
      */
-    private static final Map<String, String> SMALL_FILES = Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB");
+    private static final Map<String, String> SMALL_SEGMENTS = Map.of("ARGOSY_RAFT_SEGMENT_SIZE", "1MiB");
 
     /**
      * Broker settings that limit the log to a small size, so that its start is soon deleted and new replicas must
@@ -83,7 +83,7 @@ enum ChaosScenario {
     }
 
     /** Returns whether a killed broker loses its unsynced writes, as in a power failure. */
-    private boolean losesUnsynced() {
+    private boolean losesUnsyncedWrites() {
         return this == S3 || this == S6 || this == S10;
     }
 
@@ -91,14 +91,14 @@ enum ChaosScenario {
      * Returns whether the faults run in random order. The upgrade scenario (S9) uses a fixed order, because a downgrade
      * must follow an upgrade.
      */
-    boolean isMixed() {
+    boolean hasRandomOrder() {
         return this != S9;
     }
 
     Map<String, String> environment() {
         Map<String, String> environment = new HashMap<>(
                 switch (this) {
-                    case S4 -> SMALL_FILES;
+                    case S4 -> SMALL_SEGMENTS;
                     case S5 -> SMALL_LOG;
                     default -> Map.<String, String>of();
                 });
@@ -109,12 +109,12 @@ enum ChaosScenario {
         String options = "-XX:TieredStopAtLevel=1";
         environment.put(
                 "ARGOSY_JAVA_OPTS",
-                losesUnsynced() ? options + " -D" + FaultyBroker.LOSE_UNSYNCED_PROPERTY + "=true" : options);
+                losesUnsyncedWrites() ? options + " -D" + FaultyBroker.LOSE_UNSYNCED_PROPERTY + "=true" : options);
         return environment;
     }
 
     /** Returns whether the log can fill up, so that retention deletes the oldest messages. */
-    boolean trims() {
+    boolean trimsLog() {
         return this == S4 || this == S5 || this == S8;
     }
 
@@ -161,7 +161,7 @@ enum ChaosScenario {
      * Returns the extra pause between two faults. It gives the broker time to ask consumers which messages they
      * received, and to redeliver those that were lost in transit.
      */
-    long calmMillis() {
+    long extraPauseMillis() {
         return this == S13 || this == S14 ? 8_000 : 0;
     }
 
@@ -180,16 +180,16 @@ enum ChaosScenario {
                         PAUSE_LEADER,
                         SHORT_PAUSES,
                         NetworkFaults.ISOLATE_LEADER,
-                        NetworkFaults.DEAF_LEADER,
-                        NetworkFaults.MUTE_LEADER,
-                        NetworkFaults.BRIDGE,
+                        NetworkFaults.BLOCK_LEADER_INBOUND,
+                        NetworkFaults.BLOCK_LEADER_OUTBOUND,
+                        NetworkFaults.BRIDGE_PARTITION,
                         NetworkFaults.RESET_CLIENTS,
                         NetworkFaults.RESET_PEERS,
                         NetworkFaults.REFUSE_CLIENTS,
-                        NetworkFaults.FAR_CLIENTS,
-                        NetworkFaults.NARROW_PEERS,
+                        NetworkFaults.DELAY_CLIENTS,
+                        NetworkFaults.THROTTLE_PEERS,
                         NetworkFaults.HALF_OPEN,
-                        RaftGroupFaults.TRANSFER,
+                        RaftGroupFaults.TRANSFER_LEADER,
                         KILL_CLIENT,
                         PAUSE_CLIENT,
                         new TopicLifecycleFaults().createAndDelete());
@@ -206,7 +206,14 @@ enum ChaosScenario {
                         FLIPPED_BITS_AT_REST);
             case S5 -> List.of(REPLACE_DEAD, REPLACE_LEADER, GROW_AND_SHRINK, KILL_LEADER, PAUSE_LEADER);
             case S6 -> List.of(BrokerProcessFaults.SPLIT_BRAIN);
-            case S7 -> List.of(ZOMBIE, KILL_CLIENT, CLOCK_AHEAD, CLOCK_BEHIND, KILL_LEADER, NetworkFaults.DEAF_LEADER);
+            case S7 ->
+                List.of(
+                        ZOMBIE,
+                        KILL_CLIENT,
+                        CLOCK_AHEAD,
+                        CLOCK_BEHIND,
+                        KILL_LEADER,
+                        NetworkFaults.BLOCK_LEADER_INBOUND);
             case S8 -> {
                 List<ChaosFault> all = new ArrayList<>(S2.faults(now, earlier));
                 all.addAll(List.of(HANG_DISK, SLOW_DISK, BROKEN_DISK, FULL_DISK, CLOCK_AHEAD, TRANSFER_STORM, ZOMBIE));
@@ -218,33 +225,33 @@ enum ChaosScenario {
                 yield List.of(
                         RaftGroupFaults.rollingRestart(
                                 "all replicas are upgraded to the current release, one by one", now),
-                        RaftGroupFaults.killWhileMixed(first),
+                        RaftGroupFaults.killDuringUpgrade(first),
                         RaftGroupFaults.rollingRestart(
                                 "all replicas are downgraded to the first release, one by one", first),
-                        RaftGroupFaults.killWhileMixed(now));
+                        RaftGroupFaults.killDuringUpgrade(now));
             }
-            case S10 -> List.of(CompoundFaults.SILENCE);
+            case S10 -> List.of(CompoundFaults.IDLE_FAILOVER);
             case S11 ->
                 List.of(
                         KILL_LEADER,
                         PAUSE_LEADER,
                         NetworkFaults.ISOLATE_LEADER,
-                        NetworkFaults.DEAF_LEADER,
+                        NetworkFaults.BLOCK_LEADER_INBOUND,
                         HANG_DISK,
-                        RaftGroupFaults.TRANSFER);
+                        RaftGroupFaults.TRANSFER_LEADER);
             case S12 ->
                 List.of(CompoundFaults.MAJORITY_FROZEN, CompoundFaults.MAJORITY_BROKEN, CompoundFaults.MAJORITY_WIPED);
             case S14 -> List.of(KILL_LEADER);
             case S13 ->
                 List.of(
                         KILL_LEADER,
-                        PoisonMessageFaults.MOVED,
+                        PoisonMessageFaults.MANUAL_DLQ_MOVE,
                         KILL_LEADER,
-                        PoisonMessageFaults.PUSHED,
-                        RaftGroupFaults.TRANSFER,
+                        PoisonMessageFaults.CRASH_PUSH_CONSUMER,
+                        RaftGroupFaults.TRANSFER_LEADER,
                         KILL_CLIENT,
                         KILL_LEADER,
-                        PoisonMessageFaults.RECEIVED,
+                        PoisonMessageFaults.CRASH_SIMPLE_CONSUMER,
                         DiskAndClockFaults.CLOCK_OF_FOLLOWER);
         };
     }
@@ -254,7 +261,7 @@ enum ChaosScenario {
      * Argosy's first release takes three hours to redeliver a message that was lost in transit, and the test cannot
      * wait that long.
      */
-    Optional<ChaosFault> last(ProcessCluster now) {
+    Optional<ChaosFault> finalStep(ProcessCluster now) {
         return this == S9
                 ? Optional.of(RaftGroupFaults.rollingRestart("in the end all replicas run the current release", now))
                 : Optional.empty();

@@ -27,25 +27,25 @@ final class ChaosTextReport {
         printf(
                 "  delivered %,d, %,d of them again; %,d message groups; %,d new leaders%n",
                 totals.delivered(), totals.again(), totals.messageGroups(), outcome.failovers());
-        printf("  replicas: %s%n%n", outcome.logs());
+        printf("  replicas: %s%n%n", outcome.logComparison());
         printGaps(outcome);
         for (GuaranteeViolation kind : GuaranteeViolation.values()) {
             long count = outcome.anomalies().count(kind);
             if (count > 0) {
-                printf("  %-15s %,8d  %s%n", label(kind), count, kind.meaning());
+                printf("  %-15s %,8d  %s%n", label(kind), count, kind.description());
             }
         }
         for (AnomalyCollector.Example example : outcome.anomalies().examples()) {
             printf("  %s: %s%s%n", label(example.kind()), example.description(), precedingFault(outcome, example));
             evidence.getOrDefault(example.id(), List.of()).forEach(line -> out.println("      " + line));
         }
-        outcome.brokenOff().ifPresent(reason -> out.println("  aborted: " + reason));
+        outcome.abortReason().ifPresent(reason -> out.println("  aborted: " + reason));
         if (!outcome.withRocketMq()) {
             out.println("  the RocketMQ gRPC client was not used: only a source tree has it");
         }
         printf(
                 "%n%s: %d faults in %d s, seed %d, %s%n",
-                outcome.isGood() ? "PASSED" : "FAILED",
+                outcome.passed() ? "PASSED" : "FAILED",
                 outcome.injectedFaults().size(),
                 outcome.seconds(),
                 outcome.seed(),
@@ -56,7 +56,7 @@ final class ChaosTextReport {
         printf(
                 "  %-72s %-9s %5s %7s %7s %7s%n",
                 "longest time without an acknowledgement, ms", "client", "times", "p50", "p99", "max");
-        outcome.gaps()
+        outcome.writeGaps()
                 .forEach((name, byLibrary) -> byLibrary.forEach((library, gaps) -> printf(
                         "  %-72s %-9s %5d %7d %7d %7d%n",
                         name,

@@ -32,7 +32,7 @@ final class CompoundFaults {
      * Kills a leader that has unreplicated entries, and pauses all producers. Acknowledged messages must be delivered
      * even though nothing new is sent.
      */
-    static final ChaosFault SILENCE =
+    static final ChaosFault IDLE_FAILOVER =
             new ChaosFault("the leader dies with entries of its own, and nothing is sent", Kind.KILL, context -> {
                 int leader = context.leader();
                 List<Direction> ways = context.links().fromReplica(leader);
@@ -70,8 +70,8 @@ final class CompoundFaults {
     static final ChaosFault MAJORITY_WIPED =
             new ChaosFault("two of three disks are empty after a loss of power", Kind.BEYOND, context -> {
                 List<Integer> lost = context.followers(context.leader());
-                context.cluster().script("kill", "all");
-                lost.forEach(replica -> move(context.cluster().replicaDirectory(replica), "", ".aside"));
+                context.cluster().runScript("kill", "all");
+                lost.forEach(replica -> renameDirectory(context.cluster().replicaDirectory(replica), "", ".aside"));
                 // Run the restart script in the background. It waits for the replica to become ready, which cannot
                 // happen while most disks are empty.
                 List<CompletableFuture<?>> starts = new ArrayList<>();
@@ -85,15 +85,15 @@ final class CompoundFaults {
                             () -> context.cluster().isAlive(replica));
                 }
                 requireNoAcks(context);
-                context.cluster().script("kill", "all");
+                context.cluster().runScript("kill", "all");
                 starts.forEach(CompletableFuture::join);
                 for (int replica : lost) {
                     RunDirectoryCleaner.delete(
                             context.cluster().replicaDirectory(replica).resolveSibling("broker-" + replica + ".empty"));
-                    move(context.cluster().replicaDirectory(replica), "", ".empty");
-                    move(context.cluster().replicaDirectory(replica), ".aside", "");
+                    renameDirectory(context.cluster().replicaDirectory(replica), "", ".empty");
+                    renameDirectory(context.cluster().replicaDirectory(replica), ".aside", "");
                 }
-                context.cluster().script("restart", "all");
+                context.cluster().runScript("restart", "all");
             });
 
     static final ChaosFault MAJORITY_FROZEN = new ChaosFault("both followers are paused", Kind.BEYOND, context -> {
@@ -112,7 +112,7 @@ final class CompoundFaults {
         try {
             requireNoAcks(context);
         } finally {
-            followers.forEach(replica -> context.faultControl(replica).end());
+            followers.forEach(replica -> context.faultControl(replica).deactivate());
         }
         followers.forEach(context.cluster()::restart);
     });
@@ -135,7 +135,7 @@ final class CompoundFaults {
         }
     }
 
-    private static void move(Path directory, String from, String to) {
+    private static void renameDirectory(Path directory, String from, String to) {
         try {
             Files.move(
                     directory.resolveSibling(directory.getFileName() + from),

@@ -24,17 +24,17 @@ final class DiskAndClockFaults {
      * How long a broker's clock is kept wrong. Replicas ignore a clock jump for its first 30 s, so the fault must last
      * longer than that.
      */
-    private static final long WRONG_MILLIS = 35_000;
+    private static final long SKEW_DURATION_MILLIS = 35_000;
 
     /**
      * The byte position in a log segment at which the test flips a bit. It lies past the segment header, within the
      * segment's first entries.
      */
-    private static final long FIRST_ENTRIES = 20_000;
+    private static final long BIT_FLIP_POSITION = 20_000;
 
     static final ChaosFault HANG_DISK = new ChaosFault("no fsync returns on the leader", Kind.DISK, context -> {
         int leader = context.leader();
-        inject(context, leader, FaultKind.HANG, 0, () -> context.requireDeposed(leader));
+        inject(context, leader, FaultKind.HANG, 0, () -> context.requireLeaderChange(leader));
     });
 
     static final ChaosFault SLOW_DISK = new ChaosFault(
@@ -75,7 +75,7 @@ final class DiskAndClockFaults {
                 int follower = context.followers(leader).get(0);
                 inject(context, follower, FaultKind.CLOCK, 24 * HOUR_MILLIS, () -> {
                     context.cluster().kill(leader);
-                    PollingWaiter.pause(WRONG_MILLIS);
+                    PollingWaiter.pause(SKEW_DURATION_MILLIS);
                     context.cluster().restart(leader);
                 });
             });
@@ -117,7 +117,7 @@ final class DiskAndClockFaults {
             context.sustainFault();
             meanwhile.run();
         } finally {
-            felt = faults.end();
+            felt = faults.deactivate();
         }
         if (!felt) {
             throw new IneffectiveFaultException("replica " + replica + " did not touch its disk or clock");
@@ -133,13 +133,13 @@ final class DiskAndClockFaults {
                     "replica " + replica + " stops",
                     () -> context.cluster().scriptResult("status").output().contains("broker-" + replica + ": down"));
         } finally {
-            faults.end();
+            faults.deactivate();
         }
         context.cluster().restart(replica);
     }
 
     private static void shiftClock(FaultInjectionContext context, long millis) {
-        inject(context, context.leader(), FaultKind.CLOCK, millis, () -> PollingWaiter.pause(WRONG_MILLIS));
+        inject(context, context.leader(), FaultKind.CLOCK, millis, () -> PollingWaiter.pause(SKEW_DURATION_MILLIS));
     }
 
     private static List<Path> sealedSegments(FaultInjectionContext context, int replica) {
@@ -162,9 +162,9 @@ final class DiskAndClockFaults {
 
     private static void flipByte(Path file) {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
-            bytes.seek(FIRST_ENTRIES);
+            bytes.seek(BIT_FLIP_POSITION);
             int before = bytes.read();
-            bytes.seek(FIRST_ENTRIES);
+            bytes.seek(BIT_FLIP_POSITION);
             bytes.write(before ^ 0x10);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -173,7 +173,7 @@ final class DiskAndClockFaults {
 
     private static JsonNode scrub(FaultInjectionContext context, int replica) {
         String printed = context.cluster()
-                .argosyResult("raft", "scrub", "--replica", Integer.toString(replica), "--rate", "1000", "-o", "json")
+                .cliResult("raft", "scrub", "--replica", Integer.toString(replica), "--rate", "1000", "-o", "json")
                 .output();
         try {
             // Skip the progress text that precedes the JSON.

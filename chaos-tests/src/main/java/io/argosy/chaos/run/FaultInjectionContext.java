@@ -32,9 +32,9 @@ record FaultInjectionContext(
         Set<ChaosConsumerGroup> groups) {
 
     /** The minimum duration of a fault. A shorter fault might not cause a leader change. */
-    private static final int LASTS_MILLIS = 4_000;
+    private static final int FAULT_MILLIS_MIN = 4_000;
 
-    private static final Duration ELECTION = Duration.ofSeconds(10);
+    private static final Duration ELECTION_WAIT = Duration.ofSeconds(10);
 
     /**
      * Returns whether the message has been delivered to the consumer group that hangs or crashes on poison messages
@@ -99,13 +99,13 @@ record FaultInjectionContext(
 
     /** Sleeps while a fault is active, long enough for a leader change. */
     void sustainFault() {
-        PollingWaiter.pause(LASTS_MILLIS + random.nextInt(3_000));
+        PollingWaiter.pause(FAULT_MILLIS_MIN + random.nextInt(3_000));
     }
 
     /** Waits for another replica to become the leader, and throws {@link IneffectiveFaultException} if none does. */
-    void requireDeposed(int leader) {
+    void requireLeaderChange(int leader) {
         if (!PollingWaiter.waitUntil(
-                ELECTION,
+                ELECTION_WAIT,
                 () -> members().stream().anyMatch(replica -> replica != leader && cluster.isLeader(replica)))) {
             throw new IneffectiveFaultException("no other replica took over from replica " + leader);
         }

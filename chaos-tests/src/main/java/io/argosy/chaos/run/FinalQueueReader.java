@@ -27,30 +27,30 @@ import java.util.function.LongFunction;
  */
 final class FinalQueueReader implements AutoCloseable {
 
-    private static final Duration POLL = Duration.ofSeconds(5);
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
     /**
      * How long the reader waits for the next message of a queue that it has not read to the end, before it gives up.
      */
-    private static final long STUCK_NANOS = Duration.ofMinutes(2).toNanos();
+    private static final long STALL_TIMEOUT_NANOS = Duration.ofMinutes(2).toNanos();
 
     private static final String DLQ_PREFIX = "%DLQ%";
 
     private final ArgosyClient client;
     private final ChaosHistoryChecker history;
-    private final boolean trims;
+    private final boolean mayBeTrimmed;
     private final PullConsumer reader;
     /** The next offset to read in each queue. */
     private final Map<QueueRef, Long> positions = new HashMap<>();
 
     /**
-     * @param trims whether retention may have deleted messages; if false, messages missing from the start of a queue
+     * @param mayBeTrimmed whether retention may have deleted messages; if false, messages missing from the start of a queue
      *     count as lost
      */
-    FinalQueueReader(ArgosyClient client, ChaosHistoryChecker history, boolean trims) {
+    FinalQueueReader(ArgosyClient client, ChaosHistoryChecker history, boolean mayBeTrimmed) {
         this.client = client;
         this.history = history;
-        this.trims = trims;
+        this.mayBeTrimmed = mayBeTrimmed;
         this.reader = client.pullConsumer("chaos-checker").build();
     }
 
@@ -65,9 +65,9 @@ final class FinalQueueReader implements AutoCloseable {
                 Long next = positions.get(queue);
                 if (next == null) {
                     next = reader.beginningOffset(queue);
-                    history.onTrimmed(place, trims ? next : 0);
+                    history.onTrimmed(place, mayBeTrimmed ? next : 0);
                 }
-                positions.put(queue, toEnd(reader, queue, next, found(place, history)));
+                positions.put(queue, readToEnd(reader, queue, next, storedMessageRecorder(place, history)));
             }
         }
     }
@@ -76,7 +76,7 @@ final class FinalQueueReader implements AutoCloseable {
      * The offset range and content hash of a queue, as read from the current leader. The values must be the same
      * whichever replica is the leader.
      */
-    record QueueDigest(long begin, long end, long hash) {}
+    record QueueDigest(long startOffset, long endOffset, long hash) {}
 
     /**
      * Reads the test topics from the current leader and returns a hash of each queue, so that replicas can be compared.
@@ -90,7 +90,7 @@ final class FinalQueueReader implements AutoCloseable {
             positions.forEach((queue, end) -> {
                 long begin = own.beginningOffset(queue);
                 long[] hash = new long[1];
-                long last = toEnd(own, queue, begin, message -> {
+                long last = readToEnd(own, queue, begin, message -> {
                     if (message.queueOffset() < end) {
                         hash[0] = 31 * (31 * hash[0] + message.queueOffset()) + Arrays.hashCode(message.body());
                     }
@@ -104,28 +104,28 @@ final class FinalQueueReader implements AutoCloseable {
     /**
      * Returns a callback that tells the history checker that a message is stored in the queue numbered {@code place}.
      */
-    static Consumer<ReceivedMessage> found(int place, ChaosHistoryChecker history) {
+    static Consumer<ReceivedMessage> storedMessageRecorder(int place, ChaosHistoryChecker history) {
         return message -> {
             OptionalLong id = TestMessageBody.id(message.body());
             history.add(
                     id.isPresent()
-                            ? HistoryEvent.found(place, message.queueOffset(), id.getAsLong())
+                            ? HistoryEvent.foundInQueue(place, message.queueOffset(), id.getAsLong())
                             : HistoryEvent.corrupt(place, message.queueOffset()));
         };
     }
 
     /** Reads a queue at least to the end offset it had when the call started, and returns the offset reached. */
-    static long toEnd(PullConsumer reader, QueueRef queue, long from, Consumer<ReceivedMessage> target) {
+    static long readToEnd(PullConsumer reader, QueueRef queue, long from, Consumer<ReceivedMessage> target) {
         long end = reader.endOffset(queue);
         long readNanos = System.nanoTime();
         reader.assign(queue, from);
         try {
             while (reader.position(queue) < end) {
-                List<ReceivedMessage> messages = reader.poll(POLL);
+                List<ReceivedMessage> messages = reader.poll(POLL_TIMEOUT);
                 messages.forEach(target);
                 if (!messages.isEmpty()) {
                     readNanos = System.nanoTime();
-                } else if (System.nanoTime() - readNanos > STUCK_NANOS) {
+                } else if (System.nanoTime() - readNanos > STALL_TIMEOUT_NANOS) {
                     throw new IllegalStateException("queue " + queue + " ends at " + end + " and cannot be read beyond "
                             + reader.position(queue));
                 }
@@ -141,7 +141,7 @@ final class FinalQueueReader implements AutoCloseable {
      * which sends one for each message that it processes.
      */
     long countResults() {
-        return queuesOf(ChaosConsumerGroup.RESULTS).stream()
+        return queuesOf(ChaosConsumerGroup.RESULTS_TOPIC).stream()
                 .mapToLong(reader::endOffset)
                 .sum();
     }
@@ -153,7 +153,7 @@ final class FinalQueueReader implements AutoCloseable {
      */
     boolean results() {
         boolean whole = true;
-        for (QueueRef queue : queuesOf(ChaosConsumerGroup.RESULTS)) {
+        for (QueueRef queue : queuesOf(ChaosConsumerGroup.RESULTS_TOPIC)) {
             long begin = reader.beginningOffset(queue);
             whole &= begin == 0;
             recordQueue(
@@ -203,7 +203,11 @@ final class FinalQueueReader implements AutoCloseable {
      */
     private void recordQueue(QueueRef queue, long from, LongFunction<HistoryEvent> fact) {
         LongConsumer add = id -> history.add(fact.apply(id));
-        toEnd(reader, queue, from, message -> TestMessageBody.id(message.body()).ifPresent(add));
+        readToEnd(
+                reader,
+                queue,
+                from,
+                message -> TestMessageBody.id(message.body()).ifPresent(add));
     }
 
     @Override

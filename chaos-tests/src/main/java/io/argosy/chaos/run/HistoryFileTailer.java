@@ -44,7 +44,7 @@ final class HistoryFileTailer implements AutoCloseable {
     }
 
     /** @param file a history file written by a {@link io.argosy.chaos.history.HistoryEventWriter} */
-    synchronized void follow(Path file, ClientLibrary library) {
+    synchronized void tailFile(Path file, ClientLibrary library) {
         sources.add(new Source(file, new HistoryEventReader(file), library));
     }
 
@@ -78,7 +78,7 @@ final class HistoryFileTailer implements AutoCloseable {
             long now = history.millis(event.endedNanos());
             long began = history.startMillis(event.id());
             newestSendAcknowledged = Math.max(newestSendAcknowledged, began);
-            timeline.acknowledged(library, now, now - began);
+            timeline.recordAck(library, now, now - began);
         }
     }
 
@@ -110,7 +110,7 @@ final class HistoryFileTailer implements AutoCloseable {
                 .allMatch(library -> acks(library).countSince(fromNanos) > count);
     }
 
-    long acknowledged() {
+    long ackCount() {
         return acks.values().stream().mapToLong(AckTimestampRecorder::count).sum();
     }
 

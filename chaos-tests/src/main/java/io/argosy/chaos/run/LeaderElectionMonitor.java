@@ -19,7 +19,7 @@ final class LeaderElectionMonitor implements AutoCloseable {
     private final ChaosHistoryChecker history;
     private final ScheduledExecutorService poller = Executors.newSingleThreadScheduledExecutor();
     private long term;
-    private long polledNanos = System.nanoTime();
+    private long lastPollNanos = System.nanoTime();
 
     LeaderElectionMonitor(ProcessCluster cluster, ClusterMembers members, ChaosHistoryChecker history) {
         this.cluster = cluster;
@@ -33,11 +33,11 @@ final class LeaderElectionMonitor implements AutoCloseable {
         long nanos = System.nanoTime();
         if (now > term) {
             term = now;
-            history.leaderChanged(polledNanos);
+            history.onLeaderChanged(lastPollNanos);
             history.onFaultPeriod(
-                    polledNanos - ChaosRunExecutor.IN_FLIGHT_NANOS, nanos + ChaosRunExecutor.IN_FLIGHT_NANOS);
+                    lastPollNanos - ChaosRunExecutor.IN_FLIGHT_NANOS, nanos + ChaosRunExecutor.IN_FLIGHT_NANOS);
         }
-        polledNanos = nanos;
+        lastPollNanos = nanos;
     }
 
     @Override

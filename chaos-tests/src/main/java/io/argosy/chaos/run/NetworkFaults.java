@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 /** Network faults: partitions, connection resets, latency and bandwidth limits. */
 final class NetworkFaults {
 
-    private static final long FAR_MILLIS = 50;
-    private static final long NARROW_BYTES = 200_000;
+    private static final long LATENCY_MILLIS = 50;
+    private static final long BANDWIDTH_BYTES = 200_000;
 
     static final ChaosFault ISOLATE_LEADER =
             new ChaosFault("the leader reaches no replica, and none reaches it", NETWORK, context -> {
@@ -20,33 +20,38 @@ final class NetworkFaults {
                 partition(
                         context,
                         leader,
-                        both(context.links().toReplica(leader), context.links().fromReplica(leader)));
+                        concat(
+                                context.links().toReplica(leader),
+                                context.links().fromReplica(leader)));
             });
 
-    static final ChaosFault DEAF_LEADER =
+    static final ChaosFault BLOCK_LEADER_INBOUND =
             new ChaosFault("nothing reaches the leader, what it sends arrives", NETWORK, context -> {
                 int leader = context.leader();
                 partition(context, leader, context.links().toReplica(leader));
             });
 
-    static final ChaosFault MUTE_LEADER =
+    static final ChaosFault BLOCK_LEADER_OUTBOUND =
             new ChaosFault("nothing that the leader sends to replicas arrives", NETWORK, context -> {
                 int leader = context.leader();
                 partition(context, leader, context.links().fromReplica(leader));
             });
 
-    static final ChaosFault BRIDGE = new ChaosFault("two followers reach only the leader", NETWORK, context -> {
-        List<Integer> followers = context.followers(context.leader());
-        int one = followers.get(0);
-        int other = followers.get(1);
-        // Unlike other network faults, this one does not fail the test if it blocks no bytes, because followers rarely
-        // talk to each other.
-        List<Direction> directions =
-                both(context.links().between(one, other), context.links().between(other, one));
-        directions.forEach(Direction::block);
-        context.sustainFault();
-        directions.forEach(Direction::heal);
-    });
+    static final ChaosFault BRIDGE_PARTITION =
+            new ChaosFault("two followers reach only the leader", NETWORK, context -> {
+                List<Integer> followers = context.followers(context.leader());
+                int one = followers.get(0);
+                int other = followers.get(1);
+                // Unlike other network faults, this one does not fail the test if it blocks no bytes, because followers
+                // rarely
+                // talk to each other.
+                List<Direction> directions = concat(
+                        context.links().directionsBetween(one, other),
+                        context.links().directionsBetween(other, one));
+                directions.forEach(Direction::block);
+                context.sustainFault();
+                directions.forEach(Direction::heal);
+            });
 
     static final ChaosFault RESET_CLIENTS = new ChaosFault("all connections of clients break", NETWORK, context -> {
         if (context.links().resetClients() == 0) {
@@ -71,16 +76,16 @@ final class NetworkFaults {
                 }
             });
 
-    static final ChaosFault FAR_CLIENTS = new ChaosFault(
+    static final ChaosFault DELAY_CLIENTS = new ChaosFault(
             "clients are 50 ms further away",
             NETWORK,
-            context -> degrade(context, context.links().ofClients(), way -> way.delay(FAR_MILLIS)));
+            context -> degrade(context, context.links().clientDirections(), way -> way.delay(LATENCY_MILLIS)));
 
-    static final ChaosFault NARROW_PEERS = new ChaosFault(
+    static final ChaosFault THROTTLE_PEERS = new ChaosFault(
             "a follower is reached with 200 kB/s",
             NETWORK,
-            context ->
-                    degrade(context, context.links().toReplica(context.follower()), way -> way.throttle(NARROW_BYTES)));
+            context -> degrade(
+                    context, context.links().toReplica(context.follower()), way -> way.throttle(BANDWIDTH_BYTES)));
 
     static final ChaosFault HALF_OPEN =
             new ChaosFault("a killed follower leaves its connections half-open", NETWORK, context -> {
@@ -102,7 +107,7 @@ final class NetworkFaults {
         directions.forEach(Direction::block);
         try {
             context.sustainFault();
-            context.requireDeposed(leader);
+            context.requireLeaderChange(leader);
         } finally {
             heal(directions);
         }
@@ -122,7 +127,7 @@ final class NetworkFaults {
         }
     }
 
-    private static List<Direction> both(List<Direction> one, List<Direction> other) {
+    private static List<Direction> concat(List<Direction> one, List<Direction> other) {
         return Stream.concat(one.stream(), other.stream()).toList();
     }
 }

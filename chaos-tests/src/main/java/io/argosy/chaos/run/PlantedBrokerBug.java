@@ -15,17 +15,17 @@ import javax.tools.ToolProvider;
 /**
  * A deliberate bug in the broker's source code, used to verify that a chaos run detects it.
  *
- * @param sign the anomaly that reveals the bug, or empty if the log comparison reveals it
+ * @param expectedViolation the anomaly that reveals the bug, or empty if the log comparison reveals it
  * @param file the source file, relative to the checkout
  */
 record PlantedBrokerBug(
         String name,
         String scenario,
-        Optional<GuaranteeViolation> sign,
+        Optional<GuaranteeViolation> expectedViolation,
         String description,
         String file,
-        String from,
-        String to) {
+        String originalCode,
+        String faultyCode) {
 
     /**
      * Returns all deliberate broker bugs defined in {@code faults.txt}. The header of that file describes its format.
@@ -40,15 +40,17 @@ record PlantedBrokerBug(
             String[] head = entry.lines().findFirst().orElseThrow().split(" \\| ", -1);
             Optional<GuaranteeViolation> sign =
                     head[2].equals("LOGS") ? Optional.empty() : Optional.of(GuaranteeViolation.valueOf(head[2]));
-            String from = marked(entry, "-");
-            String to = marked(entry, "+");
-            all.add(new PlantedBrokerBug(head[0], head[1], sign, head[3], marked(entry, "@ "), from, to));
+            String from = linesWithPrefix(entry, "-");
+            String to = linesWithPrefix(entry, "+");
+            all.add(new PlantedBrokerBug(head[0], head[1], sign, head[3], linesWithPrefix(entry, "@ "), from, to));
         }
         return all;
     }
 
     boolean isFoundBy(ChaosRunResult outcome) {
-        return sign.map(anomaly -> outcome.anomalies().count(anomaly) > 0).orElse(!outcome.logsEqual());
+        return expectedViolation
+                .map(anomaly -> outcome.anomalies().count(anomaly) > 0)
+                .orElse(!outcome.logsEqual());
     }
 
     static Optional<PlantedBrokerBug> find(Path home, String name) throws IOException {
@@ -64,7 +66,7 @@ record PlantedBrokerBug(
      * Returns the lines of one {@code faults.txt} entry that start with the prefix {@code marker}, with that prefix
      * removed.
      */
-    private static String marked(String entry, String marker) {
+    private static String linesWithPrefix(String entry, String marker) {
         return entry.lines()
                 .filter(line -> line.startsWith(marker))
                 .map(line -> line.substring(marker.length()))
@@ -74,12 +76,12 @@ record PlantedBrokerBug(
     /** Returns the source text with the bug applied. */
     String source(Path home) throws IOException {
         String text = Files.readString(home.resolve(file));
-        int at = text.indexOf(from);
-        if (at < 0 || text.indexOf(from, at + 1) >= 0) {
-            throw new IllegalStateException(
-                    "the text of planted fault " + name + " does not stand exactly once in " + file + ":\n" + from);
+        int at = text.indexOf(originalCode);
+        if (at < 0 || text.indexOf(originalCode, at + 1) >= 0) {
+            throw new IllegalStateException("the text of planted fault " + name + " does not stand exactly once in "
+                    + file + ":\n" + originalCode);
         }
-        return text.substring(0, at) + to + text.substring(at + from.length());
+        return text.substring(0, at) + faultyCode + text.substring(at + originalCode.length());
     }
 
     /** Compiles the modified source and returns the directory to put first on the brokers' class path. */

@@ -32,8 +32,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class PoisonMessageFaults {
 
-    private static final int WAITING = 10;
-    private static final int DEATHS_MAX = 8;
+    private static final int BLOCKED_MESSAGES = 10;
+    private static final int CRASHES_MAX = 8;
 
     /**
      * How long the test waits for the messages behind a poison message to be delivered. The broker notices a dead
@@ -41,16 +41,17 @@ final class PoisonMessageFaults {
      */
     private static final Duration RESUME_TIMEOUT = Duration.ofSeconds(60);
 
-    static final ChaosFault MOVED =
+    static final ChaosFault MANUAL_DLQ_MOVE =
             new ChaosFault("an operator moves a message that a consumer never finishes", Kind.CLIENT, context -> {
                 BlockedGroup line = send(context);
                 try (ConsumerProcess consumer = new ConsumerProcess(context, line, ConsumerType.PUSH, false)) {
-                    PollingWaiter.await("the consumer has the message", () -> context.wasDelivered(line.stuck));
+                    PollingWaiter.await("the consumer has the message", () -> context.wasDelivered(line.poisonId));
                     // Moving the message to the dead-letter queue takes it away from the consumer, so record the
                     // delivery as failed.
-                    HistoryEvent failed = HistoryEvent.failed(ChaosConsumerGroup.STUCK, line.stuck, System.nanoTime());
+                    HistoryEvent failed =
+                            HistoryEvent.failed(ChaosConsumerGroup.STUCK, line.poisonId, System.nanoTime());
                     context.tailer().history().add(failed.withClient(consumer.number));
-                    ReceivedMessage message = find(context, line.stuck);
+                    ReceivedMessage message = find(context, line.poisonId);
                     String queue = Integer.toString(message.queue().queueId());
                     String offset = Long.toString(message.queueOffset());
                     context.cluster()
@@ -61,26 +62,27 @@ final class PoisonMessageFaults {
                                     ChaosTopic.STUCK.topicName(),
                                     queue,
                                     offset);
-                    boolean unusedToo = PollingWaiter.waitUntil(RESUME_TIMEOUT, () -> line.wasReleased(context));
+                    boolean unusedToo = PollingWaiter.waitUntil(RESUME_TIMEOUT, () -> line.wasUnblocked(context));
                 }
             });
 
-    static final ChaosFault PUSHED = new ChaosFault(
+    static final ChaosFault CRASH_PUSH_CONSUMER = new ChaosFault(
             "a message crashes each push consumer that works on it",
             Kind.CLIENT,
-            context -> die(context, context.clients().hasRocketMqClient() ? ConsumerType.OFFICIAL : ConsumerType.PUSH));
+            context -> crashConsumers(
+                    context, context.clients().hasRocketMqClient() ? ConsumerType.OFFICIAL : ConsumerType.PUSH));
 
-    static final ChaosFault RECEIVED = new ChaosFault(
+    static final ChaosFault CRASH_SIMPLE_CONSUMER = new ChaosFault(
             "a message crashes each simple consumer that works on it",
             Kind.CLIENT,
-            context -> die(context, ConsumerType.SIMPLE));
+            context -> crashConsumers(context, ConsumerType.SIMPLE));
 
     private PoisonMessageFaults() {}
 
     /** The IDs of a poison message and of the messages behind it in its message group. */
-    private record BlockedGroup(long stuck, List<Long> waiting) {
-        boolean wasReleased(FaultInjectionContext context) {
-            return waiting.stream().allMatch(context::wasDelivered);
+    private record BlockedGroup(long poisonId, List<Long> blockedIds) {
+        boolean wasUnblocked(FaultInjectionContext context) {
+            return blockedIds.stream().allMatch(context::wasDelivered);
         }
     }
 
@@ -94,7 +96,7 @@ final class PoisonMessageFaults {
                 context.client().pullConsumer("chaos-checker").build()) {
             for (QueueRef queue :
                     context.client().queues(ChaosConsumerGroup.STUCK.topic().topicName())) {
-                long unused = FinalQueueReader.toEnd(reader, queue, reader.beginningOffset(queue), message -> {
+                long unused = FinalQueueReader.readToEnd(reader, queue, reader.beginningOffset(queue), message -> {
                     if (TestMessageBody.id(message.body()).equals(OptionalLong.of(id))) {
                         found.add(message);
                     }
@@ -105,12 +107,12 @@ final class PoisonMessageFaults {
     }
 
     private static BlockedGroup send(FaultInjectionContext context) {
-        long producer = context.clients().newNumber();
+        long producer = context.clients().newClientId();
         long stuck = producer << 32;
         List<Long> waiting = new ArrayList<>();
         try (Producer sending = context.client().producer().build()) {
             send(context, sending, stuck, ChaosMessageKind.STUCK);
-            for (long id = stuck + 1; id <= stuck + WAITING; id++) {
+            for (long id = stuck + 1; id <= stuck + BLOCKED_MESSAGES; id++) {
                 send(context, sending, id, ChaosMessageKind.WAITING);
                 waiting.add(id);
             }
@@ -128,12 +130,12 @@ final class PoisonMessageFaults {
         history.add(HistoryEvent.stored(id, System.nanoTime()));
     }
 
-    private static void die(FaultInjectionContext context, ConsumerType type) {
+    private static void crashConsumers(FaultInjectionContext context, ConsumerType type) {
         BlockedGroup line = send(context);
-        for (int i = 0; i < DEATHS_MAX && !line.wasReleased(context); i++) {
+        for (int i = 0; i < CRASHES_MAX && !line.wasUnblocked(context); i++) {
             try (ConsumerProcess consumer = new ConsumerProcess(context, line, type, true)) {
                 boolean unused = PollingWaiter.waitUntil(
-                        RESUME_TIMEOUT, () -> !consumer.process.isAlive() || line.wasReleased(context));
+                        RESUME_TIMEOUT, () -> !consumer.process.isAlive() || line.wasUnblocked(context));
             }
         }
     }
@@ -150,9 +152,9 @@ final class PoisonMessageFaults {
 
         ConsumerProcess(FaultInjectionContext context, BlockedGroup line, ConsumerType type, boolean dies) {
             this.context = context;
-            this.number = context.clients().newNumber();
+            this.number = context.clients().newClientId();
             List<String> options =
-                    new ArrayList<>(List.of("--stuck", Long.toString(line.stuck), "--way", type.toString()));
+                    new ArrayList<>(List.of("--stuck", Long.toString(line.poisonId), "--way", type.toString()));
             if (dies) {
                 options.add("--dies");
             }
@@ -173,7 +175,7 @@ final class PoisonMessageFaults {
                 process.destroyForcibly();
                 Thread.currentThread().interrupt();
             }
-            context.tailer().history().clientDied(number, System.nanoTime());
+            context.tailer().history().onClientExit(number, System.nanoTime());
         }
     }
 }

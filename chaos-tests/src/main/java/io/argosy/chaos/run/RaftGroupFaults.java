@@ -9,12 +9,12 @@ import java.util.stream.Stream;
 /** Faults that change the Raft group's membership, leader or broker versions. */
 final class RaftGroupFaults {
 
-    static final ChaosFault TRANSFER = new ChaosFault("leadership is transferred", Kind.TRANSFER, context -> {
+    static final ChaosFault TRANSFER_LEADER = new ChaosFault("leadership is transferred", Kind.TRANSFER, context -> {
         // On a busy machine, the follower chosen as transfer target may win an election before the transfer starts. In
         // that case, retry with another follower.
         PollingWaiter.await("a follower takes over on demand", () -> {
             String to = Integer.toString(context.follower());
-            ScriptResult result = context.cluster().argosyResult("raft", "transfer", "--timeout", "60s", "--to", to);
+            ScriptResult result = context.cluster().cliResult("raft", "transfer", "--timeout", "60s", "--to", to);
             // Tolerate the error that the target is already the leader. Earlier releases word it as "leads already".
             if (result.exitCode() != 0
                     && !result.output().contains("is already the leader")
@@ -28,7 +28,7 @@ final class RaftGroupFaults {
     static final ChaosFault TRANSFER_STORM =
             new ChaosFault("leadership is transferred six times", Kind.TRANSFER, context -> {
                 for (int i = 0; i < 6; i++) {
-                    TRANSFER.action().run(context);
+                    TRANSFER_LEADER.action().run(context);
                 }
             });
 
@@ -98,7 +98,7 @@ final class RaftGroupFaults {
     }
 
     /** Returns a fault that kills the leader while the replicas run two different releases. */
-    static ChaosFault killWhileMixed(ProcessCluster startsIt) {
+    static ChaosFault killDuringUpgrade(ProcessCluster startsIt) {
         return new ChaosFault(
                 "one replica becomes the other release, then the leader is killed", Kind.VERSION, context -> {
                     int follower = context.follower();

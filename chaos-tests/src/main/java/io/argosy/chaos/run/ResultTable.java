@@ -17,7 +17,7 @@ import java.util.stream.StreamSupport;
 /** Prints a Markdown table that summarizes the {@code result.json} files of several runs. */
 public final class ResultTable {
 
-    private static final List<String> HEADS = List.of(
+    private static final List<String> HEADERS = List.of(
             "run",
             "minutes",
             "faults",
@@ -44,9 +44,9 @@ public final class ResultTable {
     }
 
     static void print(List<JsonNode> runs, PrintStream out) {
-        line(out, HEADS);
-        line(out, HEADS.stream().map(head -> "---").toList());
-        long[] sums = new long[HEADS.size() - 1];
+        line(out, HEADERS);
+        line(out, HEADERS.stream().map(head -> "---").toList());
+        long[] sums = new long[HEADERS.size() - 1];
         for (JsonNode run : runs) {
             long[] figures = columns(run);
             Arrays.setAll(sums, i -> sums[i] + figures[i]);
@@ -71,22 +71,22 @@ public final class ResultTable {
 
     private static long[] columns(JsonNode run) {
         JsonNode totals = run.get("totals");
-        long lost = anomalies(
+        long lost = countAnomalies(
                 run,
                 GuaranteeViolation.LOST,
                 GuaranteeViolation.UNDELIVERED,
                 GuaranteeViolation.LETTER_LOST,
                 GuaranteeViolation.LETTER_EARLY);
-        long duplicated = anomalies(
+        long duplicated = countAnomalies(
                 run, GuaranteeViolation.TWICE, GuaranteeViolation.LETTER_TWICE, GuaranteeViolation.PROCESSED_TWICE);
-        long disorder = anomalies(
+        long disorder = countAnomalies(
                 run,
                 GuaranteeViolation.DISORDER,
                 GuaranteeViolation.OVERTAKEN,
                 GuaranteeViolation.AT_ONCE,
                 GuaranteeViolation.SKIPPED);
         long phantom =
-                anomalies(run, GuaranteeViolation.PHANTOM, GuaranteeViolation.ABORTED, GuaranteeViolation.CORRUPT);
+                countAnomalies(run, GuaranteeViolation.PHANTOM, GuaranteeViolation.ABORTED, GuaranteeViolation.CORRUPT);
         return new long[] {
             Math.round(run.get("seconds").asLong() / 60.0),
             StreamSupport.stream(run.get("faults").spliterator(), false)
@@ -99,13 +99,13 @@ public final class ResultTable {
             duplicated,
             disorder,
             phantom,
-            anomalies(run, GuaranteeViolation.values()) - lost - duplicated - disorder - phantom,
+            countAnomalies(run, GuaranteeViolation.values()) - lost - duplicated - disorder - phantom,
             totals.get("again").asLong(),
             totals.get("unknown").asLong()
         };
     }
 
-    private static long anomalies(JsonNode run, GuaranteeViolation... kinds) {
+    private static long countAnomalies(JsonNode run, GuaranteeViolation... kinds) {
         return Arrays.stream(kinds)
                 // Count a missing field as 0, because result files from earlier versions lack some kinds of anomaly.
                 .mapToLong(kind -> run.get("anomalies").path(kind.name()).asLong())

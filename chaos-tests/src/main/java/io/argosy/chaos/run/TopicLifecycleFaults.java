@@ -42,7 +42,8 @@ final class TopicLifecycleFaults {
             send(producer, history, place, 0);
             BrokerProcessFaults.KILL_LEADER.action().run(context);
             send(producer, history, place, MESSAGES);
-            long unused = FinalQueueReader.toEnd(reader, queue, 0, FinalQueueReader.found(place, history));
+            long unused = FinalQueueReader.readToEnd(
+                    reader, queue, 0, FinalQueueReader.storedMessageRecorder(place, history));
         }
         context.cluster().runCli("topic", "delete", TOPIC, "--yes");
     }
@@ -59,7 +60,7 @@ final class TopicLifecycleFaults {
                 SendReceipt receipt = producer.send(Message.of(TOPIC, TestMessageBody.of(id, 500)));
                 history.add(HistoryEvent.stored(id, place, receipt.queueOffset(), System.nanoTime()));
             } catch (ArgosyException.UnknownOutcome e) {
-                history.add(HistoryEvent.unknown(id, System.nanoTime()));
+                history.add(HistoryEvent.sendUnknown(id, System.nanoTime()));
             } catch (ArgosyException e) {
                 history.add(HistoryEvent.notStored(id, System.nanoTime()));
             }

@@ -18,15 +18,15 @@ final class MessageTracker {
     private final String topic;
     private final boolean hasConsumer;
     private final long[] highestByKey;
-    private final Map<Long, BitSet> unconsumed = new HashMap<>();
+    private final Map<Long, BitSet> unconsumedPages = new HashMap<>();
     private final Map<String, Anomaly> anomalies = new TreeMap<>();
-    private long sent;
-    private long acknowledged;
+    private long sentCount;
+    private long ackedCount;
     private long failed;
-    private long consumed;
+    private long consumedCount;
     private long duplicates;
 
-    private record Anomaly(long count, String first) {}
+    private record Anomaly(long count, String firstExample) {}
 
     /** @param orderKeys messages whose numbers are equal modulo this value must arrive in order; 0 for no order */
     MessageTracker(String topic, int orderKeys, boolean hasConsumer) {
@@ -42,23 +42,25 @@ final class MessageTracker {
     /** Returns the number of the next message. Call this before sending the message. */
     synchronized long beginSend() {
         if (hasConsumer) {
-            unconsumed.computeIfAbsent(sent / PAGE_BITS, page -> new BitSet()).set((int) (sent % PAGE_BITS));
+            unconsumedPages
+                    .computeIfAbsent(sentCount / PAGE_BITS, page -> new BitSet())
+                    .set((int) (sentCount % PAGE_BITS));
         }
-        return sent++;
+        return sentCount++;
     }
 
     /** Reverts the last {@link #beginSend}, whose message was never sent. */
     synchronized void cancelSend() {
-        remove(--sent);
+        remove(--sentCount);
     }
 
     synchronized void acknowledged() {
-        acknowledged++;
+        ackedCount++;
     }
 
     /** Records an acknowledgement for a topic with one queue per order key, where the number determines the offset. */
     synchronized void acknowledged(long number, long offset) {
-        acknowledged++;
+        ackedCount++;
         if (failed == 0 && offset != number / highestByKey.length) {
             report("stored at a wrong offset", number);
         }
@@ -73,12 +75,12 @@ final class MessageTracker {
 
     /** @param number the message's number, or a negative value if its body is corrupt */
     synchronized void consumed(long number) {
-        if (number < 0 || number >= sent) {
+        if (number < 0 || number >= sentCount) {
             report("corrupt or never sent", number);
         } else if (!remove(number)) {
             duplicates++;
         } else {
-            consumed++;
+            consumedCount++;
             if (highestByKey.length > 0) {
                 int key = (int) (number % highestByKey.length);
                 if (number < highestByKey[key]) {
@@ -90,50 +92,52 @@ final class MessageTracker {
     }
 
     private boolean remove(long number) {
-        BitSet page = unconsumed.get(number / PAGE_BITS);
+        BitSet page = unconsumedPages.get(number / PAGE_BITS);
         int bit = (int) (number % PAGE_BITS);
         if (page == null || !page.get(bit)) {
             return false;
         }
         page.clear(bit);
         if (page.isEmpty()) {
-            unconsumed.remove(number / PAGE_BITS);
+            unconsumedPages.remove(number / PAGE_BITS);
         }
         return true;
     }
 
     /** Counts a violation, and keeps the first example of each kind. */
     synchronized void report(String kind, Object example) {
-        anomalies.merge(kind, new Anomaly(1, example.toString()), (old, next) -> new Anomaly(old.count + 1, old.first));
+        anomalies.merge(
+                kind, new Anomaly(1, example.toString()), (old, next) -> new Anomaly(old.count + 1, old.firstExample));
     }
 
     /** Returns the number of consumed messages, or of acknowledged messages if the topic has no consumer. */
     synchronized long progress() {
-        return hasConsumer ? consumed : acknowledged;
+        return hasConsumer ? consumedCount : ackedCount;
     }
 
     synchronized long backlog() {
-        return unconsumed.values().stream().mapToLong(BitSet::cardinality).sum();
+        return unconsumedPages.values().stream().mapToLong(BitSet::cardinality).sum();
     }
 
     synchronized boolean isComplete() {
-        return acknowledged + failed == sent && unconsumed.isEmpty();
+        return ackedCount + failed == sentCount && unconsumedPages.isEmpty();
     }
 
     /** Returns the violations. Call this after the consumer has had time to catch up. */
     synchronized List<String> violations() {
         List<String> found = new ArrayList<>();
-        anomalies.forEach(
-                (kind, anomaly) -> found.add(topic + ": " + anomaly.count + " " + kind + ", first: " + anomaly.first));
+        anomalies.forEach((kind, anomaly) ->
+                found.add(topic + ": " + anomaly.count + " " + kind + ", first: " + anomaly.firstExample));
         if (!isComplete()) {
-            found.add(
-                    topic + ": " + backlog() + " not consumed, " + (sent - acknowledged - failed) + " still in flight");
+            found.add(topic + ": " + backlog() + " not consumed, " + (sentCount - ackedCount - failed)
+                    + " still in flight");
         }
         return found;
     }
 
     @Override
     public synchronized String toString() {
-        return topic + ": " + acknowledged + " acknowledged, " + consumed + " consumed, " + duplicates + " duplicates";
+        return topic + ": " + ackedCount + " acknowledged, " + consumedCount + " consumed, " + duplicates
+                + " duplicates";
     }
 }

@@ -24,7 +24,7 @@ record ReplicaSample(
     }
 
     /** Returns the series that begin with the pattern and are above 0. */
-    Map<String, Double> positive(Pattern series) {
+    Map<String, Double> positiveSeries(Pattern series) {
         Map<String, Double> found = new TreeMap<>(metrics);
         found.entrySet()
                 .removeIf(entry ->
@@ -34,7 +34,7 @@ record ReplicaSample(
 
     /** Excludes the response with which a follower redirects a new producer to the leader. */
     Map<String, Double> rejectedSends() {
-        Map<String, Double> rejected = positive(REJECTED_SENDS);
+        Map<String, Double> rejected = positiveSeries(REJECTED_SENDS);
         rejected.remove("argosy_refused_total{method=\"Produce\",reason=\"HA_NOT_AVAILABLE\"}");
         return rejected;
     }

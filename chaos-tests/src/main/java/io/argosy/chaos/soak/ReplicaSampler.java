@@ -21,7 +21,7 @@ final class ReplicaSampler {
     private static final Pattern PAUSE_NANOS = Pattern.compile("Total: (\\d+) ns");
 
     /** The heap use before and after a collection. Only ZGC logs the percentage. */
-    private static final Pattern COLLECTION = Pattern.compile("(\\d+)M(?:\\(\\d+%\\))?->(\\d+)M");
+    private static final Pattern GC_HEAP_PATTERN = Pattern.compile("(\\d+)M(?:\\(\\d+%\\))?->(\\d+)M");
 
     private final ProcessCluster cluster;
     private final int replica;
@@ -57,8 +57,8 @@ final class ReplicaSampler {
             return !text.isEmpty() || anonymousMib == 0 || !Files.exists(status);
         });
         String log = newLogLines();
-        heapMib = values(COLLECTION, 2, log).min().orElse(heapMib);
-        peakHeapMib = values(COLLECTION, 1, log).reduce(peakHeapMib, Math::max);
+        heapMib = values(GC_HEAP_PATTERN, 2, log).min().orElse(heapMib);
+        peakHeapMib = values(GC_HEAP_PATTERN, 1, log).reduce(peakHeapMib, Math::max);
         double pauseMillis = values(PAUSE_NANOS, 1, log).max().orElse(0) / 1e6;
         return new ReplicaSample(Map.copyOf(metrics), anonymousMib, heapMib, peakHeapMib, pauseMillis);
     }
@@ -77,8 +77,8 @@ final class ReplicaSampler {
         StringBuilder log = new StringBuilder();
         PollingWaiter.await(
                 "the GC log of replica " + replica,
-                () -> COLLECTION.matcher(log.append(newLogLines())).find());
-        return values(COLLECTION, 2, log).min().orElseThrow();
+                () -> GC_HEAP_PATTERN.matcher(log.append(newLogLines())).find());
+        return values(GC_HEAP_PATTERN, 2, log).min().orElseThrow();
     }
 
     private String newLogLines() throws IOException {

@@ -92,7 +92,7 @@ public final class Soak implements Callable<Integer> {
                 clients.close();
             }
         }
-        ProcessCluster.ScriptResult verification = cluster.argosyResult("backup", "verify", "--from=" + backup);
+        ProcessCluster.ScriptResult verification = cluster.cliResult("backup", "verify", "--from=" + backup);
         System.out.print(verification.output());
         if (verification.exitCode() != 0) {
             violations.add("the backup failed its verification");
@@ -116,7 +116,7 @@ public final class Soak implements Callable<Integer> {
             PollingWaiter.await("the first message of topic " + tracker.topic(), () -> tracker.progress() > 0);
         }
         List<ReplicaSample> initial = sampleReplicas();
-        clients.startMain(queues, rate, warmUpSeconds * 0.75, unread);
+        clients.startMainLoad(queues, rate, warmUpSeconds * 0.75, unread);
         long startNanos = System.nanoTime();
         System.out.println("the load started at " + Instant.now());
         samples.add(new SoakSample(0, 0, 0, 0, 0, progress(clients), initial));
@@ -163,14 +163,14 @@ public final class Soak implements Callable<Integer> {
                 latencyMicros.getValueAtPercentile(50) / 1e3,
                 latencyMicros.getValueAtPercentile(99) / 1e3,
                 latencyMicros.getMaxValue() / 1e3,
-                longestPauseMillis(rules.measured(samples)),
+                longestPauseMillis(rules.samplesAfterWarmUp(samples)),
                 longestPauseMillis(samples));
         for (int i = 0; i < samplers.size(); i++) {
             if (end.get(i).anonymousMib() == 0) {
                 continue;
             }
             for (SoakRules.MemoryGrowth growth :
-                    rules.memory(samples, i, samplers.get(i).liveHeapMib())) {
+                    rules.memoryGrowth(samples, i, samplers.get(i).liveHeapMib())) {
                 System.out.println(growth);
                 if (growth.isViolation()) {
                     violations.add("growing " + growth);

@@ -45,7 +45,7 @@ final class SoakClients {
 
     private final ProcessCluster cluster;
     private final ArgosyClient client;
-    private final byte[] template = new byte[BODY_BYTES];
+    private final byte[] bodyTemplate = new byte[BODY_BYTES];
     private final List<MessageTracker> trackers = new ArrayList<>();
     private final List<Thread> senders = new ArrayList<>();
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
@@ -65,7 +65,7 @@ final class SoakClients {
         this.cluster = cluster;
         client = ProcessCluster.client(cluster.endpoints()).build();
         resources.push(client);
-        new Random(1).nextBytes(template);
+        new Random(1).nextBytes(bodyTemplate);
     }
 
     List<MessageTracker> trackers() {
@@ -142,7 +142,7 @@ final class SoakClients {
     }
 
     /** Starts the main load, whose rate rises linearly during the first {@code rampSeconds}. */
-    void startMain(int queues, int rate, double rampSeconds, boolean unread) {
+    void startMainLoad(int queues, int rate, double rampSeconds, boolean unread) {
         MessageTracker tracker = createTopic(new MessageTracker("main", queues, !unread), queues, "normal");
         if (!unread) {
             startPullConsumer(tracker);
@@ -230,7 +230,7 @@ final class SoakClients {
     }
 
     private byte[] body(long number) {
-        return ByteBuffer.wrap(template.clone()).putLong(number).array();
+        return ByteBuffer.wrap(bodyTemplate.clone()).putLong(number).array();
     }
 
     /** Returns the number in a message body, or -1 if the body is corrupt. */
@@ -240,7 +240,7 @@ final class SoakClients {
         }
         ByteBuffer rest = body.slice();
         long number = rest.getLong();
-        return rest.equals(ByteBuffer.wrap(template).position(Long.BYTES)) ? number : -1;
+        return rest.equals(ByteBuffer.wrap(bodyTemplate).position(Long.BYTES)) ? number : -1;
     }
 
     /** Stops sending, gives the consumers a minute to catch up, and returns the violations of all topics. */

@@ -54,7 +54,7 @@ final class SoakReport {
                 now.backlog(),
                 now.rejectedSends(),
                 now.term(),
-                SoakRules.trims(samples),
+                SoakRules.trimCount(samples),
                 now.max(ReplicaSample::pauseMillis),
                 now.max(ReplicaSample::heapMib),
                 now.max(ReplicaSample::anonymousMib),

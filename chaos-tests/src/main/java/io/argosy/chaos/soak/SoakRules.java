@@ -17,7 +17,7 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
     private static final Pattern ROLE_CHANGES = Pattern.compile("argosy_raft_(step_downs|elections)_total");
 
     /** Returns the samples of the intervals that began after the warm-up. */
-    List<SoakSample> measured(List<SoakSample> samples) {
+    List<SoakSample> samplesAfterWarmUp(List<SoakSample> samples) {
         return samples.stream()
                 .filter(sample -> sample.seconds() >= warmUpSeconds)
                 .skip(1)
@@ -25,7 +25,7 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
     }
 
     double meanRate(List<SoakSample> samples) {
-        int first = samples.size() - measured(samples).size();
+        int first = samples.size() - samplesAfterWarmUp(samples).size();
         double sends = 0;
         for (int i = first; i < samples.size(); i++) {
             sends += samples.get(i).rate()
@@ -37,7 +37,7 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
     }
 
     /** Returns the number of intervals in which the start of the log advanced, on the replica with the fewest. */
-    static long trims(List<SoakSample> samples) {
+    static long trimCount(List<SoakSample> samples) {
         return IntStream.range(0, samples.get(0).replicas().size())
                 .mapToLong(i -> values(samples, i, sample -> sample.metric("argosy_raft_first_index"))
                                 .distinct()
@@ -60,16 +60,17 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
                 found.add(name + " rejected sends: " + replica.rejectedSends());
             }
             if (replica.metric("argosy_raft_term") > samples.get(0).term()) {
-                found.add(name + " saw a leader change; reasons since its start: " + replica.positive(ROLE_CHANGES));
+                found.add(name + " saw a leader change; reasons since its start: "
+                        + replica.positiveSeries(ROLE_CHANGES));
             }
         }
         if (meanRate(samples) < rate * RATE_FRACTION_MIN) {
             found.add("the rate was " + Math.round(meanRate(samples)) + "/s instead of " + rate + "/s");
         }
-        if (trims(samples) < trimsMin) {
-            found.add("too few trims: " + trims(samples) + " instead of " + trimsMin);
+        if (trimCount(samples) < trimsMin) {
+            found.add("too few trims: " + trimCount(samples) + " instead of " + trimsMin);
         }
-        List<SoakSample> measured = measured(samples);
+        List<SoakSample> measured = samplesAfterWarmUp(samples);
         for (String topic : samples.get(0).progress().keySet()) {
             if (measured.stream()
                             .map(sample -> sample.progress().get(topic))
@@ -87,7 +88,7 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
                 .findFirst()
                 .ifPresent(first -> found.add("the backup lagged or failed at " + Math.round(first.seconds()) + " s: "
                         + first.replicas().stream()
-                                .map(sample -> sample.positive(Pattern.compile("argosy_backup")))
+                                .map(sample -> sample.positiveSeries(Pattern.compile("argosy_backup")))
                                 .toList()));
         return found;
     }
@@ -120,8 +121,8 @@ record SoakRules(int warmUpSeconds, int rate, int trimsMin) {
      * @param replica the replica's index, from 0
      * @param liveHeapMib the heap use after a full collection at the end, with the clients still connected
      */
-    List<MemoryGrowth> memory(List<SoakSample> samples, int replica, double liveHeapMib) {
-        List<SoakSample> measured = measured(samples);
+    List<MemoryGrowth> memoryGrowth(List<SoakSample> samples, int replica, double liveHeapMib) {
+        List<SoakSample> measured = samplesAfterWarmUp(samples);
         int third = measured.size() / 3;
         List<SoakSample> middle = measured.subList(third, 2 * third);
         List<SoakSample> last = measured.subList(2 * third, measured.size());

@@ -91,13 +91,13 @@ class FaultyDiskTest {
             log.truncate(10);
 
             assertThat(disk.usableBytes(directory)).isZero();
-            assertThat(faults.end()).as("was felt").isTrue();
+            assertThat(faults.deactivate()).as("was felt").isTrue();
             write(log, new byte[100], 0);
         }
     }
 
     @Test
-    void brokenDiskFailsToSyncAndAReadOnlyOneToWrite() throws IOException {
+    void brokenDiskFailsFsyncAndReadOnlyDiskFailsWrites() throws IOException {
         Disk disk = new FaultyDisk(new FileSystemDisk(), faults);
         try (DiskFile log = disk.open(file, true)) {
             faults.activate(FaultControlFile.FaultKind.ERROR);
@@ -106,9 +106,9 @@ class FaultyDiskTest {
             faults.activate(FaultControlFile.FaultKind.READ_ONLY);
             assertThatThrownBy(() -> write(log, new byte[1], 0)).isInstanceOf(IOException.class);
             assertThatThrownBy(() -> disk.delete(file)).isInstanceOf(IOException.class);
-            assertThat(faults.end()).isTrue();
+            assertThat(faults.deactivate()).isTrue();
             log.force();
-            assertThat(faults.end()).as("was felt again").isFalse();
+            assertThat(faults.deactivate()).as("was felt again").isFalse();
         }
     }
 
@@ -119,7 +119,7 @@ class FaultyDiskTest {
         assertThat(clock.millis()).isBetween(before, System.currentTimeMillis());
         faults.activate(FaultControlFile.FaultKind.CLOCK, 3_600_000);
         await().until(() -> clock.millis() > System.currentTimeMillis() + 3_000_000);
-        faults.end();
+        faults.deactivate();
         await().until(() -> clock.millis() < System.currentTimeMillis() + 3_000);
     }
 }

@@ -28,8 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 @LongRun
 final class ChartControlPlaneIT {
 
-    private static final String CORE = "/api/v1/namespaces/" + Helm.NAMESPACE;
-    private static final String BROKERS = CORE + "/pods?labelSelector=app.kubernetes.io/component%3Dbroker";
+    private static final String CORE_API_PATH = "/api/v1/namespaces/" + Helm.NAMESPACE;
+    private static final String BROKER_PODS_PATH =
+            CORE_API_PATH + "/pods?labelSelector=app.kubernetes.io/component%3Dbroker";
     private static final String STATEFUL_SET = "/apis/apps/v1/namespaces/mq/statefulsets/argosy-g1";
     private static final String BOOTSTRAP_AT = "2027-01-15T09:00:00Z";
 
@@ -103,13 +104,13 @@ final class ChartControlPlaneIT {
                         Helm.CHART,
                         "--set",
                         "console.enabled=true,groups.g1.bootstrapAt=" + BOOTSTRAP_AT)
-                .succeeded();
+                .assertSucceeded();
 
         assertThat(notes).contains("argosy.mq.svc:8081").doesNotContain("raft bootstrap");
-        await().until(() -> api.list(CORE + "/pods").size() == 3 + 2 + 1);
+        await().until(() -> api.list(CORE_API_PATH + "/pods").size() == 3 + 2 + 1);
         assertThat(api.request(
                                 "POST",
-                                CORE + "/pods",
+                                CORE_API_PATH + "/pods",
                                 "{metadata: {name: x}, spec: {containers: [{name: x, image: x}]}}")
                         .body())
                 .as("the namespace rejects an unrestricted pod")
@@ -123,22 +124,22 @@ final class ChartControlPlaneIT {
     }
 
     private void anUpgradeRestartsOneReplicaAtATime() throws Exception {
-        upgrade("image.tag=next").succeeded();
+        upgrade("image.tag=next").assertSucceeded();
 
         awaitRollout(3);
 
         assertThat(deletedBrokers).containsExactly("argosy-g1-2", "argosy-g1-1", "argosy-g1-0");
-        assertThat(api.list(BROKERS))
+        assertThat(api.list(BROKER_PODS_PATH))
                 .extracting(pod -> pod.at("/spec/containers/0/image").asText())
                 .containsOnly("argosy:next");
     }
 
     private void aFailingUpgradeStopsAtTheFirstReplicaAndIsRolledBack() throws Exception {
         deletedBrokers.clear();
-        upgrade("broker.config.misspelled=1").succeeded();
-        actAsKubeletUntil(() -> api.list(BROKERS).stream().anyMatch(ChartControlPlaneIT::cannotStart));
+        upgrade("broker.config.misspelled=1").assertSucceeded();
+        actAsKubeletUntil(() -> api.list(BROKER_PODS_PATH).stream().anyMatch(ChartControlPlaneIT::cannotStart));
 
-        helm.run("rollback", "argosy").succeeded();
+        helm.run("rollback", "argosy").assertSucceeded();
         awaitRollout(3);
 
         assertThat(deletedBrokers).containsOnly("argosy-g1-2");
@@ -149,7 +150,7 @@ final class ChartControlPlaneIT {
         api.call("DELETE", STATEFUL_SET, "propagationPolicy: Orphan");
         actAsKubeletUntil(() -> api.request("GET", STATEFUL_SET, "").statusCode() == 404);
 
-        upgrade("broker.storage.size=90Gi").succeeded();
+        upgrade("broker.storage.size=90Gi").assertSucceeded();
         awaitRollout(3);
 
         assertThat(deletedBrokers).isEmpty();
@@ -166,9 +167,9 @@ final class ChartControlPlaneIT {
     }
 
     private void aLostVolumeGetsANewClaim() throws Exception {
-        String claim = CORE + "/persistentvolumeclaims/data-argosy-g1-1";
+        String claim = CORE_API_PATH + "/persistentvolumeclaims/data-argosy-g1-1";
         JsonNode lost = api.call("DELETE", claim, "").at("/spec/volumeName");
-        api.call("DELETE", CORE + "/pods/argosy-g1-1", "");
+        api.call("DELETE", CORE_API_PATH + "/pods/argosy-g1-1", "");
 
         actAsKubeletUntil(() -> deletedBrokers.contains("argosy-g1-1") && isRolledOut(3));
 
@@ -176,7 +177,7 @@ final class ChartControlPlaneIT {
     }
 
     private void fiveReplicasAreSpreadOverNodesAndZones() throws Exception {
-        upgrade("groups.g1.replicas=5").succeeded();
+        upgrade("groups.g1.replicas=5").assertSucceeded();
 
         awaitRollout(5);
 
@@ -188,23 +189,25 @@ final class ChartControlPlaneIT {
     }
 
     private void aStoppedGroupHasOnlyItsRecoveryPod() throws Exception {
-        upgrade("groups.g1.stopped=true,groups.g1.recoveryPods={0}").succeeded();
+        upgrade("groups.g1.stopped=true,groups.g1.recoveryPods={0}").assertSucceeded();
 
-        actAsKubeletUntil(
-                () -> api.list(BROKERS).isEmpty() && isReady(api.call("GET", CORE + "/pods/argosy-g1-0-recovery", "")));
+        actAsKubeletUntil(() -> api.list(BROKER_PODS_PATH).isEmpty()
+                && isReady(api.call("GET", CORE_API_PATH + "/pods/argosy-g1-0-recovery", "")));
 
-        upgrade("groups.g1.stopped=false,groups.g1.recoveryPods=null").succeeded();
+        upgrade("groups.g1.stopped=false,groups.g1.recoveryPods=null").assertSucceeded();
         awaitRollout(5);
-        assertThat(api.list(CORE + "/pods")).extracting(Manifests::name).doesNotContain("argosy-g1-0-recovery");
+        assertThat(api.list(CORE_API_PATH + "/pods"))
+                .extracting(Manifests::name)
+                .doesNotContain("argosy-g1-0-recovery");
     }
 
     private void uninstallingKeepsTheClaims() throws Exception {
-        helm.run("uninstall", "argosy").succeeded();
+        helm.run("uninstall", "argosy").assertSucceeded();
 
-        actAsKubeletUntil(() -> api.list(CORE + "/pods").isEmpty());
+        actAsKubeletUntil(() -> api.list(CORE_API_PATH + "/pods").isEmpty());
 
-        assertThat(api.list(CORE + "/services")).isEmpty();
-        assertThat(api.list(CORE + "/persistentvolumeclaims"))
+        assertThat(api.list(CORE_API_PATH + "/services")).isEmpty();
+        assertThat(api.list(CORE_API_PATH + "/persistentvolumeclaims"))
                 .hasSize(5)
                 .noneMatch(claim -> claim.get("metadata").has("deletionTimestamp"));
     }
@@ -219,7 +222,7 @@ final class ChartControlPlaneIT {
                 "--set",
                 "tls.issuerRef=null,tls.secretName=tls,monitoring.serviceMonitor=false,monitoring.prometheusRule=false");
 
-        assertThat(result.succeeded()).contains("raft bootstrap --admin all-argosy-five-0:10913");
+        assertThat(result.assertSucceeded()).contains("raft bootstrap --admin all-argosy-five-0:10913");
         assertThat(result.err()).doesNotContain("PodSecurity", "unknown field");
     }
 
@@ -230,12 +233,12 @@ final class ChartControlPlaneIT {
     private HttpResponse<String> evict(String pod) throws Exception {
         return api.request(
                 "POST",
-                CORE + "/pods/" + pod + "/eviction",
+                CORE_API_PATH + "/pods/" + pod + "/eviction",
                 "{apiVersion: policy/v1, kind: Eviction, metadata: {name: " + pod + "}}");
     }
 
     private List<String> brokerNodes() throws Exception {
-        return api.list(BROKERS).stream()
+        return api.list(BROKER_PODS_PATH).stream()
                 .map(pod -> pod.at("/spec/nodeName").asText())
                 .toList();
     }
@@ -243,7 +246,7 @@ final class ChartControlPlaneIT {
     /** Waits for a rollout, and asserts that it stops a replica only while all other replicas are ready. */
     private void awaitRollout(int replicas) {
         actAsKubeletUntil(() -> {
-            List<JsonNode> pods = api.list(BROKERS);
+            List<JsonNode> pods = api.list(BROKER_PODS_PATH);
             if (pods.stream().anyMatch(ChartControlPlaneIT::isTerminating)) {
                 assertThat(pods)
                         .filteredOn(pod -> isReady(pod) && !isTerminating(pod))
@@ -255,7 +258,7 @@ final class ChartControlPlaneIT {
 
     private boolean isRolledOut(int replicas) throws Exception {
         JsonNode set = api.call("GET", STATEFUL_SET, "");
-        List<JsonNode> pods = api.list(BROKERS);
+        List<JsonNode> pods = api.list(BROKER_PODS_PATH);
         return set.at("/status/observedGeneration").equals(set.at("/metadata/generation"))
                 && pods.size() == replicas
                 && pods.stream()
@@ -268,17 +271,17 @@ final class ChartControlPlaneIT {
     /** Acts only on pods that were listed before the condition was evaluated, so the condition sees each change. */
     private void actAsKubeletUntil(Callable<Boolean> condition) {
         await().pollInSameThread().pollInterval(Duration.ofMillis(300)).until(() -> {
-            List<JsonNode> pods = api.list(CORE + "/pods");
+            List<JsonNode> pods = api.list(CORE_API_PATH + "/pods");
             boolean done = condition.call();
             for (JsonNode pod : done ? List.<JsonNode>of() : pods) {
-                advance(pod);
+                advancePodLifecycle(pod);
             }
             return done;
         });
     }
 
-    private void advance(JsonNode pod) throws Exception {
-        String path = CORE + "/pods/" + name(pod);
+    private void advancePodLifecycle(JsonNode pod) throws Exception {
+        String path = CORE_API_PATH + "/pods/" + name(pod);
         if (isTerminating(pod)) {
             api.request(
                     "DELETE", path, "{gracePeriodSeconds: 0, preconditions: {uid: " + pod.at("/metadata/uid") + "}}");

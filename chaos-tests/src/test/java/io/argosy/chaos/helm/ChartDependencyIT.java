@@ -1,6 +1,6 @@
 package io.argosy.chaos.helm;
 
-import static io.argosy.chaos.helm.Manifests.yaml;
+import static io.argosy.chaos.helm.Manifests.parseYaml;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -16,19 +16,19 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ChartDependencyIT {
 
-    private Path parent;
+    private Path parentChart;
     private Helm helm;
 
     @BeforeAll
     void createParent(@TempDir Path directory) throws Exception {
         helm = new Helm(directory);
-        parent = directory.resolve("parent");
-        Files.createDirectories(parent.resolve("templates"));
+        parentChart = directory.resolve("parent");
+        Files.createDirectories(parentChart.resolve("templates"));
         for (String version : List.of("1.0.0", "2.0.0")) {
-            helm.run("package", Helm.CHART, "--version", version, "--destination", parent + "/charts")
-                    .succeeded();
+            helm.run("package", Helm.CHART, "--version", version, "--destination", parentChart + "/charts")
+                    .assertSucceeded();
         }
-        Files.writeString(parent.resolve("Chart.yaml"), """
+        Files.writeString(parentChart.resolve("Chart.yaml"), """
                 apiVersion: v2
                 name: argosy
                 version: 1.0.0
@@ -40,26 +40,26 @@ final class ChartDependencyIT {
     }
 
     @Test
-    void defaultsAreRemovedWithoutNullAndAnAliasChangesNoName() throws Exception {
+    void defaultsCanBeRemovedWithoutNullAndAChartAliasKeepsResourceNames() throws Exception {
         Manifests rendered = Manifests.parse(render("""
                 first:
                   podSecurityContext: {runAsUser: "", runAsGroup: "", fsGroup: "", seccompProfile: {type: ""}}
                   broker: {resources: {limits: "", requests: {cpu: 0}}}
                   groups: {g1: {enabled: false}, orders: {}}
                 second: {enabled: false}
-                """).succeeded());
+                """).assertSucceeded());
         JsonNode pod = podSpec(rendered, "shop-argosy-orders");
 
-        assertThat(rendered.all("StatefulSet"))
+        assertThat(rendered.ofKind("StatefulSet"))
                 .extracting(Manifests::name)
                 .containsExactlyInAnyOrder("shop-argosy-orders", "shop-argosy-namesrv");
         assertThat(pod.get("securityContext"))
-                .isEqualTo(yaml("{runAsNonRoot: true, fsGroupChangePolicy: OnRootMismatch}"));
-        assertThat(pod.at("/containers/0/resources")).isEqualTo(yaml("requests: {cpu: 0, memory: 3Gi}"));
+                .isEqualTo(parseYaml("{runAsNonRoot: true, fsGroupChangePolicy: OnRootMismatch}"));
+        assertThat(pod.at("/containers/0/resources")).isEqualTo(parseYaml("requests: {cpu: 0, memory: 3Gi}"));
     }
 
     @Test
-    void twoCopiesShareTheGlobalValuesButNoNameSelectorOrPrometheusJob() throws Exception {
+    void twoSubchartsShareGlobalValuesButNoNameSelectorOrPrometheusJob() throws Exception {
         Manifests rendered = Manifests.parse(render("""
                 global: {imageRegistry: mirror.example.com, imagePullSecrets: [a, {name: b}], unknown: 1}
                 first:
@@ -71,7 +71,7 @@ final class ChartDependencyIT {
                   clusterSecret: {name: audit}
                   image: {repository: example.com/argosy, tag: v1}
                   monitoring: {serviceMonitor: true, prometheusRule: true}
-                """).succeeded());
+                """).assertSucceeded());
         JsonNode first = podSpec(rendered, "shop-argosy-g1");
 
         assertThat(rendered.resources())
@@ -79,17 +79,17 @@ final class ChartDependencyIT {
                         .containsOnly(Manifests.name(resource).startsWith("shop-audit") ? "audit" : "argosy"))
                 .extracting(resource -> resource.get("kind") + Manifests.name(resource))
                 .doesNotHaveDuplicates();
-        assertThat(rendered.all("ServiceMonitor"))
+        assertThat(rendered.ofKind("ServiceMonitor"))
                 .flatExtracting(monitor -> monitor.findValuesAsText("replacement"))
                 .containsExactlyInAnyOrder("argosy/mq/shop", "argosy/mq/shop/audit");
-        assertThat(first.get("imagePullSecrets")).isEqualTo(yaml("[{name: a}, {name: b}]"));
+        assertThat(first.get("imagePullSecrets")).isEqualTo(parseYaml("[{name: a}, {name: b}]"));
         assertThat(first.findValuesAsText("image")).containsExactly("mirror.example.com/team/argosy:v1");
         assertThat(podSpec(rendered, "shop-audit-g1").findValuesAsText("image"))
                 .containsExactly("example.com/argosy:v1");
     }
 
     @Test
-    void copiesThatWouldConflictAreRejected() throws Exception {
+    void conflictingSubchartsAreRejected() throws Exception {
         assertThat(render("second: {enabled: true}").failed()).contains("its own nameOverride");
         assertThat(render("second: {enabled: true, nameOverride: b, fullnameOverride: shop-argosy}")
                         .failed())
@@ -107,9 +107,9 @@ final class ChartDependencyIT {
                 """, """
                 {{ define "argosy.name" }}{{ .Chart.Name }}{{ end }}
                 {{ define "argosy.labels" }}app.kubernetes.io/name: {{ .Chart.Name }}{{ end }}
-                """).succeeded());
+                """).assertSucceeded());
 
-        assertThat(rendered.all("StatefulSet"))
+        assertThat(rendered.ofKind("StatefulSet"))
                 .extracting(Manifests::name)
                 .containsExactlyInAnyOrder("first-g1", "first-namesrv", "own-g1", "own-namesrv");
         assertThat(rendered.get("Service", "first-headless").findValuesAsText("app.kubernetes.io/name"))
@@ -122,9 +122,9 @@ final class ChartDependencyIT {
 
     /** Writes the values to the parent's own file, because Helm merges the files of {@code --values} differently. */
     private Programs.Result render(String values, String templates) throws Exception {
-        Files.writeString(parent.resolve("templates/_helpers.tpl"), templates);
-        Files.writeString(parent.resolve("values.yaml"), "tags: {optional: false}\n" + values);
-        return helm.run("template", "shop", parent.toString());
+        Files.writeString(parentChart.resolve("templates/_helpers.tpl"), templates);
+        Files.writeString(parentChart.resolve("values.yaml"), "tags: {optional: false}\n" + values);
+        return helm.run("template", "shop", parentChart.toString());
     }
 
     private static JsonNode podSpec(Manifests manifests, String statefulSet) {

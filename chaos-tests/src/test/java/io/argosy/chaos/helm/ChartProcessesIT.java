@@ -41,9 +41,9 @@ final class ChartProcessesIT {
             """;
 
     /** The pod in which the test runs the CLI, because no procedure restarts it. */
-    private static final String CLIENT = "argosy-console";
+    private static final String CLIENT_POD = "argosy-console";
 
-    private static final String AS_APPLICATION = " -e argosy:8081 --user app --user-secret-file /tmp/app.secret";
+    private static final String APP_USER_OPTIONS = " -e argosy:8081 --user app --user-secret-file /tmp/app.secret";
 
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private Path directory;
@@ -86,20 +86,20 @@ final class ChartProcessesIT {
         cluster.deleteClaim("data-" + pod);
         upgrade("");
 
-        assertThat(cluster.takeHooks())
+        assertThat(cluster.takeHookResults())
                 .singleElement()
-                .satisfies(hook -> hook.result().succeeded());
+                .satisfies(hook -> hook.result().assertSucceeded());
         awaitVoters(IntStream.rangeClosed(1, 3)
                 .mapToObj(id -> id == leader ? id + 10 : id)
                 .toArray(Integer[]::new));
 
         upgrade("groups.g2.replicas=1,groups.g2.bootstrapAt=" + Instant.now());
         awaitHealthy();
-        runCli("topic spread orders").succeeded();
-        runCli("topic create audit --broker-group g2").succeeded();
-        runCli("produce audit -m second" + AS_APPLICATION).succeeded();
+        runCli("topic spread orders").assertSucceeded();
+        runCli("topic create audit --broker-group g2").assertSucceeded();
+        runCli("produce audit -m second" + APP_USER_OPTIONS).assertSucceeded();
 
-        assertThat(cluster.takeHooks())
+        assertThat(cluster.takeHookResults())
                 .as("adding a broker group restarts no replica")
                 .isEmpty();
         assertThat(consume("audit")).containsExactly("second");
@@ -119,19 +119,19 @@ final class ChartProcessesIT {
         upgrade("groups.g1.replicas=5");
 
         awaitVoters(1, 2, 3, 4, 5);
-        assertThat(cluster.takeHooks())
+        assertThat(cluster.takeHookResults())
                 .hasSize(3)
-                .allSatisfy(hook -> hook.result().succeeded());
+                .allSatisfy(hook -> hook.result().assertSucceeded());
 
-        runCli("raft remove --replica 5 --broker-group g1").succeeded();
-        runCli("raft remove --replica 4 --broker-group g1").succeeded();
+        runCli("raft remove --replica 5 --broker-group g1").assertSucceeded();
+        runCli("raft remove --replica 4 --broker-group g1").assertSucceeded();
         upgrade("groups.g1.replicas=3");
 
         awaitVoters(1, 2, 3);
-        assertThat(cluster.takeHooks())
+        assertThat(cluster.takeHookResults())
                 .filteredOn(hook -> hook.pod().matches("argosy-g1-[012]"))
                 .hasSize(3)
-                .allSatisfy(hook -> hook.result().succeeded());
+                .allSatisfy(hook -> hook.result().assertSucceeded());
         List<String> sent = load.finish();
         assertThat(consume("orders")).containsExactlyInAnyOrderElementsOf(sent);
     }
@@ -141,7 +141,7 @@ final class ChartProcessesIT {
         cluster.scale(render("namesrv.replicas=1,groups.g1.bootstrapAt="));
         await().atMost(Duration.ofMinutes(2))
                 .untilAsserted(() -> runCli("argosy-g1-0", "raft bootstrap --admin argosy-g1-0:10913")
-                        .succeeded());
+                        .assertSucceeded());
         upgrade("");
         List<String> sent = new Load().finish();
         await().atMost(Duration.ofSeconds(90))
@@ -155,8 +155,8 @@ final class ChartProcessesIT {
         upgrade("groups.g1.stopped=true,groups.g1.recoveryPods={0}");
         String recover =
                 "raft recover --data /var/lib/argosy/data --dead 2=argosy-g1-1:10912 --dead 3=argosy-g1-2:10912";
-        runCli("argosy-g1-0-recovery", recover).succeeded();
-        runCli("argosy-g1-0-recovery", recover + " --execute --group g1").succeeded();
+        runCli("argosy-g1-0-recovery", recover).assertSucceeded();
+        runCli("argosy-g1-0-recovery", recover + " --execute --group g1").assertSucceeded();
         upgrade("groups.g1.stopped=false,groups.g1.recoveryPods=null");
 
         awaitVoters(1, 12, 13);
@@ -164,21 +164,21 @@ final class ChartProcessesIT {
     }
 
     @Test
-    void fencedGroupIsUpdatedOnePodAtATimeAndThenServesOnlyUsers() throws Exception {
+    void fencedGroupIsUpdatedPodByPodAndThenRequiresAuthentication() throws Exception {
         upgrade("namesrv.replicas=1,broker.config.client.openTo=this-machine,broker.config.backup.url=file:/backup,"
                 + "broker.volumes[0].name=backup,broker.volumes[0].persistentVolumeClaim.claimName=backup,"
                 + "broker.volumeMounts[0].name=backup,broker.volumeMounts[0].mountPath=/backup");
         List<String> sent = new Load().finish();
-        runCli("backup enable").succeeded();
+        runCli("backup enable").assertSucceeded();
         await().until(() -> runCli("backup status").out().contains("archiving"));
-        runCli("backup hand-over --yes").succeeded();
+        runCli("backup hand-over --yes").assertSucceeded();
 
         upgrade("broker.config.client.openTo=users");
 
-        assertThat(cluster.takeHooks())
+        assertThat(cluster.takeHookResults())
                 .hasSize(3)
-                .allSatisfy(hook -> hook.result().succeeded());
-        runCli("backup hand-over --cancel").succeeded();
+                .allSatisfy(hook -> hook.result().assertSucceeded());
+        runCli("backup hand-over --cancel").assertSucceeded();
         assertThat(consume("orders")).containsExactlyInAnyOrderElementsOf(sent);
         assertThat(runCli("produce orders -m anonymous").failed()).contains("UNAUTHORIZED");
     }
@@ -193,16 +193,16 @@ final class ChartProcessesIT {
 
         Load() throws Exception {
             awaitHealthy();
-            String secret = runCli("argosy-g1-0", "user create app").succeeded();
-            cluster.pod(CLIENT)
+            String secret = runCli("argosy-g1-0", "user create app").assertSucceeded();
+            cluster.pod(CLIENT_POD)
                     .exec(secret, List.of("sh", "-c", "sed '' >/tmp/app.secret"))
-                    .succeeded();
-            runCli("topic create orders").succeeded();
-            producer = cluster.pod(CLIENT)
-                    .execInBackground(command("produce orders --file - --timeout 2m" + AS_APPLICATION), log);
+                    .assertSucceeded();
+            runCli("topic create orders").assertSucceeded();
+            producer = cluster.pod(CLIENT_POD)
+                    .execInBackground(command("produce orders --file - --timeout 2m" + APP_USER_OPTIONS), log);
             send();
             schedule = timer.scheduleAtFixedRate(this::send, 0, 50, TimeUnit.MILLISECONDS);
-            runCli("consume orders --count 1" + AS_APPLICATION).succeeded();
+            runCli("consume orders --count 1" + APP_USER_OPTIONS).assertSucceeded();
         }
 
         private void send() {
@@ -234,7 +234,7 @@ final class ChartProcessesIT {
     private Manifests render(String values) throws Exception {
         settings += values.isEmpty() ? "" : "," + values;
         return Manifests.parse(helm.runWithValues(VALUES, "template", "argosy", Helm.CHART, "--set", settings)
-                .succeeded());
+                .assertSucceeded());
     }
 
     /** Acts as cert-manager: issues a certificate for the names in the chart's Certificate. */
@@ -260,13 +260,13 @@ final class ChartProcessesIT {
                         secret.resolve("tls.key").toString(),
                         "-out",
                         secret.resolve("tls.crt").toString()))
-                .succeeded();
+                .assertSucceeded();
     }
 
     private void awaitHealthy() {
         await().atMost(Duration.ofSeconds(90))
                 .pollInterval(Duration.ofSeconds(1))
-                .untilAsserted(() -> runCli("cluster status").succeeded());
+                .untilAsserted(() -> runCli("cluster status").assertSucceeded());
     }
 
     private void awaitVoters(Integer... ids) {
@@ -283,19 +283,19 @@ final class ChartProcessesIT {
 
     private JsonNode raftStatus() throws Exception {
         return Manifests.JSON.readTree(
-                runCli("raft status --broker-group g1 -o json").succeeded());
+                runCli("raft status --broker-group g1 -o json").assertSucceeded());
     }
 
     private List<String> consume(String topic) throws Exception {
-        String lines = runCli("consume " + topic + " --until-end -o jsonl" + AS_APPLICATION)
-                .succeeded();
+        String lines = runCli("consume " + topic + " --until-end -o jsonl" + APP_USER_OPTIONS)
+                .assertSucceeded();
         return Manifests.JSON.readerFor(JsonNode.class).<JsonNode>readValues(lines).readAll().stream()
                 .map(message -> message.get("body").asText())
                 .toList();
     }
 
     private Programs.Result runCli(String arguments) throws Exception {
-        return runCli(CLIENT, arguments);
+        return runCli(CLIENT_POD, arguments);
     }
 
     private Programs.Result runCli(String pod, String arguments) throws Exception {

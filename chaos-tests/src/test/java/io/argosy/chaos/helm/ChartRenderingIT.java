@@ -1,7 +1,7 @@
 package io.argosy.chaos.helm;
 
+import static io.argosy.chaos.helm.Manifests.parseYaml;
 import static io.argosy.chaos.helm.Manifests.texts;
-import static io.argosy.chaos.helm.Manifests.yaml;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -37,11 +37,11 @@ final class ChartRenderingIT {
 
     @Test
     void chartPassesLintAndHasTheVersionOfTheProject() throws Exception {
-        helm.run("lint", "--strict", Helm.CHART).succeeded();
+        helm.run("lint", "--strict", Helm.CHART).assertSucceeded();
         helm.run("lint", "--strict", Helm.CHART, "--values", ALL_OPTIONS_FILE.toString())
-                .succeeded();
+                .assertSucceeded();
 
-        String version = yaml(Files.readString(Path.of(Helm.CHART, "Chart.yaml")))
+        String version = parseYaml(Files.readString(Path.of(Helm.CHART, "Chart.yaml")))
                 .get("appVersion")
                 .asText();
         assertThat(Files.readString(Programs.HOME.resolve("pom.xml"))).contains("\n  <version>" + version + "<");
@@ -81,12 +81,12 @@ final class ChartRenderingIT {
         Files.move(tls.resolve("server-mq.pem"), tls.resolve("tls.crt"));
         Files.move(tls.resolve("server-mq.key"), tls.resolve("tls.key"));
 
-        assertThat(check(defaults, "argosy-g1", "broker")).contains("argosy-g1-2.mq.svc");
-        assertThat(check(withAllOptions, "argosy-g1", "broker"))
+        assertThat(runConfigCheck(defaults, "argosy-g1", "broker")).contains("argosy-g1-2.mq.svc");
+        assertThat(runConfigCheck(withAllOptions, "argosy-g1", "broker"))
                 .contains("2027-01-15T09:00:00Z", "argosy-g1.mq.svc:10911");
-        assertThat(check(withAllOptions, "argosy-one", "broker")).contains("192.0.2.1:443");
-        assertThat(check(withAllOptions, "argosy-five", "broker")).contains("mq{slot}.example.com");
-        assertThat(check(withAllOptions, "argosy-namesrv", "namesrv")).contains("3m");
+        assertThat(runConfigCheck(withAllOptions, "argosy-one", "broker")).contains("192.0.2.1:443");
+        assertThat(runConfigCheck(withAllOptions, "argosy-five", "broker")).contains("mq{slot}.example.com");
+        assertThat(runConfigCheck(withAllOptions, "argosy-namesrv", "namesrv")).contains("3m");
     }
 
     @Test
@@ -99,12 +99,12 @@ final class ChartRenderingIT {
                         .asText())
                 .isEqualTo("fast");
         assertThat(spec("argosy-one").at("/volumeClaimTemplates/0/spec"))
-                .isEqualTo(yaml("{accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}"));
-        assertThat(spec("argosy-one").at("/template/spec/nodeSelector")).isEqualTo(yaml("pool: small"));
+                .isEqualTo(parseYaml("{accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}"));
+        assertThat(spec("argosy-one").at("/template/spec/nodeSelector")).isEqualTo(parseYaml("pool: small"));
     }
 
     @Test
-    void replicaDrainsWithinItsGracePeriodUnlessItIsAlone() {
+    void replicaDrainsWithinItsGracePeriodUnlessItIsTheOnlyReplica() {
         JsonNode broker = container(withAllOptions, "argosy-g1");
 
         assertThat(texts(broker.at("/lifecycle/preStop/exec/command")))
@@ -119,7 +119,7 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void restoringBrokerGroupAcceptsItsKeysAndItsUnreadyPodsDoNotBlockADrain() throws Exception {
+    void restoreConfigIsValidAndUnreadyRestoringPodsDoNotBlockANodeDrain() throws Exception {
         createSecret();
         Manifests restoring = helm.render("""
                 broker:
@@ -128,7 +128,8 @@ final class ChartRenderingIT {
                     restore: {from: "s3://acme-backup/prod", to: 2027-01-15T14:05:00Z}
                 """);
 
-        assertThat(check(restoring, "argosy-g1", "broker")).contains("s3://acme-backup/prod", "2027-01-15T14:05:00Z");
+        assertThat(runConfigCheck(restoring, "argosy-g1", "broker"))
+                .contains("s3://acme-backup/prod", "2027-01-15T14:05:00Z");
         assertThat(restoring.get("PodDisruptionBudget", "argosy-g1").findValuesAsText("unhealthyPodEvictionPolicy"))
                 .containsExactly("AlwaysAllow");
         assertThat(defaults.get("PodDisruptionBudget", "argosy-g1").findValues("unhealthyPodEvictionPolicy"))
@@ -139,22 +140,22 @@ final class ChartRenderingIT {
     void externalAddressGetsOneLoadBalancerOrOnePerReplica() {
         JsonNode third = withAllOptions.get("Service", "argosy-five-2-external");
 
-        assertThat(withAllOptions.all("Service"))
+        assertThat(withAllOptions.ofKind("Service"))
                 .filteredOn(service -> service.at("/spec/type").asText().equals("LoadBalancer"))
                 .hasSize(1 + 5);
         assertThat(withAllOptions.get("Service", "argosy-one-external").at("/spec/ports"))
-                .isEqualTo(yaml("[{name: client, port: 443, targetPort: client, appProtocol: tcp}]"));
+                .isEqualTo(parseYaml("[{name: client, port: 443, targetPort: client, appProtocol: tcp}]"));
         assertThat(third.at("/spec/ports/0/port").asInt()).isEqualTo(10913);
         assertThat(third.at("/spec/publishNotReadyAddresses").asBoolean()).isTrue();
         assertThat(texts(third.at("/spec/loadBalancerSourceRanges"))).containsExactly("192.0.2.0/24");
-        assertThat(third.at("/metadata/annotations")).isEqualTo(yaml("example.com/hostname: mq3.example.com"));
+        assertThat(third.at("/metadata/annotations")).isEqualTo(parseYaml("example.com/hostname: mq3.example.com"));
         assertThat(third.at("/spec/selector/statefulset.kubernetes.io~1pod-name")
                         .asText())
                 .isEqualTo("argosy-five-2");
     }
 
     @Test
-    void certificateHasEveryNameThatClientsAreGiven() {
+    void certificateCoversEveryAdvertisedHostName() {
         JsonNode certificate = withAllOptions.get("Certificate", "argosy").get("spec");
 
         assertThat(texts(certificate.get("dnsNames")))
@@ -175,17 +176,17 @@ final class ChartRenderingIT {
 
         assertThat(rules.get(0).get("from"))
                 .singleElement()
-                .isEqualTo(yaml("podSelector: " + policy.get("podSelector")));
+                .isEqualTo(parseYaml("podSelector: " + policy.get("podSelector")));
         assertThat(rules.subList(1, rules.size()))
                 .extracting(rule -> rule.findValuesAsText("port"))
                 .containsExactly(List.of("8081", "10911"), List.of("8083", "10914"), List.of("8084"));
-        assertThat(rules.get(1).get("from")).isEqualTo(yaml("[{namespaceSelector: {matchLabels: {team: shop}}}]"));
+        assertThat(rules.get(1).get("from")).isEqualTo(parseYaml("[{namespaceSelector: {matchLabels: {team: shop}}}]"));
     }
 
     @Test
     void byDefaultOnlyTheNamespaceOfTheReleaseReadsTheMetrics() {
         assertThat(defaults.get("NetworkPolicy", "argosy").at("/spec/ingress/2/from"))
-                .isEqualTo(yaml("[{podSelector: {}}]"));
+                .isEqualTo(parseYaml("[{podSelector: {}}]"));
     }
 
     @Test
@@ -197,8 +198,8 @@ final class ChartRenderingIT {
     }
 
     @Test
-    void serviceMeshIsToldToForwardWholeConnections() {
-        assertThat(withAllOptions.all("Service").stream()
+    void serviceMeshIsConfiguredForTcpPassthrough() {
+        assertThat(withAllOptions.ofKind("Service").stream()
                         .flatMap(service -> service.at("/spec/ports").valueStream()))
                 .filteredOn(port -> !port.path("appProtocol").asText().equals("tcp"))
                 .extracting(port -> port.get("name").asText())
@@ -207,7 +208,7 @@ final class ChartRenderingIT {
 
     @Test
     void podLabelsAndANewImageChangeNoImmutableField() {
-        assertThat(spec("argosy-g1").get("selector")).isEqualTo(yaml("""
+        assertThat(spec("argosy-g1").get("selector")).isEqualTo(parseYaml("""
                 matchLabels:
                   app.kubernetes.io/name: argosy
                   app.kubernetes.io/instance: argosy
@@ -215,12 +216,12 @@ final class ChartRenderingIT {
                   argosy/group: g1
                 """));
         assertThat(spec("argosy-g1").at("/volumeClaimTemplates/0").properties())
-                .containsAll(yaml("{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}}")
+                .containsAll(parseYaml("{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}}")
                         .properties());
     }
 
     @Test
-    void digestASecretWithoutACaAndAReplacedVariableGiveAValidPod() throws Exception {
+    void podIsValidWithImageDigestSecretWithoutCaAndEnvOverride() throws Exception {
         Manifests rendered = helm.render("""
                 image: {repository: "example.com:5000/argosy", tag: "sha256:0123"}
                 tls: {secretName: tls, caEntry: tls.crt}
@@ -231,24 +232,25 @@ final class ChartRenderingIT {
         assertThat(broker.get("image").asText()).isEqualTo("example.com:5000/argosy@sha256:0123");
         assertThat(broker.get("env"))
                 .filteredOn(variable -> variable.get("name").asText().equals("ARGOSY_LOG_FORMAT"))
-                .containsExactly(yaml("{name: ARGOSY_LOG_FORMAT, value: json}"));
+                .containsExactly(parseYaml("{name: ARGOSY_LOG_FORMAT, value: json}"));
         assertThat(rendered.get("StatefulSet", "argosy-g1").findValuesAsText("key"))
                 .containsOnly("cluster.secret", "tls.crt", "tls.key");
         assertThat(spec("argosy-g1").findValuesAsText("key")).contains("ca.crt");
     }
 
     @Test
-    void prometheusGetsTheShippedAlertsAndScrapesOneServiceUnderTheJobNameThatTheyExpect() throws Exception {
+    void prometheusScrapeJobNameMatchesTheBundledAlerts() throws Exception {
         JsonNode monitor = withAllOptions.get("ServiceMonitor", "argosy");
         String shipped = Files.readString(Programs.HOME.resolve("packaging/monitoring/alerts.yaml"));
 
         assertThat(withAllOptions.get("PrometheusRule", "argosy").get("spec"))
-                .isEqualTo(yaml(shipped.replace("absent(argosy_up)", "absent(argosy_up{job=\"argosy/mq/argosy\"})")))
-                .isNotEqualTo(yaml(shipped));
+                .isEqualTo(
+                        parseYaml(shipped.replace("absent(argosy_up)", "absent(argosy_up{job=\"argosy/mq/argosy\"})")))
+                .isNotEqualTo(parseYaml(shipped));
         assertThat(monitor.at("/spec/endpoints/0/relabelings/0/replacement").asText())
                 .isEqualTo("argosy/mq/argosy");
         assertThat(monitor.at("/metadata/labels/release").asText()).isEqualTo("prometheus");
-        assertThat(withAllOptions.all("Service"))
+        assertThat(withAllOptions.ofKind("Service"))
                 .filteredOn(service -> service.at("/metadata/labels")
                         .properties()
                         .containsAll(monitor.at("/spec/selector/matchLabels").properties()))
@@ -259,9 +261,9 @@ final class ChartRenderingIT {
     @Test
     void defaultGroupCanBeOmittedAndOtherReleasesGetOtherNames() throws Exception {
         String rendered = helm.runWithValues("groups: {g1: null, orders: {}}", "template", "shop", Helm.CHART)
-                .succeeded();
+                .assertSucceeded();
 
-        assertThat(Manifests.parse(rendered).all("StatefulSet"))
+        assertThat(Manifests.parse(rendered).ofKind("StatefulSet"))
                 .extracting(Manifests::name)
                 .containsExactlyInAnyOrder("shop-argosy-orders", "shop-argosy-namesrv");
     }
@@ -305,7 +307,7 @@ final class ChartRenderingIT {
     }
 
     private JsonNode config(String statefulSet) {
-        return yaml(withAllOptions.configFile(statefulSet));
+        return parseYaml(withAllOptions.configFile(statefulSet));
     }
 
     private static JsonNode container(Manifests manifests, String statefulSet) {
@@ -313,7 +315,7 @@ final class ChartRenderingIT {
     }
 
     /** Runs {@code --check} with the mounted directories moved into the test's directory. */
-    private String check(Manifests manifests, String statefulSet, String server) throws Exception {
+    private String runConfigCheck(Manifests manifests, String statefulSet, String server) throws Exception {
         String config = manifests.configFile(statefulSet).replaceAll("/(etc|var/lib)/argosy", directory.toString());
         Path file = Files.writeString(directory.resolve("config.yaml"), config);
         Map<String, String> environment = Map.of(
@@ -329,6 +331,6 @@ final class ChartRenderingIT {
         ProcessBuilder builder = new ProcessBuilder(
                 Programs.concat(List.of(Programs.HOME.resolve("scripts/argosy").toString()), arguments));
         builder.environment().putAll(environment);
-        return Programs.run(builder, "").succeeded();
+        return Programs.run(builder, "").assertSucceeded();
     }
 }

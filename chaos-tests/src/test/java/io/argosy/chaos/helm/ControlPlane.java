@@ -123,7 +123,7 @@ final class ControlPlane implements AutoCloseable {
                                 HttpRequest.BodyPublishers.ofString(
                                         yaml.isEmpty()
                                                 ? ""
-                                                : Manifests.yaml(yaml).toString()))
+                                                : Manifests.parseYaml(yaml).toString()))
                         .build(),
                 HttpResponse.BodyHandlers.ofString());
     }

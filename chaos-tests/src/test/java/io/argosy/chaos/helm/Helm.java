@@ -45,6 +45,6 @@ final class Helm {
     /** Renders a release named argosy. */
     Manifests render(String values) throws IOException, InterruptedException {
         return Manifests.parse(
-                runWithValues(values, "template", "argosy", CHART).succeeded());
+                runWithValues(values, "template", "argosy", CHART).assertSucceeded());
     }
 }

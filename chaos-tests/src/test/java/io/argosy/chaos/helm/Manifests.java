@@ -22,7 +22,7 @@ record Manifests(List<JsonNode> resources) {
         return new Manifests(resources);
     }
 
-    static JsonNode yaml(String text) {
+    static JsonNode parseYaml(String text) {
         return parse(text).resources().get(0);
     }
 
@@ -34,14 +34,14 @@ record Manifests(List<JsonNode> resources) {
         return array.valueStream().map(JsonNode::asText).toList();
     }
 
-    List<JsonNode> all(String kind) {
+    List<JsonNode> ofKind(String kind) {
         return resources.stream()
                 .filter(resource -> resource.path("kind").asText().equals(kind))
                 .toList();
     }
 
     JsonNode get(String kind, String name) {
-        return all(kind).stream()
+        return ofKind(kind).stream()
                 .filter(resource -> name(resource).equals(name))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("there is no " + kind + " " + name));

@@ -8,12 +8,12 @@ import java.util.List;
 /** A set of Linux namespaces, which an idle process keeps alive until they are closed or the test JVM ends. */
 final class Namespaces implements AutoCloseable {
 
-    private final Process holder;
+    private final Process holderProcess;
 
     /** @param command enters new network, mount and UTS namespaces, prints "ready", and then reads its input */
     Namespaces(List<String> command) throws IOException {
-        holder = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String line = holder.inputReader().readLine();
+        holderProcess = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String line = holderProcess.inputReader().readLine();
         if (!"ready".equals(line)) {
             close();
         }
@@ -21,21 +21,21 @@ final class Namespaces implements AutoCloseable {
     }
 
     long pid() {
-        return holder.pid();
+        return holderProcess.pid();
     }
 
     /** Returns a command line that runs a program in these namespaces. */
-    List<String> enter(String... command) {
+    List<String> nsenterCommand(String... command) {
         return Programs.concat(List.of("nsenter", "--target=" + pid(), "--net", "--mount", "--uts"), command);
     }
 
     /** Runs a program that must succeed. */
     void run(String input, String... command) throws IOException, InterruptedException {
-        Programs.run(new ProcessBuilder(enter(command)), input).succeeded();
+        Programs.run(new ProcessBuilder(nsenterCommand(command)), input).assertSucceeded();
     }
 
     @Override
     public void close() {
-        Programs.kill(holder);
+        Programs.kill(holderProcess);
     }
 }

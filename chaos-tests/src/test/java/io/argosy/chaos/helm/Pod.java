@@ -47,7 +47,7 @@ final class Pod implements AutoCloseable {
                 new ArrayList<>(List.of("unshare", "--net", "--mount", "--uts", "sh", SANDBOX.toString()));
         command.addAll(List.of(root().toString(), name(), Programs.HOME.toString(), System.getProperty("java.home")));
         for (JsonNode mount : container.get("volumeMounts")) {
-            command.add(prepareVolume(named(manifest.at("/spec/volumes"), mount.get("name")))
+            command.add(prepareVolume(findByName(manifest.at("/spec/volumes"), mount.get("name")))
                     .toString());
             command.add(mount.get("mountPath").asText());
             command.add(mount.path("readOnly").asBoolean() ? "ro" : "rw");
@@ -84,7 +84,7 @@ final class Pod implements AutoCloseable {
     }
 
     int port(JsonNode name) {
-        return named(container.get("ports"), name).get("containerPort").asInt();
+        return findByName(container.get("ports"), name).get("containerPort").asInt();
     }
 
     boolean hasLabels(JsonNode selector) {
@@ -100,7 +100,7 @@ final class Pod implements AutoCloseable {
     }
 
     /** Updates the readiness. A pod is ready if all its probes succeed. */
-    void probe(PodNetwork network) throws IOException, InterruptedException {
+    void probeReadiness(PodNetwork network) throws IOException, InterruptedException {
         if (!processes.get(0).isAlive()) {
             throw new AssertionError(
                     name() + " exited with code " + processes.get(0).exitValue() + ":\n" + log());
@@ -160,7 +160,7 @@ final class Pod implements AutoCloseable {
 
     private List<String> commandLine(List<String> command) {
         JsonNode security = manifest.at("/spec/securityContext");
-        List<String> line = new ArrayList<>(sandbox.enter(
+        List<String> line = new ArrayList<>(sandbox.nsenterCommand(
                 "setpriv",
                 "--no-new-privs",
                 "env",
@@ -217,7 +217,7 @@ final class Pod implements AutoCloseable {
         return (parts.length == 1 ? value : value.required(parts[1])).asText();
     }
 
-    private static JsonNode named(JsonNode array, JsonNode name) {
+    private static JsonNode findByName(JsonNode array, JsonNode name) {
         return array.valueStream()
                 .filter(node -> name.equals(node.get("name")))
                 .findFirst()

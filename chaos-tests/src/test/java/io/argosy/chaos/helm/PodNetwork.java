@@ -114,7 +114,8 @@ final class PodNetwork implements AutoCloseable {
         String url = "http://" + pod.address() + ":" + pod.port(probe.at("/httpGet/port"))
                 + probe.at("/httpGet/path").asText();
         String timeout = probe.get("timeoutSeconds").asText();
-        return Programs.run(router.enter("curl", "--noproxy", "*", "-sS", "--fail-with-body", "-m", timeout, url));
+        return Programs.run(
+                router.nsenterCommand("curl", "--noproxy", "*", "-sS", "--fail-with-body", "-m", timeout, url));
     }
 
     @Override

@@ -54,7 +54,7 @@ final class PodRunner implements AutoCloseable {
     }
 
     /** Returns the hooks that have run since the last call. */
-    List<Hook> takeHooks() {
+    List<Hook> takeHookResults() {
         List<Hook> taken = List.copyOf(hooks);
         hooks.clear();
         return taken;
@@ -78,7 +78,7 @@ final class PodRunner implements AutoCloseable {
     /** Updates the Services, deletes surplus pods and starts missing pods. */
     void scale(Manifests manifests) throws IOException, InterruptedException {
         Map<String, JsonNode> wanted = podsOf(manifests);
-        services = manifests.all("Service").stream()
+        services = manifests.ofKind("Service").stream()
                 .filter(service -> !service.at("/spec/clusterIP").asText().equals("None"))
                 .toList();
         for (Pod pod : List.copyOf(pods.descendingMap().values())) {
@@ -136,7 +136,7 @@ final class PodRunner implements AutoCloseable {
     /** Returns the pods that are not ready. */
     private List<Pod> probeAll() throws IOException, InterruptedException {
         for (Pod pod : pods.values()) {
-            pod.probe(network);
+            pod.probeReadiness(network);
         }
         network.route(services, pods.values());
         return pods.values().stream().filter(pod -> !pod.isReady()).toList();
@@ -144,9 +144,9 @@ final class PodRunner implements AutoCloseable {
 
     private static Map<String, JsonNode> podsOf(Manifests manifests) {
         Map<String, JsonNode> wanted = new TreeMap<>();
-        manifests.all("Pod").forEach(pod -> wanted.put(name(pod), pod));
-        manifests.all("Deployment").forEach(node -> wanted.put(name(node), fromTemplate(node, name(node))));
-        for (JsonNode set : manifests.all("StatefulSet")) {
+        manifests.ofKind("Pod").forEach(pod -> wanted.put(name(pod), pod));
+        manifests.ofKind("Deployment").forEach(node -> wanted.put(name(node), fromTemplate(node, name(node))));
+        for (JsonNode set : manifests.ofKind("StatefulSet")) {
             for (int ordinal = 0; ordinal < set.at("/spec/replicas").asInt(); ordinal++) {
                 String name = name(set) + "-" + ordinal;
                 ObjectNode pod = fromTemplate(set, name);

@@ -23,7 +23,7 @@ final class Programs {
     record Result(int exitCode, String out, String err) {
 
         /** Asserts that the program succeeded, and returns its standard output. */
-        String succeeded() {
+        String assertSucceeded() {
             assertThat(exitCode).as("exit code after:%n%s%s", out, err).isZero();
             return out;
         }

@@ -30,7 +30,7 @@ class ChaosHistoryCheckerTest {
             ChaosConsumerGroup.REFUSING,
             ChaosConsumerGroup.PROCESSING,
             ChaosConsumerGroup.STUCK);
-    private static final long MILLIS = 1_000_000;
+    private static final long NANOS_PER_MILLI = 1_000_000;
 
     /** Short words for what happens to messages; times are milliseconds. */
     private static final class HistoryBuilder {
@@ -41,42 +41,43 @@ class ChaosHistoryCheckerTest {
         }
 
         HistoryBuilder sent(long id, ChaosMessageKind kind, long tag, long atMillis, long dueMillis) {
-            return add(HistoryEvent.sent(id, kind, tag, atMillis * MILLIS, dueMillis));
+            return add(HistoryEvent.sent(id, kind, tag, atMillis * NANOS_PER_MILLI, dueMillis));
         }
 
         HistoryBuilder stored(long id, long offset, long atMillis) {
-            return add(HistoryEvent.stored(id, 0, offset, atMillis * MILLIS));
+            return add(HistoryEvent.stored(id, 0, offset, atMillis * NANOS_PER_MILLI));
         }
 
         HistoryBuilder delivered(ChaosConsumerGroup group, long id, long askedMillis, long atMillis) {
-            return add(HistoryEvent.delivered(group, id, askedMillis * MILLIS, atMillis * MILLIS, atMillis));
+            return add(HistoryEvent.delivered(
+                    group, id, askedMillis * NANOS_PER_MILLI, atMillis * NANOS_PER_MILLI, atMillis));
         }
 
         HistoryBuilder acked(ChaosConsumerGroup group, long id, long startMillis, long atMillis) {
-            return add(HistoryEvent.acknowledged(group, id, startMillis * MILLIS, atMillis * MILLIS));
+            return add(HistoryEvent.acknowledged(group, id, startMillis * NANOS_PER_MILLI, atMillis * NANOS_PER_MILLI));
         }
 
         /** A push consumer begins to work on it. */
         HistoryBuilder processing(long client, long id, long atMillis) {
-            return add(HistoryEvent.delivered(ChaosConsumerGroup.ORDERED, id, 0, atMillis * MILLIS, atMillis)
+            return add(HistoryEvent.delivered(ChaosConsumerGroup.ORDERED, id, 0, atMillis * NANOS_PER_MILLI, atMillis)
                     .withClient(client));
         }
 
-        HistoryBuilder done(long client, long id, long atMillis) {
-            return add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, id, atMillis * MILLIS)
+        HistoryBuilder processed(long client, long id, long atMillis) {
+            return add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, id, atMillis * NANOS_PER_MILLI)
                     .withClient(client));
         }
 
         /** Two messages of one message group. */
-        HistoryBuilder inTurn() {
+        HistoryBuilder twoFifoMessages() {
             return sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0)
                     .sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0)
-                    .found(0, 0)
-                    .found(1, 1);
+                    .foundInQueue(0, 0)
+                    .foundInQueue(1, 1);
         }
 
-        HistoryBuilder found(long offset, long id) {
-            return add(HistoryEvent.found(0, offset, id));
+        HistoryBuilder foundInQueue(long offset, long id) {
+            return add(HistoryEvent.foundInQueue(0, offset, id));
         }
 
         HistoryBuilder add(HistoryEvent event) {
@@ -85,7 +86,7 @@ class ChaosHistoryCheckerTest {
         }
 
         /** Retention deletes a message from before the consumer group's start, one that it got and one that it missed. */
-        void deletesThree(long counted) {
+        void trimThreeMessages(long counted) {
             sent(0, ChaosMessageKind.ORDERED, 1).stored(0, 0, 2).normalHistory(1, 1);
             sent(2, ChaosMessageKind.ORDERED, 20).stored(2, 2, 21);
             history.onTrimmed(0, 3);
@@ -118,41 +119,42 @@ class ChaosHistoryCheckerTest {
         return Stream.of(
                 badHistory(
                         GuaranteeViolation.LOST,
-                        story -> story.normalHistory(0, 0).normalHistory(1, 1).found(0, 0)),
+                        story -> story.normalHistory(0, 0).normalHistory(1, 1).foundInQueue(0, 0)),
                 badHistory(
                         GuaranteeViolation.UNDELIVERED,
                         story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
                                 .stored(0, 0, 2)
-                                .found(0, 0)),
-                badHistory(GuaranteeViolation.UNCOUNTED, story -> story.deletesThree(0)),
+                                .foundInQueue(0, 0)),
+                badHistory(GuaranteeViolation.UNCOUNTED, story -> story.trimThreeMessages(0)),
                 // No answer told that it is there, but it is.
                 badHistory(
                         GuaranteeViolation.UNDELIVERED,
                         story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
-                                .add(HistoryEvent.unknown(0, 2))
-                                .found(0, 0)),
+                                .add(HistoryEvent.sendUnknown(0, 2))
+                                .foundInQueue(0, 0)),
                 // A leader handed out what its successor never had.
                 badHistory(
                         GuaranteeViolation.VANISHED,
                         story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
-                                .add(HistoryEvent.unknown(0, 2))
+                                .add(HistoryEvent.sendUnknown(0, 2))
                                 .delivered(ChaosConsumerGroup.SIMPLE, 0, 1, 2)),
                 badHistory(GuaranteeViolation.REFUSED, story -> {
                     for (int i = 0; i < 70; i++) {
-                        story.sent(i, ChaosMessageKind.LATER, 1_000L * i).add(HistoryEvent.unknown(i, 1_000L * i + 1));
+                        story.sent(i, ChaosMessageKind.LATER, 1_000L * i)
+                                .add(HistoryEvent.sendUnknown(i, 1_000L * i + 1));
                     }
                 }),
-                badHistory(GuaranteeViolation.PHANTOM, story -> story.found(0, 5)),
+                badHistory(GuaranteeViolation.PHANTOM, story -> story.foundInQueue(0, 5)),
                 badHistory(
                         GuaranteeViolation.PHANTOM,
                         story -> story.delivered(ChaosConsumerGroup.SIMPLE, 7L << 32, 1, 2)),
-                badHistory(GuaranteeViolation.PHANTOM, story -> story.found(0, -7)),
+                badHistory(GuaranteeViolation.PHANTOM, story -> story.foundInQueue(0, -7)),
                 badHistory(GuaranteeViolation.CORRUPT, story -> story.add(HistoryEvent.corrupt(0, 3))),
                 badHistory(
                         GuaranteeViolation.ABORTED,
                         story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
                                 .add(HistoryEvent.notStored(0, 2))
-                                .found(0, 0)),
+                                .foundInQueue(0, 0)),
                 badHistory(
                         GuaranteeViolation.ABORTED,
                         story -> story.sent(0, ChaosMessageKind.ORDERED, 1)
@@ -172,36 +174,36 @@ class ChaosHistoryCheckerTest {
                         GuaranteeViolation.BEFORE_COMMIT,
                         story -> story.sent(0, ChaosMessageKind.HALF, 1)
                                 .delivered(ChaosConsumerGroup.SIMPLE, 0, 1, 2)
-                                .add(HistoryEvent.committing(0, 3 * MILLIS))),
+                                .add(HistoryEvent.committing(0, 3 * NANOS_PER_MILLI))),
                 badHistory(
                         GuaranteeViolation.EARLY,
                         story -> story.sent(0, ChaosMessageKind.LATER, 0, 1, 100)
                                 .delivered(ChaosConsumerGroup.SIMPLE, 0, 98, 99)),
                 badHistory(
                         GuaranteeViolation.TWICE,
-                        story -> story.normalHistory(0, 0).found(0, 0).found(1, 0)),
+                        story -> story.normalHistory(0, 0).foundInQueue(0, 0).foundInQueue(1, 0)),
                 badHistory(
                         GuaranteeViolation.TORN,
                         story -> story.sent(0, ChaosMessageKind.TOGETHER, 9, 1, 0)
                                 .sent(1, ChaosMessageKind.TOGETHER, 9, 1, 0)
-                                .found(0, 0)),
+                                .foundInQueue(0, 0)),
                 // At the edge of a block.
                 badHistory(GuaranteeViolation.TORN, story -> {
                     story.sent(4095, ChaosMessageKind.TOGETHER, 9, 1, 0).sent(4096, ChaosMessageKind.TOGETHER, 9, 1, 0);
-                    story.found(0, 4095);
+                    story.foundInQueue(0, 4095);
                 }),
                 badHistory(
                         GuaranteeViolation.MOVED,
-                        story -> story.normalHistory(0, 1).found(0, 0)),
+                        story -> story.normalHistory(0, 1).foundInQueue(0, 0)),
                 badHistory(
                         GuaranteeViolation.GAP,
-                        story -> story.normalHistory(0, 1).found(1, 0)),
+                        story -> story.normalHistory(0, 1).foundInQueue(1, 0)),
                 badHistory(
                         GuaranteeViolation.DISORDER,
                         story -> story.normalHistory(0, 1)
                                 .normalHistory(1, 0)
-                                .found(0, 1)
-                                .found(1, 0)),
+                                .foundInQueue(0, 1)
+                                .foundInQueue(1, 0)),
                 // Of two producers: the first was there before the second began.
                 badHistory(GuaranteeViolation.DISORDER, story -> {
                     long other = 1L << 32;
@@ -209,55 +211,55 @@ class ChaosHistoryCheckerTest {
                             .stored(0, 1, 2)
                             .sent(other, ChaosMessageKind.PLAIN, 5)
                             .stored(other, 0, 6);
-                    story.found(0, other).found(1, 0);
+                    story.foundInQueue(0, other).foundInQueue(1, 0);
                 }),
                 badHistory(GuaranteeViolation.OVERTAKEN, story -> {
                     story.sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0).sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
                     story.delivered(ChaosConsumerGroup.ORDERED, 0, 3, 4)
                             .delivered(ChaosConsumerGroup.ORDERED, 1, 5, 6)
                             .acked(ChaosConsumerGroup.ORDERED, 0, 7, 8);
-                    story.found(0, 0).found(1, 1);
+                    story.foundInQueue(0, 0).foundInQueue(1, 1);
                 }),
                 // The next one begins before the first is a dead letter, or done.
                 badHistory(
                         GuaranteeViolation.OVERTAKEN,
-                        story -> story.inTurn()
+                        story -> story.twoFifoMessages()
                                 .processing(1, 0, 10)
                                 .processing(2, 1, 20)
-                                .done(2, 1, 21)),
+                                .processed(2, 1, 21)),
                 // Two copies of one message, at two consumers and at one.
                 badHistory(
                         GuaranteeViolation.AT_ONCE,
-                        story -> story.inTurn().processing(1, 0, 10).processing(2, 0, 20)),
+                        story -> story.twoFifoMessages().processing(1, 0, 10).processing(2, 0, 20)),
                 badHistory(
                         GuaranteeViolation.AT_ONCE,
-                        story -> story.inTurn().processing(1, 0, 10).processing(1, 0, 20)),
+                        story -> story.twoFifoMessages().processing(1, 0, 10).processing(1, 0, 20)),
                 // A change of leader forgot that the first one was done, or that a living consumer has it.
                 badHistory(
                         GuaranteeViolation.AT_ONCE,
-                        story -> story.inTurn()
+                        story -> story.twoFifoMessages()
                                 .processing(1, 0, 10)
-                                .done(1, 0, 11)
+                                .processed(1, 0, 11)
                                 .processing(1, 1, 12)
                                 .processing(2, 0, 50_000)),
                 badHistory(GuaranteeViolation.AT_ONCE, story -> {
-                    story.inTurn().processing(1, 0, 10_000).processing(2, 0, 41_000);
-                    story.history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS);
+                    story.twoFifoMessages().processing(1, 0, 10_000).processing(2, 0, 41_000);
+                    story.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
                 }),
                 // What was on its way may come again, but not at once.
                 badHistory(GuaranteeViolation.AT_ONCE, story -> {
-                    story.inTurn().processing(1, 0, 13_000).processing(2, 0, 16_000);
-                    story.history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS);
+                    story.twoFifoMessages().processing(1, 0, 13_000).processing(2, 0, 16_000);
+                    story.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
                 }),
                 // A client that stands still for a moment is not gone.
                 badHistory(GuaranteeViolation.AT_ONCE, story -> {
-                    story.inTurn().processing(1, 0, 10_000).processing(2, 0, 18_000);
-                    story.history.clientPaused(1, 11_000 * MILLIS, 17_000 * MILLIS);
+                    story.twoFifoMessages().processing(1, 0, 10_000).processing(2, 0, 18_000);
+                    story.history.onClientPaused(1, 11_000 * NANOS_PER_MILLI, 17_000 * NANOS_PER_MILLI);
                 }),
                 // One message group in two queues.
                 badHistory(GuaranteeViolation.DISORDER, story -> {
                     story.sent(0, ChaosMessageKind.SEQUENCE, 3, 1, 0).sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
-                    story.add(HistoryEvent.found(0, 0, 0)).add(HistoryEvent.found(1, 0, 1));
+                    story.add(HistoryEvent.foundInQueue(0, 0, 0)).add(HistoryEvent.foundInQueue(1, 0, 1));
                 }),
                 badHistory(
                         GuaranteeViolation.SKIPPED,
@@ -282,7 +284,7 @@ class ChaosHistoryCheckerTest {
                     for (int i = 0; i < 200; i++) {
                         story.sent(i, ChaosMessageKind.SEQUENCE, i, i, 0)
                                 .delivered(ChaosConsumerGroup.ORDERED, i, i, i);
-                        story.add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, i, i * MILLIS))
+                        story.add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, i, i * NANOS_PER_MILLI))
                                 .delivered(ChaosConsumerGroup.ORDERED, i, i, i + 60_000);
                     }
                 }),
@@ -324,8 +326,8 @@ class ChaosHistoryCheckerTest {
                                 .stored(1, 1, 3)
                                 .delivered(ChaosConsumerGroup.STUCK, 0, 3, 4)
                                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 0))
-                                .found(0, 0)
-                                .found(1, 1)));
+                                .foundInQueue(0, 0)
+                                .foundInQueue(1, 1)));
     }
 
     @ParameterizedTest
@@ -337,14 +339,14 @@ class ChaosHistoryCheckerTest {
         story.history.finish(GROUPS, true);
 
         assertThat(story.history.anomalies().count(anomaly))
-                .as(anomaly.meaning())
+                .as(anomaly.description())
                 .isPositive();
         assertThat(story.history.anomalies().examples())
                 .anySatisfy(example -> assertThat(example.kind()).isEqualTo(anomaly));
     }
 
     @Test
-    void everyAnomalyHasAHistory() {
+    void everyAnomalyHasAnExampleHistory() {
         // Only FloodHistoryChecker reports these two, and FloodHistoryCheckerTest has their histories.
         var ofFloods = EnumSet.of(GuaranteeViolation.BLOCKED, GuaranteeViolation.OVER_RESERVE);
 
@@ -356,9 +358,9 @@ class ChaosHistoryCheckerTest {
     void sendWithUnknownOutcomeMayOrMayNotBeStored() {
         HistoryBuilder story =
                 new HistoryBuilder().sent(0, ChaosMessageKind.ORDERED, 1).sent(1, ChaosMessageKind.ORDERED, 2);
-        story.add(HistoryEvent.unknown(0, 3))
-                .add(HistoryEvent.unknown(1, 3))
-                .found(0, 0)
+        story.add(HistoryEvent.sendUnknown(0, 3))
+                .add(HistoryEvent.sendUnknown(1, 3))
+                .foundInQueue(0, 0)
                 .delivered(ChaosConsumerGroup.SIMPLE, 0, 4, 5);
 
         ChaosHistoryChecker.Totals totals = story.history.finish(GROUPS, true);
@@ -372,7 +374,7 @@ class ChaosHistoryCheckerTest {
     void onlyDeletedMessagesThatAConsumerGroupMissedMustBeCounted() {
         HistoryBuilder story = new HistoryBuilder();
 
-        story.deletesThree(1);
+        story.trimThreeMessages(1);
 
         assertThat(story.history.anomalies().isEmpty()).isTrue();
     }
@@ -384,7 +386,7 @@ class ChaosHistoryCheckerTest {
                 .stored(0, 0, 2)
                 .normalHistory(1, 1);
         story.history.onTrimmed(0, 1);
-        story.found(1, 1);
+        story.foundInQueue(1, 1);
 
         story.assertNoViolation();
     }
@@ -397,7 +399,7 @@ class ChaosHistoryCheckerTest {
                 .stored(0, 0, 2)
                 .normalHistory(1, 1);
         story.history.onTrimmed(0, 1);
-        story.found(1, 1)
+        story.foundInQueue(1, 1)
                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.SIMPLE, 0))
                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.SIMPLE, 1));
 
@@ -412,7 +414,7 @@ class ChaosHistoryCheckerTest {
                 new HistoryBuilder().sent(0, ChaosMessageKind.LATER, 0, 1, 5).add(HistoryEvent.notStored(0, 3));
         story.delivered(ChaosConsumerGroup.SIMPLE, 0, 5, 6).normalHistory(1, 1);
         story.history.onTrimmed(0, 1);
-        story.found(1, 1);
+        story.foundInQueue(1, 1);
 
         story.assertViolations(GuaranteeViolation.ABORTED, 1);
     }
@@ -424,9 +426,9 @@ class ChaosHistoryCheckerTest {
                 .sent(0, ChaosMessageKind.PLAIN, 1)
                 .stored(0, 0, 2)
                 .normalHistory(1, 1);
-        story.sent(2, ChaosMessageKind.PLAIN, 5_000).add(HistoryEvent.stored(2, 5_001 * MILLIS));
+        story.sent(2, ChaosMessageKind.PLAIN, 5_000).add(HistoryEvent.stored(2, 5_001 * NANOS_PER_MILLI));
         story.history.onTrimmed(0, 1);
-        story.found(1, 1);
+        story.foundInQueue(1, 1);
 
         story.assertViolations(GuaranteeViolation.LOST, 1);
     }
@@ -448,41 +450,41 @@ class ChaosHistoryCheckerTest {
                 .sent(1, ChaosMessageKind.SEQUENCE, 3, 2, 0);
         // The first acknowledgement was lost, and the message came again.
         story.delivered(ChaosConsumerGroup.ORDERED, 0, 3, 4)
-                .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 0, 5 * MILLIS));
+                .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 0, 5 * NANOS_PER_MILLI));
         story.delivered(ChaosConsumerGroup.ORDERED, 1, 6, 7)
-                .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 1, 8 * MILLIS))
+                .add(HistoryEvent.acknowledging(ChaosConsumerGroup.ORDERED, 1, 8 * NANOS_PER_MILLI))
                 .delivered(ChaosConsumerGroup.ORDERED, 0, 8, 9)
-                .found(0, 0)
-                .found(1, 1);
+                .foundInQueue(0, 0)
+                .foundInQueue(1, 1);
 
         story.assertNoViolation();
     }
 
-    private static HistoryBuilder twoCopies() {
+    private static HistoryBuilder duplicateDelivery() {
         return new HistoryBuilder()
-                .inTurn()
+                .twoFifoMessages()
                 .processing(1, 0, 13_000)
                 .processing(2, 0, 44_000)
-                .done(2, 0, 44_001)
+                .processed(2, 0, 44_001)
                 .processing(2, 1, 44_002);
     }
 
     /** What the documents say of clients that seem gone, and of messages that may not have arrived. */
     static Stream<Consumer<ChaosHistoryChecker>> redeliveryCauses() {
         return Stream.of(
-                history -> history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS),
-                history -> history.clientDied(1, 30_000 * MILLIS),
-                history -> history.clientPaused(1, 14_000 * MILLIS, 60_000 * MILLIS),
-                history -> history.consumersLeave(43_000 * MILLIS));
+                history -> history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI),
+                history -> history.onClientExit(1, 30_000 * NANOS_PER_MILLI),
+                history -> history.onClientPaused(1, 14_000 * NANOS_PER_MILLI, 60_000 * NANOS_PER_MILLI),
+                history -> history.onConsumersStopping(43_000 * NANOS_PER_MILLI));
     }
 
     @ParameterizedTest
     @MethodSource("redeliveryCauses")
-    void secondCopyMayComeIfTheFirstSeemsLost(Consumer<ChaosHistoryChecker> excuse) {
-        HistoryBuilder good = twoCopies();
+    void redeliveryIsAllowedIfTheFirstDeliveryAppearsLost(Consumer<ChaosHistoryChecker> excuse) {
+        HistoryBuilder good = duplicateDelivery();
         excuse.accept(good.history);
         good.history.finish(GROUPS, true);
-        HistoryBuilder bad = twoCopies();
+        HistoryBuilder bad = duplicateDelivery();
         bad.history.finish(GROUPS, true);
 
         assertThat(good.history.anomalies().isEmpty()).isTrue();
@@ -500,36 +502,39 @@ class ChaosHistoryCheckerTest {
     })
     void failoverShortensOnlyRecentLeasesThatCannotBeRenewed(
             ChaosConsumerGroup group, long electionSecond, long redeliverySecond, long violations) {
-        HistoryBuilder story = new HistoryBuilder().inTurn();
+        HistoryBuilder story = new HistoryBuilder().twoFifoMessages();
         for (long millis : new long[] {10_000, redeliverySecond * 1000}) {
-            story.add(
-                    HistoryEvent.delivered(group, 0, 0, millis * MILLIS, millis).withClient(1));
+            story.add(HistoryEvent.delivered(group, 0, 0, millis * NANOS_PER_MILLI, millis)
+                    .withClient(1));
         }
-        story.history.leaderChanged(electionSecond * 1000 * MILLIS);
+        story.history.onLeaderChanged(electionSecond * 1000 * NANOS_PER_MILLI);
 
         story.assertViolations(GuaranteeViolation.AT_ONCE, violations);
     }
 
     /** The consumer works on the first copy still when it is done with the second one. */
     @Test
-    void messageGroupContinuesAfterASecondCopyAtTheSameConsumer() {
+    void messageGroupContinuesAfterARedeliveryToTheSameConsumer() {
         HistoryBuilder story =
-                new HistoryBuilder().inTurn().processing(1, 0, 13_000).processing(1, 0, 44_000);
-        story.done(1, 0, 44_010).processing(1, 1, 44_300).done(1, 1, 44_310).done(1, 0, 53_000);
-        story.history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS);
+                new HistoryBuilder().twoFifoMessages().processing(1, 0, 13_000).processing(1, 0, 44_000);
+        story.processed(1, 0, 44_010)
+                .processing(1, 1, 44_300)
+                .processed(1, 1, 44_310)
+                .processed(1, 0, 53_000);
+        story.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
 
         story.assertNoViolation();
     }
 
     @Test
-    void secondCopyMayBeRetriedWhileTheSameConsumerProcessesTheFirst() {
+    void duplicateMayBeRetriedWhileTheSameConsumerProcessesTheOriginal() {
         HistoryBuilder story =
-                new HistoryBuilder().inTurn().processing(1, 0, 13_000).processing(1, 0, 44_000);
-        story.add(HistoryEvent.failed(ChaosConsumerGroup.ORDERED, 0, 44_010 * MILLIS)
+                new HistoryBuilder().twoFifoMessages().processing(1, 0, 13_000).processing(1, 0, 44_000);
+        story.add(HistoryEvent.failed(ChaosConsumerGroup.ORDERED, 0, 44_010 * NANOS_PER_MILLI)
                 .withClient(1));
-        story.processing(1, 0, 45_000).done(1, 0, 45_010);
-        story.processing(1, 1, 45_300).done(1, 1, 45_310).done(1, 0, 53_000);
-        story.history.onFaultPeriod(12_000 * MILLIS, 20_000 * MILLIS);
+        story.processing(1, 0, 45_000).processed(1, 0, 45_010);
+        story.processing(1, 1, 45_300).processed(1, 1, 45_310).processed(1, 0, 53_000);
+        story.history.onFaultPeriod(12_000 * NANOS_PER_MILLI, 20_000 * NANOS_PER_MILLI);
 
         story.assertNoViolation();
     }
@@ -539,18 +544,18 @@ class ChaosHistoryCheckerTest {
     void messageGroupContinuesAfterADeadLetter() {
         HistoryBuilder story =
                 new HistoryBuilder().sent(0, ChaosMessageKind.STUCK, 1).sent(1, ChaosMessageKind.WAITING, 2);
-        story.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 3 * MILLIS, 3)
+        story.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 3 * NANOS_PER_MILLI, 3)
                 .withClient(1));
-        story.history.clientDied(1, 4 * MILLIS);
-        story.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 5 * MILLIS, 5)
+        story.history.onClientExit(1, 4 * NANOS_PER_MILLI);
+        story.add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 0, 0, 5 * NANOS_PER_MILLI, 5)
                         .withClient(2))
-                .add(HistoryEvent.failed(ChaosConsumerGroup.STUCK, 0, 6 * MILLIS)
+                .add(HistoryEvent.failed(ChaosConsumerGroup.STUCK, 0, 6 * NANOS_PER_MILLI)
                         .withClient(2))
-                .add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 1, 0, 7 * MILLIS, 7)
+                .add(HistoryEvent.delivered(ChaosConsumerGroup.STUCK, 1, 0, 7 * NANOS_PER_MILLI, 7)
                         .withClient(2))
                 .add(HistoryEvent.deadLettered(ChaosConsumerGroup.STUCK, 0))
-                .found(0, 0)
-                .found(1, 1);
+                .foundInQueue(0, 0)
+                .foundInQueue(1, 1);
 
         story.assertNoViolation();
     }
@@ -558,7 +563,7 @@ class ChaosHistoryCheckerTest {
     /** Good histories pass, and any single change to what is stored is found. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3})
-    void anyChangeToAGoodHistoryIsFound(int change) {
+    void anyMutationOfAValidHistoryIsDetected(int change) {
         for (int seed = 1; seed <= 100; seed++) {
             Random random = new Random(seed);
             HistoryBuilder story = new HistoryBuilder();
@@ -569,7 +574,7 @@ class ChaosHistoryCheckerTest {
                 long id = (long) producer << 32 | numbers[producer]++;
                 story.sent(id, ChaosMessageKind.ORDERED, 10L * i);
                 if (random.nextInt(5) == 0) {
-                    story.add(HistoryEvent.notStored(id, (10L * i + 1) * MILLIS));
+                    story.add(HistoryEvent.notStored(id, (10L * i + 1) * NANOS_PER_MILLI));
                     continue;
                 }
                 story.stored(id, log.size(), 10 * i + 1)
@@ -585,7 +590,7 @@ class ChaosHistoryCheckerTest {
             }
 
             for (int offset = 0; offset < log.size(); offset++) {
-                story.found(offset, log.get(offset));
+                story.foundInQueue(offset, log.get(offset));
             }
             story.history.finish(GROUPS, true);
 
@@ -616,7 +621,7 @@ class ChaosHistoryCheckerTest {
             story.sent(i, ChaosMessageKind.ORDERED, i / 100)
                     .stored(i, i, i / 100)
                     .delivered(ChaosConsumerGroup.SIMPLE, i, i / 100, i / 100 + 1);
-            story.found(i, i);
+            story.foundInQueue(i, i);
         }
 
         ChaosHistoryChecker.Totals totals = story.history.finish(GROUPS, true);

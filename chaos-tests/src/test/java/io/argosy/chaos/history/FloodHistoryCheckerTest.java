@@ -18,7 +18,7 @@ class FloodHistoryCheckerTest {
     /** Stores 100 bytes for each ID, at the offset that equals the ID. */
     private void store(String topic, int count) {
         for (long id = 0; id < count; id++) {
-            checker.acknowledged(topic, id, 100, new Position(0, id));
+            checker.onAcknowledged(topic, id, 100, new Position(0, id));
         }
     }
 
@@ -40,7 +40,7 @@ class FloodHistoryCheckerTest {
         receive(2, true);
         receive(0, true);
         receive(1, false);
-        checker.finished(BILLING);
+        checker.onConsumerFinished(BILLING);
 
         assertThat(violations()).isEmpty();
         assertThat(checker.redeliveries()).isEqualTo(1);
@@ -51,7 +51,7 @@ class FloodHistoryCheckerTest {
         store("payments", 2);
 
         receive(1, true);
-        checker.finished(BILLING);
+        checker.onConsumerFinished(BILLING);
 
         assertThat(violations()).containsExactly(GuaranteeViolation.UNDELIVERED);
     }
@@ -79,28 +79,28 @@ class FloodHistoryCheckerTest {
     }
 
     @Test
-    void onlyTheTopicWithAFullReserveMayBeRejected() {
+    void sendsMayBeRejectedOnlyIfTheTopicsReservedSpaceIsFull() {
         store("ledger", 10);
 
-        checker.rejected("ledger", "its reserve is full");
+        checker.onRejected("ledger", "its reserve is full");
         assertThat(violations()).isEmpty();
         assertThat(checker.hasReachedReserve("ledger")).isTrue();
 
-        checker.rejected("clicks", "the log is full");
+        checker.onRejected("clicks", "the log is full");
         assertThat(violations()).containsExactly(GuaranteeViolation.BLOCKED);
     }
 
     @Test
-    void rejectionBelowTheReserveIsReported() {
+    void rejectionBeforeReservedSpaceIsFullIsReported() {
         store("ledger", 5);
 
-        checker.rejected("ledger", "the log is full");
+        checker.onRejected("ledger", "the log is full");
 
         assertThat(violations()).containsExactly(GuaranteeViolation.BLOCKED);
     }
 
     @Test
-    void topicThatAcceptsFarMoreThanItsReserveIsReported() {
+    void topicThatFarExceedsItsReservedSpaceIsReported() {
         store("ledger", 13);
 
         assertThat(violations()).containsExactly(GuaranteeViolation.OVER_RESERVE);

@@ -28,12 +28,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class RestoreCheckerTest {
 
     private static final long ID = 7;
-    private static final long TIME = 100;
+    private static final long RESTORE_TIME = 100;
 
     private static final RestoredState ABSENT = new RestoredState(List.of(), List.of(), Set.of());
-    private static final RestoredState WAITING = new RestoredState(List.of(), List.of(ID), Set.of());
-    private static final RestoredState QUEUED = delivered(at(0, 0));
-    private static final RestoredState CONSUMED = new RestoredState(List.of(at(0, 0)), List.of(), Set.of());
+    private static final RestoredState PENDING = new RestoredState(List.of(), List.of(ID), Set.of());
+    private static final RestoredState QUEUED = deliveredState(queuedAt(0, 0));
+    private static final RestoredState CONSUMED = new RestoredState(List.of(queuedAt(0, 0)), List.of(), Set.of());
 
     /** When a request took place, relative to the restored time. */
     enum Timing {
@@ -45,10 +45,10 @@ final class RestoreCheckerTest {
 
         void applyTo(Request request) {
             if (this != NEVER) {
-                request.began(this == AFTER ? TIME + 1 : TIME);
+                request.recordStart(this == AFTER ? RESTORE_TIME + 1 : RESTORE_TIME);
             }
             if (this != NEVER && this != FAILED) {
-                request.succeeded(this == BEFORE ? TIME : TIME + 1);
+                request.recordSuccess(this == BEFORE ? RESTORE_TIME : RESTORE_TIME + 1);
             }
         }
     }
@@ -74,109 +74,110 @@ final class RestoreCheckerTest {
             ROLLED_BACK  | BEFORE    | IN_FLIGHT |      |         | ABORTED
             ROLLED_BACK  | BEFORE    | BEFORE    |      | LOST    | ABORTED
             """)
-    void messageMustBeWhereTheHistoryAllows(
+    void restoredMessageStateMustBeConsistentWithTheHistory(
             Kind kind,
             Timing send,
             Timing resolution,
             GuaranteeViolation ifAbsent,
             GuaranteeViolation ifWaiting,
             GuaranteeViolation ifQueued) {
-        RecordedMessage message = sent(kind, send);
+        RecordedMessage message = sentMessage(kind, send);
         resolution.applyTo(message.resolution);
 
         assertThat(violations(message, ABSENT)).isEqualTo(listOf(ifAbsent));
-        assertThat(violations(message, WAITING)).isEqualTo(listOf(ifWaiting));
+        assertThat(violations(message, PENDING)).isEqualTo(listOf(ifWaiting));
         assertThat(violations(message, QUEUED)).isEqualTo(listOf(ifQueued));
     }
 
     @Test
     void deliveryProvesASendWhoseResponseWasLost() {
-        RecordedMessage message = sent(Kind.NORMAL, Timing.FAILED);
-        message.sawOffset(0, TIME);
+        RecordedMessage message = sentMessage(Kind.NORMAL, Timing.FAILED);
+        message.recordOffset(0, RESTORE_TIME);
 
         assertThat(violations(message, ABSENT)).containsExactly(LOST);
     }
 
     @Test
-    void deliveryDoesNotExcuseARolledBackMessage() {
-        RecordedMessage message = sent(Kind.ROLLED_BACK, Timing.BEFORE);
+    void rolledBackMessageIsAViolationEvenIfItWasDelivered() {
+        RecordedMessage message = sentMessage(Kind.ROLLED_BACK, Timing.BEFORE);
         Timing.BEFORE.applyTo(message.resolution);
-        message.sawOffset(0, TIME);
+        message.recordOffset(0, RESTORE_TIME);
 
         assertThat(violations(message, QUEUED)).containsExactly(ABORTED);
     }
 
     @Test
-    void onlyAnOffsetFromBeforeTheTimeMustBeKept() {
-        RecordedMessage before = sent(Kind.DUE_SOON, Timing.BEFORE);
-        before.sawOffset(5, TIME);
-        RecordedMessage after = sent(Kind.DUE_SOON, Timing.BEFORE);
-        after.sawOffset(5, TIME + 1);
+    void onlyOffsetsObservedBeforeTheRestoreTimeMustBePreserved() {
+        RecordedMessage before = sentMessage(Kind.DUE_SOON, Timing.BEFORE);
+        before.recordOffset(5, RESTORE_TIME);
+        RecordedMessage after = sentMessage(Kind.DUE_SOON, Timing.BEFORE);
+        after.recordOffset(5, RESTORE_TIME + 1);
 
         assertThat(violations(before, QUEUED)).containsExactly(MOVED);
         assertThat(violations(after, QUEUED)).isEmpty();
     }
 
     @Test
-    void consumerProgressMustBeThatOfTheTime() {
-        assertThat(violations(acknowledged(Timing.BEFORE), QUEUED)).containsExactly(AFTER_ACK);
-        assertThat(violations(acknowledged(Timing.BEFORE), CONSUMED)).isEmpty();
-        assertThat(violations(acknowledged(Timing.AFTER), QUEUED)).isEmpty();
-        assertThat(violations(acknowledged(Timing.AFTER), CONSUMED)).containsExactly(UNDELIVERED);
-        assertThat(violations(acknowledged(Timing.IN_FLIGHT), QUEUED)).isEmpty();
-        assertThat(violations(acknowledged(Timing.IN_FLIGHT), CONSUMED)).isEmpty();
+    void consumerProgressMustMatchTheRestoreTime() {
+        assertThat(violations(ackedMessage(Timing.BEFORE), QUEUED)).containsExactly(AFTER_ACK);
+        assertThat(violations(ackedMessage(Timing.BEFORE), CONSUMED)).isEmpty();
+        assertThat(violations(ackedMessage(Timing.AFTER), QUEUED)).isEmpty();
+        assertThat(violations(ackedMessage(Timing.AFTER), CONSUMED)).containsExactly(UNDELIVERED);
+        assertThat(violations(ackedMessage(Timing.IN_FLIGHT), QUEUED)).isEmpty();
+        assertThat(violations(ackedMessage(Timing.IN_FLIGHT), CONSUMED)).isEmpty();
     }
 
     @Test
-    void damagedQueuesAreReported() {
-        RecordedMessage message = sent(Kind.NORMAL, Timing.IN_FLIGHT);
+    void corruptQueuesAreReported() {
+        RecordedMessage message = sentMessage(Kind.NORMAL, Timing.IN_FLIGHT);
         var otherBody = new QueuedMessage(ID, 0, 0, ByteBuffer.wrap(RecordedMessage.body(ID + 1)));
 
-        assertThat(violations(message, delivered(otherBody))).containsExactly(CORRUPT);
-        assertThat(violations(message, delivered(at(0, 1)))).containsExactly(GAP);
-        assertThat(violations(message, delivered(at(0, 0), at(1, 0)))).containsExactly(TWICE);
-        assertThat(violations(message, delivered())).containsExactly(VANISHED);
+        assertThat(violations(message, deliveredState(otherBody))).containsExactly(CORRUPT);
+        assertThat(violations(message, deliveredState(queuedAt(0, 1)))).containsExactly(GAP);
+        assertThat(violations(message, deliveredState(queuedAt(0, 0), queuedAt(1, 0))))
+                .containsExactly(TWICE);
+        assertThat(violations(message, deliveredState())).containsExactly(VANISHED);
     }
 
     @Test
-    void messageThatNobodySentIsReported() {
-        assertThat(RestoreChecker.check(List.of(), TIME, QUEUED).violations())
+    void phantomMessageIsReported() {
+        assertThat(RestoreChecker.check(List.of(), RESTORE_TIME, QUEUED).violations())
                 .extracting(RestoreChecker.Violation::kind)
                 .containsExactly(PHANTOM);
     }
 
     @Test
-    void onlyFactsThatTheHistoryDeterminesCountAsChecked() {
-        assertThat(RestoreChecker.check(List.of(acknowledged(Timing.BEFORE)), TIME, CONSUMED)
-                        .checked())
+    void ambiguousOutcomesDoNotCountAsChecked() {
+        assertThat(RestoreChecker.check(List.of(ackedMessage(Timing.BEFORE)), RESTORE_TIME, CONSUMED)
+                        .checkCounts())
                 .isEqualTo(Map.of(Expectation.QUEUED, 1L, Expectation.CONSUMED, 1L));
-        assertThat(RestoreChecker.check(List.of(sent(Kind.NORMAL, Timing.FAILED)), TIME, ABSENT)
-                        .checked())
+        assertThat(RestoreChecker.check(List.of(sentMessage(Kind.NORMAL, Timing.FAILED)), RESTORE_TIME, ABSENT)
+                        .checkCounts())
                 .isEmpty();
     }
 
-    private static RecordedMessage sent(Kind kind, Timing send) {
+    private static RecordedMessage sentMessage(Kind kind, Timing send) {
         RecordedMessage message = new RecordedMessage(ID, kind);
         send.applyTo(message.send);
         return message;
     }
 
-    private static RecordedMessage acknowledged(Timing ack) {
-        RecordedMessage message = sent(Kind.NORMAL, Timing.BEFORE);
+    private static RecordedMessage ackedMessage(Timing ack) {
+        RecordedMessage message = sentMessage(Kind.NORMAL, Timing.BEFORE);
         ack.applyTo(message.ack);
         return message;
     }
 
-    private static QueuedMessage at(int queueId, long offset) {
+    private static QueuedMessage queuedAt(int queueId, long offset) {
         return new QueuedMessage(ID, queueId, offset, ByteBuffer.wrap(RecordedMessage.body(ID)));
     }
 
-    private static RestoredState delivered(QueuedMessage... queued) {
+    private static RestoredState deliveredState(QueuedMessage... queued) {
         return new RestoredState(List.of(queued), List.of(), Set.of(ID));
     }
 
     private static List<GuaranteeViolation> violations(RecordedMessage message, RestoredState restored) {
-        return RestoreChecker.check(List.of(message), TIME, restored).violations().stream()
+        return RestoreChecker.check(List.of(message), RESTORE_TIME, restored).violations().stream()
                 .map(RestoreChecker.Violation::kind)
                 .toList();
     }

@@ -19,13 +19,13 @@ class ChaosFaultScheduleTest {
         List<Object> steps = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             steps.add(plan.next());
-            steps.add(plan.restMillis());
+            steps.add(plan.nextPauseMillis());
         }
         return steps;
     }
 
     @Test
-    void seedReplaysItsPlan() {
+    void sameSeedProducesTheSameSchedule() {
         assertThat(steps(7, 50)).isEqualTo(steps(7, 50)).isNotEqualTo(steps(8, 50));
     }
 

@@ -13,13 +13,13 @@ class PlantedBrokerBugTest {
     private static final Path HOME = Path.of("..");
 
     @Test
-    void everyPlantedBugMatchesItsSource() throws IOException {
+    void everyPlantedBugAppliesToTheCurrentSource() throws IOException {
         List<PlantedBrokerBug> all = PlantedBrokerBug.all(HOME);
 
         assertThat(all).hasSizeGreaterThanOrEqualTo(10);
         assertThat(all.stream().map(PlantedBrokerBug::name)).doesNotHaveDuplicates();
         for (PlantedBrokerBug bug : all) {
-            assertThat(bug.source(HOME)).contains(bug.to());
+            assertThat(bug.source(HOME)).contains(bug.faultyCode());
         }
     }
 }

@@ -61,7 +61,7 @@ class SoakRulesTest {
         }
         List<String> found =
                 new ArrayList<>(rules.violations(samples, samples.get(12).replicas()));
-        rules.memory(samples, 0, changes.getOrDefault("live", 100.0)).stream()
+        rules.memoryGrowth(samples, 0, changes.getOrDefault("live", 100.0)).stream()
                 .filter(SoakRules.MemoryGrowth::isViolation)
                 .forEach(growth -> found.add(growth.toString()));
         return found;

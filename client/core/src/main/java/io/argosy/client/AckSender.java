@@ -37,7 +37,7 @@ final class AckSender {
     private static final long PAUSE_MILLIS_MAX = 8_000;
 
     private static final class AckQueue {
-        final Deque<Lease> waiting = new ArrayDeque<>();
+        final Deque<Lease> pendingAcks = new ArrayDeque<>();
         boolean inFlight;
     }
 
@@ -46,8 +46,8 @@ final class AckSender {
     private final LeaseRenewer leases;
     private final BooleanSupplier closed;
     private final Map<TopicLocation, AckQueue> ackQueues = new HashMap<>();
-    private int open;
-    private CompletableFuture<Void> idle = CompletableFuture.completedFuture(null);
+    private int outstandingCount;
+    private CompletableFuture<Void> idleFuture = CompletableFuture.completedFuture(null);
 
     /**
      * Creates the sender for one push consumer.
@@ -67,7 +67,7 @@ final class AckSender {
         synchronized (this) {
             onStarted();
             lane = ackQueues.computeIfAbsent(lease.handle.location(), location -> new AckQueue());
-            lane.waiting.add(lease);
+            lane.pendingAcks.add(lease);
             batch = takeBatch(lane);
         }
         send(lane, batch);
@@ -87,31 +87,31 @@ final class AckSender {
     }
 
     private synchronized void onStarted() {
-        if (open++ == 0) {
-            idle = new CompletableFuture<>();
+        if (outstandingCount++ == 0) {
+            idleFuture = new CompletableFuture<>();
         }
     }
 
     private synchronized void onFinished(int count) {
-        open -= count;
-        if (open == 0) {
-            idle.complete(null);
+        outstandingCount -= count;
+        if (outstandingCount == 0) {
+            idleFuture.complete(null);
         }
     }
 
     /** Returns a future that completes when every pending result is confirmed or abandoned. */
-    synchronized CompletableFuture<Void> idle() {
-        return idle;
+    synchronized CompletableFuture<Void> idleFuture() {
+        return idleFuture;
     }
 
     private List<Lease> takeBatch(AckQueue lane) {
-        if (lane.inFlight || lane.waiting.isEmpty()) {
+        if (lane.inFlight || lane.pendingAcks.isEmpty()) {
             return List.of();
         }
         lane.inFlight = true;
-        List<Lease> batch = new ArrayList<>(Math.min(ENTRIES_MAX, lane.waiting.size()));
-        while (!lane.waiting.isEmpty() && batch.size() < ENTRIES_MAX) {
-            batch.add(lane.waiting.remove());
+        List<Lease> batch = new ArrayList<>(Math.min(ENTRIES_MAX, lane.pendingAcks.size()));
+        while (!lane.pendingAcks.isEmpty() && batch.size() < ENTRIES_MAX) {
+            batch.add(lane.pendingAcks.remove());
         }
         return batch;
     }
@@ -144,8 +144,8 @@ final class AckSender {
             if (failure == null || isLeaseEnded(failure)) {
                 then.run();
             } else if (closed.getAsBoolean()
-                    || link.nanoTime() - startNanos > LeaseRenewalTerms.TOTAL_MAX.toNanos()
-                    || !link.after(pauseMillis, () -> callWithRetry(call, startNanos, nextMillis, then))) {
+                    || link.nanoTime() - startNanos > LeaseRenewalTerms.TOTAL_LEASE_MAX.toNanos()
+                    || !link.trySchedule(pauseMillis, () -> callWithRetry(call, startNanos, nextMillis, then))) {
                 log.warn("messages will be redelivered: {}", failure.getMessage());
                 then.run();
             } else if (pauseMillis == PAUSE_MILLIS_MIN) {

@@ -31,12 +31,12 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
     /** The selected broker groups and their availability, as reported by the cluster at one point in time. */
     record Cluster(List<Group> groups) {
 
-        List<String> all() {
+        List<String> groupNames() {
             return BrokerGroupChooser.names(groups);
         }
 
         List<String> availableGroups() {
-            return BrokerGroupChooser.names(BrokerGroupChooser.up(groups));
+            return BrokerGroupChooser.names(BrokerGroupChooser.availableGroups(groups));
         }
 
         /**
@@ -44,8 +44,8 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
          *
          * @param consequence text for the error message, explaining why the operation needs every broker group
          */
-        void requireAll(String consequence) {
-            List<String> down = new ArrayList<>(all());
+        void requireAllAvailable(String consequence) {
+            List<String> down = new ArrayList<>(groupNames());
             down.removeAll(availableGroups());
             if (!down.isEmpty()) {
                 throw new ArgosyException.NotReachable("broker group " + String.join(", ", down) + " is down, and "
@@ -61,8 +61,9 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
                 .sorted(Comparator.comparing(Group::name))
                 .toList());
         for (String name : selectedGroups) {
-            if (!whole.all().contains(name)) {
-                throw notFound("there is no broker group " + name + "; there are: " + String.join(", ", whole.all()));
+            if (!whole.groupNames().contains(name)) {
+                throw notFound(
+                        "there is no broker group " + name + "; there are: " + String.join(", ", whole.groupNames()));
             }
         }
         return new Cluster(whole.groups.stream()
@@ -76,8 +77,8 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
      */
     List<String> brokerGroups() {
         Cluster cluster = cluster();
-        cluster.requireAll("this operation needs a response from every broker group");
-        return cluster.all();
+        cluster.requireAllAvailable("this operation needs a response from every broker group");
+        return cluster.groupNames();
     }
 
     <Q, R extends Message> R request(String brokerGroup, MethodDescriptor<Q, R> method, Q request, String what) {
@@ -110,14 +111,14 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
         Map<String, R> done = new LinkedHashMap<>();
         asked.forEach((name, future) -> {
             R response = ArgosyClient.await(future);
-            if (isDone(response)) {
+            if (isSuccess(response)) {
                 done.put(name, response);
             }
         });
         return done;
     }
 
-    static boolean isDone(Message response) {
+    static boolean isSuccess(Message response) {
         return AdminCalls.statusOf(response).getCode() == AdminCode.ADMIN_CODE_OK;
     }
 
@@ -125,11 +126,11 @@ record AdminBrokerGroupTargets(AdminCalls calls, Set<String> selectedGroups) {
         return new ArgosyException.Refused(text, Code.NOT_FOUND_VALUE);
     }
 
-    static ArgosyException noTopic(String name) {
+    static ArgosyException topicNotFound(String name) {
         return new ArgosyException.Refused("there is no topic " + name, Code.TOPIC_NOT_FOUND_VALUE);
     }
 
-    static ArgosyException noGroup(String name) {
+    static ArgosyException groupNotFound(String name) {
         return new ArgosyException.Refused("there is no consumer group " + name, Code.CONSUMER_GROUP_NOT_FOUND_VALUE);
     }
 }

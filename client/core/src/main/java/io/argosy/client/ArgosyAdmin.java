@@ -76,7 +76,7 @@ public final class ArgosyAdmin {
      *     created it and the response was lost
      */
     public boolean createTopic(String name, TopicOptions options) {
-        return new TopicAdmin(targets).create(options.toCreate(ArgumentChecks.topic(name)));
+        return new TopicAdmin(targets).create(options.toCreateRequest(ArgumentChecks.topic(name)));
     }
 
     /**
@@ -85,7 +85,7 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with code 40402 if the topic does not exist
      */
     public void alterTopic(String name, TopicOptions options) {
-        new TopicAdmin(targets).alter(options.toAlter(name));
+        new TopicAdmin(targets).alter(options.toAlterRequest(name));
     }
 
     /**
@@ -115,7 +115,7 @@ public final class ArgosyAdmin {
      * @return false if the consumer group already exists, in which case it is not changed
      */
     public boolean createGroup(String name, GroupOptions options) {
-        return new ConsumerGroupAdmin(targets).create(options.toConfigure(ArgumentChecks.group(name)));
+        return new ConsumerGroupAdmin(targets).create(options.toConfigureRequest(ArgumentChecks.group(name)));
     }
 
     /**
@@ -124,7 +124,7 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public void alterGroup(String name, GroupOptions options) {
-        new ConsumerGroupAdmin(targets).alter(options.toConfigure(name));
+        new ConsumerGroupAdmin(targets).alter(options.toConfigureRequest(name));
     }
 
     /**
@@ -230,7 +230,8 @@ public final class ArgosyAdmin {
      * @throws ArgosyException.Refused with code 40403 if the consumer group does not exist
      */
     public List<ReceivedMessage> deadLetters(String group, Filter filter, int max) {
-        return new DeadLetterAdmin(targets, group, filter).oldest(ArgumentChecks.requireInRange(max, 1, 10_000, "max"));
+        return new DeadLetterAdmin(targets, group, filter)
+                .readOldest(ArgumentChecks.requireInRange(max, 1, 10_000, "max"));
     }
 
     /**

@@ -42,7 +42,7 @@ public final class ArgosyClient implements AutoCloseable {
             new java.util.concurrent.atomic.AtomicInteger();
     private final int firstQueue;
     private final RandomGenerator random;
-    private final Set<AutoCloseable> open = ConcurrentHashMap.newKeySet();
+    private final Set<AutoCloseable> openResources = ConcurrentHashMap.newKeySet();
     private final MetricsObservers observers = new MetricsObservers();
 
     private ArgosyClient(ClientSettings settings, ClientEnvironment environment) {
@@ -51,7 +51,7 @@ public final class ArgosyClient implements AutoCloseable {
         this.firstQueue = random.nextInt(1 << 16);
         this.idPrefix = HostName.LOCAL + "@" + ProcessHandle.current().pid() + "@"
                 + Long.toString(random.nextLong() >>> 1, 36) + "@";
-        this.link = new ClusterLink(settings, newIdentity(), environment);
+        this.link = new ClusterLink(settings, newSigner(), environment);
     }
 
     /** Returns a builder for a client. */
@@ -100,7 +100,7 @@ public final class ArgosyClient implements AutoCloseable {
 
     /** Returns the API that manages topics, consumer groups and dead-letter queues with this client's credentials. */
     public ArgosyAdmin admin() {
-        return new ArgosyAdmin(new AdminCalls(link, newIdentity(), ArgosyAdmin.TIMEOUT_DEFAULT));
+        return new ArgosyAdmin(new AdminCalls(link, newSigner(), ArgosyAdmin.TIMEOUT_DEFAULT));
     }
 
     /**
@@ -109,7 +109,7 @@ public final class ArgosyClient implements AutoCloseable {
      */
     public List<QueueRef> queues(String topic) {
         return route(topic, settings.requestTimeout()).queues().stream()
-                .map(Partitioner::ref)
+                .map(Partitioner::toQueueRef)
                 .toList();
     }
 
@@ -136,12 +136,12 @@ public final class ArgosyClient implements AutoCloseable {
      */
     @Override
     public void close() {
-        for (AutoCloseable closeable : open) {
+        for (AutoCloseable closeable : openResources) {
             if (closeable instanceof PushConsumer consumer) {
                 closeQuietly(consumer::closeAndAwait);
             }
         }
-        for (AutoCloseable closeable : open) {
+        for (AutoCloseable closeable : openResources) {
             closeQuietly(closeable);
         }
         link.close();
@@ -165,14 +165,14 @@ public final class ArgosyClient implements AutoCloseable {
 
     /** Returns the bytes buffered by all producers of this client. */
     long bufferedBytes() {
-        return open.stream()
+        return openResources.stream()
                 .mapToLong(closeable -> closeable instanceof Producer producer ? producer.bufferedBytes() : 0)
                 .sum();
     }
 
     /** Returns the number of messages that this client's push consumers have received and not finished processing. */
     long cachedMessages() {
-        return open.stream()
+        return openResources.stream()
                 .mapToLong(closeable -> closeable instanceof PushConsumer consumer ? consumer.cachedMessages() : 0)
                 .sum();
     }
@@ -184,7 +184,7 @@ public final class ArgosyClient implements AutoCloseable {
     }
 
     /** Returns a random initial value for a producer's message ID counter. */
-    int newMessageId() {
+    int initialIdCounter() {
         return random.nextInt();
     }
 
@@ -200,24 +200,24 @@ public final class ArgosyClient implements AutoCloseable {
      * Returns a request signer with a new client ID. Each producer and consumer gets its own ID, so servers see each as
      * a separate client.
      */
-    RequestHeaderSigner newIdentity() {
+    RequestHeaderSigner newSigner() {
         return new RequestHeaderSigner(idPrefix + idSequence.incrementAndGet(), settings);
     }
 
     /**
-     * Returns a request signer with a new client ID, like {@link #newIdentity}. The signer also adds a header that
+     * Returns a request signer with a new client ID, like {@link #newSigner}. The signer also adds a header that
      * tells the broker that this consumer processes received messages concurrently instead of in order.
      */
-    RequestHeaderSigner newConcurrentIdentity() {
-        return RequestHeaderSigner.concurrent(idPrefix + idSequence.incrementAndGet(), settings);
+    RequestHeaderSigner newConcurrentSigner() {
+        return RequestHeaderSigner.forConcurrentConsumer(idPrefix + idSequence.incrementAndGet(), settings);
     }
 
     void register(AutoCloseable user) {
-        open.add(user);
+        openResources.add(user);
     }
 
     void closed(AutoCloseable user) {
-        open.remove(user);
+        openResources.remove(user);
     }
 
     TopicRoute route(String topic, Duration timeout) {
@@ -244,7 +244,7 @@ public final class ArgosyClient implements AutoCloseable {
         private Optional<AccessKey> accessKey = Optional.empty();
         private boolean tls;
         private Optional<Path> trustedCertificates = Optional.empty();
-        private boolean anyCertificate;
+        private boolean trustAnyCertificate;
         private Optional<PemFiles> certificate = Optional.empty();
         private Duration requestTimeout = Duration.ofSeconds(3);
         private InstantSource clock = InstantSource.system();
@@ -271,7 +271,7 @@ public final class ArgosyClient implements AutoCloseable {
          * Sets the RocketMQ resource namespace that is sent with topic and consumer group names. The default is empty.
          */
         public Builder namespace(String name) {
-            namespace = name.isBlank() ? "" : ArgumentChecks.headerValue(name, "the namespace");
+            namespace = name.isBlank() ? "" : ArgumentChecks.requireHeaderValue(name, "the namespace");
             return this;
         }
 
@@ -283,7 +283,8 @@ public final class ArgosyClient implements AutoCloseable {
          */
         public Builder accessKey(String accessKeyId, String secretKey) {
             accessKey = ArgumentChecks.bothSet(accessKeyId, "the access key", secretKey, "the secret key")
-                    ? Optional.of(new AccessKey(ArgumentChecks.headerValue(accessKeyId, "the access key"), secretKey))
+                    ? Optional.of(
+                            new AccessKey(ArgumentChecks.requireHeaderValue(accessKeyId, "the access key"), secretKey))
                     : Optional.empty();
             return this;
         }
@@ -300,7 +301,7 @@ public final class ArgosyClient implements AutoCloseable {
          * networks.
          */
         public Builder tlsInsecure() {
-            anyCertificate = true;
+            trustAnyCertificate = true;
             tls = true;
             return this;
         }
@@ -358,7 +359,7 @@ public final class ArgosyClient implements AutoCloseable {
             return this;
         }
 
-        Builder surroundings(ClientEnvironment others) {
+        Builder environment(ClientEnvironment others) {
             environment = Optional.of(others);
             return this;
         }
@@ -379,7 +380,7 @@ public final class ArgosyClient implements AutoCloseable {
                     accessKey,
                     tls,
                     trustedCertificates,
-                    anyCertificate,
+                    trustAnyCertificate,
                     certificate,
                     requestTimeout,
                     clock);

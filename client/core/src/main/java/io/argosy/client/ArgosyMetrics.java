@@ -113,10 +113,10 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
     private final class Binding implements MetricsObservers.Observer {
         private final MeterRegistry registry;
         private final List<Meter> gauges;
-        private final Map<Key, Timer> sends = new ConcurrentHashMap<>();
-        private final Map<Key, Timer> calls = new ConcurrentHashMap<>();
+        private final Map<Key, Timer> sendTimers = new ConcurrentHashMap<>();
+        private final Map<Key, Timer> listenerTimers = new ConcurrentHashMap<>();
         private final Function<Key, Timer> newSendTimer = this::sendTimer;
-        private final Function<Key, Timer> newCallTimer = this::callTimer;
+        private final Function<Key, Timer> newCallTimer = this::listenerTimer;
 
         Binding(MeterRegistry registry) {
             this.registry = registry;
@@ -134,15 +134,15 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
         }
 
         @Override
-        public void sent(String topic, Optional<ArgosyException> failure, long nanos) {
+        public void onSent(String topic, Optional<ArgosyException> failure, long nanos) {
             Key key = new Key("", topic, failure.map(ArgosyMetrics::outcome).orElse("stored"));
-            timer(sends, key, newSendTimer).record(nanos, TimeUnit.NANOSECONDS);
+            timer(sendTimers, key, newSendTimer).record(nanos, TimeUnit.NANOSECONDS);
         }
 
         @Override
         public void onConsumed(String group, String topic, boolean success, long nanos) {
             Key key = new Key(group, topic, success ? "success" : "failure");
-            timer(calls, key, newCallTimer).record(nanos, TimeUnit.NANOSECONDS);
+            timer(listenerTimers, key, newCallTimer).record(nanos, TimeUnit.NANOSECONDS);
         }
 
         private Timer timer(Map<Key, Timer> timers, Key key, Function<Key, Timer> create) {
@@ -161,7 +161,7 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
                     .register(registry);
         }
 
-        private Timer callTimer(Key key) {
+        private Timer listenerTimer(Key key) {
             return Timer.builder("argosy.client.listener")
                     .description("Calls of the listeners of push consumers")
                     .tags(tags.and("group", key.group, "topic", key.topic, "outcome", key.outcome))
@@ -170,8 +170,8 @@ public final class ArgosyMetrics implements MeterBinder, AutoCloseable {
 
         void removeMeters() {
             gauges.forEach(registry::remove);
-            sends.values().forEach(registry::remove);
-            calls.values().forEach(registry::remove);
+            sendTimers.values().forEach(registry::remove);
+            listenerTimers.values().forEach(registry::remove);
         }
     }
 }

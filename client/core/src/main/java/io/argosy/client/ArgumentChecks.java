@@ -41,7 +41,7 @@ final class ArgumentChecks {
     }
 
     /** Returns the value, or throws if a request header cannot carry it. */
-    static String headerValue(String value, String name) {
+    static String requireHeaderValue(String value, String name) {
         if (MessageAttributeRules.hasControlCharacter(value)) {
             throw new IllegalArgumentException(name + " must not contain a line break or another control character");
         }
@@ -55,7 +55,7 @@ final class ArgumentChecks {
         return value;
     }
 
-    static Duration notNegative(Duration value, String name) {
+    static Duration requireNonNegative(Duration value, String name) {
         if (value.isNegative()) {
             throw new IllegalArgumentException(name + " must not be negative: " + value);
         }

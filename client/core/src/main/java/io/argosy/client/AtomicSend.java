@@ -63,18 +63,18 @@ public final class AtomicSend {
 
     private final ProducerContext context;
     private final List<Message> messages = new ArrayList<>();
-    private final List<MessageToAck> inputs = new ArrayList<>();
+    private final List<MessageToAck> messagesToAck = new ArrayList<>();
     /**
      * The request built for this atomic send, or empty before the first attempt. Retries reuse it, with the same
      * message IDs, so that the cluster can recognize them as duplicates.
      */
-    private volatile Optional<CompletableFuture<PreparedRequest>> outputs = Optional.empty();
+    private volatile Optional<CompletableFuture<PreparedRequest>> preparedRequest = Optional.empty();
 
     private volatile long firstSentNanos;
     private volatile boolean maybeStored;
 
     /**
-     * Whether the prepared request ({@link #outputs}) was rejected because it used a stale route. Nothing was stored in
+     * Whether the prepared request ({@link #preparedRequest}) was rejected because it used a stale route. Nothing was stored in
      * that case, so the request can be rebuilt.
      */
     private volatile boolean misrouted;
@@ -111,12 +111,12 @@ public final class AtomicSend {
      */
     public AtomicSend acknowledge(String group, ReceivedMessage message) {
         requireUnsent();
-        inputs.add(new MessageToAck(group, message));
+        messagesToAck.add(new MessageToAck(group, message));
         return this;
     }
 
     private void requireUnsent() {
-        if (outputs.filter(known -> !known.isCompletedExceptionally()).isPresent()) {
+        if (preparedRequest.filter(known -> !known.isCompletedExceptionally()).isPresent()) {
             throw new IllegalStateException("this atomic send was already sent; create a new one");
         }
     }
@@ -147,16 +147,16 @@ public final class AtomicSend {
         List<String> topics = messages.stream().map(Message::topic).distinct().toList();
         return context.link
                 .staleRoutes()
-                .retrying(topics, context.timeout, this::attempt)
+                .callWithRetry(topics, context.timeout, this::attempt)
                 .exceptionallyCompose(
                         failure -> CompletableFuture.failedFuture(reportedFailure(ArgosyException.of(failure))));
     }
 
     private CompletableFuture<List<SendReceipt>> attempt() {
-        CompletableFuture<PreparedRequest> prepared = outputs.filter(
-                        known -> !known.isCompletedExceptionally() && !misrouted)
+        CompletableFuture<PreparedRequest> prepared = preparedRequest
+                .filter(known -> !known.isCompletedExceptionally() && !misrouted)
                 .orElseGet(this::prepare);
-        outputs = Optional.of(prepared);
+        preparedRequest = Optional.of(prepared);
         misrouted = false;
         return prepared.thenCompose(this::send);
     }
@@ -200,9 +200,10 @@ public final class AtomicSend {
         SendTogetherRequest.Builder request = SendTogetherRequest.newBuilder();
         for (Message message : messages) {
             MessageId id = context.ids.next(now);
-            QueueRef anywhere = new QueueRef(message.topic(), brokerGroup, GrpcMessageEncoder.BROKER_CHOOSES);
+            QueueRef anywhere = new QueueRef(message.topic(), brokerGroup, GrpcMessageEncoder.ANY_QUEUE_ID);
             ids.add(id);
-            request.addMessages(GrpcMessageEncoder.of(message, id, anywhere, false, context.signer.namespace(), now))
+            request.addMessages(
+                            GrpcMessageEncoder.encode(message, id, anywhere, false, context.signer.namespace(), now))
                     .addQueueIds(queueId(
                             message,
                             brokerGroup,
@@ -216,7 +217,7 @@ public final class AtomicSend {
             firstSentNanos = context.link.nanoTime();
         }
         SendTogetherRequest.Builder request = made.request.toBuilder();
-        for (MessageToAck input : inputs) {
+        for (MessageToAck input : messagesToAck) {
             request.addSettled(SettledMessage.newBuilder()
                     .setGroup(input.group)
                     .setTopic(input.message.topic())
@@ -237,7 +238,7 @@ public final class AtomicSend {
                     }
                     misrouted = !maybeStored
                             && failure instanceof CallFailure call
-                            && StaleRouteRefresher.isIndicatedBy(call);
+                            && StaleRouteRefresher.isStaleRoute(call);
                 })
                 .thenApply(response -> receipts(response.getPlacesList(), made.ids, made.brokerGroup));
     }
@@ -248,7 +249,7 @@ public final class AtomicSend {
      */
     private String brokerGroup(Map<String, TopicRoute> routes) {
         Set<String> ofInputs = new LinkedHashSet<>();
-        inputs.forEach(input -> ofInputs.add(input.message.queue().group()));
+        messagesToAck.forEach(input -> ofInputs.add(input.message.queue().group()));
         Set<String> common = new LinkedHashSet<>(ofInputs);
         boolean first = common.isEmpty();
         for (TopicRoute route : routes.values()) {
@@ -281,14 +282,14 @@ public final class AtomicSend {
         List<RouteQueue> queues = route.queues().stream()
                 .filter(queue -> queue.group().equals(brokerGroup))
                 .toList();
-        OptionalInt wanted = Partitioner.of(message, queues.size());
+        OptionalInt wanted = Partitioner.queueIndexOf(message, queues.size());
         if (wanted.isPresent() && wanted.getAsInt() >= queues.size()) {
             throw new ArgosyException.Refused(
                     "topic " + message.topic() + " has no queue " + wanted.getAsInt() + " in broker group "
                             + brokerGroup,
                     Code.BAD_REQUEST_VALUE);
         }
-        return wanted.isPresent() ? queues.get(wanted.getAsInt()).queueId() : GrpcMessageEncoder.BROKER_CHOOSES;
+        return wanted.isPresent() ? queues.get(wanted.getAsInt()).queueId() : GrpcMessageEncoder.ANY_QUEUE_ID;
     }
 
     private List<SendReceipt> receipts(List<StoredPlace> places, List<MessageId> ids, String brokerGroup) {

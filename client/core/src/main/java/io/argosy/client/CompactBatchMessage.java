@@ -69,21 +69,21 @@ final class CompactBatchMessage extends ReceivedMessage {
 
     @Override
     public Optional<String> tag() {
-        SystemProperties system = system();
+        SystemProperties system = systemProperties();
         return system.hasTag() ? Optional.of(system.getTag()) : Optional.empty();
     }
 
     @Override
     public List<String> keys() {
-        return system().getKeysList();
+        return systemProperties().getKeysList();
     }
 
-    private SystemProperties system() {
+    private SystemProperties systemProperties() {
         if (systemLength == 0) {
             return SystemProperties.getDefaultInstance();
         }
         try {
-            return SystemProperties.parseFrom(part(systemPosition, systemLength));
+            return SystemProperties.parseFrom(sliceStream(systemPosition, systemLength));
         } catch (IOException e) {
             throw malformed(e);
         }
@@ -95,13 +95,14 @@ final class CompactBatchMessage extends ReceivedMessage {
             return Map.of();
         }
         try {
-            return Message.parseFrom(part(propertiesPosition, propertiesLength)).getUserPropertiesMap();
+            return Message.parseFrom(sliceStream(propertiesPosition, propertiesLength))
+                    .getUserPropertiesMap();
         } catch (IOException e) {
             throw malformed(e);
         }
     }
 
-    private CodedInputStream part(int position, int length) {
+    private CodedInputStream sliceStream(int position, int length) {
         return CodedInputStream.newInstance(shared.batch.bytes().slice(position, length));
     }
 

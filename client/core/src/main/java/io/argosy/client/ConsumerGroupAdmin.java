@@ -29,7 +29,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
         if (!describeEach(cluster.availableGroups(), request.getName()).isEmpty()) {
             return false;
         }
-        change(cluster, Map.of(), request);
+        applySettings(cluster, Map.of(), request);
         return true;
     }
 
@@ -37,17 +37,17 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
         AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
         Map<String, DescribeGroupResponse> places = describeEach(cluster.availableGroups(), request.getName());
         if (places.isEmpty()) {
-            cluster.requireAll("no other broker group has consumer group " + request.getName());
-            throw AdminBrokerGroupTargets.noGroup(request.getName());
+            cluster.requireAllAvailable("no other broker group has consumer group " + request.getName());
+            throw AdminBrokerGroupTargets.groupNotFound(request.getName());
         }
-        change(cluster, places, request);
+        applySettings(cluster, places, request);
     }
 
     /**
      * Applies a consumer group's new settings in all broker groups that are up. Broker groups that are down copy the
      * settings from the others when they return.
      */
-    private void change(
+    private void applySettings(
             AdminBrokerGroupTargets.Cluster cluster,
             Map<String, DescribeGroupResponse> places,
             ConfigureGroupRequest request) {
@@ -63,7 +63,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
                     Code.UNSUPPORTED_VALUE);
         }
         if (responses.stream().allMatch(response -> response.getOwn().getChangedMillis() == 0)) {
-            cluster.requireAll("the broker groups that have the change are too old to forward it");
+            cluster.requireAllAvailable("the broker groups that have the change are too old to forward it");
         }
     }
 
@@ -78,8 +78,8 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
         Map<String, ConfigureGroupRequest> own = new TreeMap<>();
         places.forEach((where, group) -> own.put(where, group.getSettings().getOwn()));
         long nowMillis = targets.calls().now().toEpochMilli();
-        Function<String, ConfigureGroupRequest> request = where ->
-                SettingsRequestBuilder.ofGroup(change, Optional.ofNullable(own.get(where)), own.values(), nowMillis);
+        Function<String, ConfigureGroupRequest> request = where -> SettingsRequestBuilder.configureGroupRequest(
+                change, Optional.ofNullable(own.get(where)), own.values(), nowMillis);
         String what = "configuring consumer group " + change.getName();
         Map<String, ConfigureGroupResponse> done =
                 new TreeMap<>(targets.requestEach(brokerGroups, AdminGrpc.getConfigureGroupMethod(), request, what));
@@ -127,7 +127,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
         return describeEach(targets.brokerGroups(), name).entrySet().stream()
                 .map(place -> GroupDescription.of(
                         place.getKey(), place.getValue(), targets.calls().now()))
-                .reduce(GroupDescription::plus);
+                .reduce(GroupDescription::merge);
     }
 
     /**
@@ -149,7 +149,7 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
                 // Hide the internal consumer groups whose only purpose is to track which dead-letter messages were sent
                 // back to their topics.
                 if (!group.name().startsWith(ResourceNames.REDRIVE_PREFIX)) {
-                    all.merge(group.name(), GroupLag.of(group.figures().orElseThrow()), GroupLag::plus);
+                    all.merge(group.name(), GroupLag.of(group.figures().orElseThrow()), GroupLag::merge);
                 }
             }
         }
@@ -163,11 +163,11 @@ record ConsumerGroupAdmin(AdminBrokerGroupTargets targets) {
                 .describeEach(brokerGroups, request.getTopic())
                 .keySet());
         if (withTopic.isEmpty()) {
-            throw AdminBrokerGroupTargets.noTopic(request.getTopic());
+            throw AdminBrokerGroupTargets.topicNotFound(request.getTopic());
         }
         Map<String, DescribeGroupResponse> knowing = describeEach(brokerGroups, request.getGroup());
         if (knowing.isEmpty()) {
-            throw AdminBrokerGroupTargets.noGroup(request.getGroup());
+            throw AdminBrokerGroupTargets.groupNotFound(request.getGroup());
         }
         // A broker group may host the topic without knowing the consumer group yet. Create the consumer group there
         // first. Otherwise the offset reset would skip those queues, and consumers would read them from the beginning.

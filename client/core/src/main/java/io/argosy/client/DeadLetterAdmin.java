@@ -29,7 +29,7 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
 
     private record Position(int queueId, long offset) {}
 
-    List<ReceivedMessage> oldest(int max) {
+    List<ReceivedMessage> readOldest(int max) {
         List<String> brokerGroups = targets.brokerGroups();
         List<ReceivedMessage> deadLetters = new ArrayList<>();
         brokerGroups.forEach(
@@ -75,8 +75,8 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
     private List<ReceivedMessage> read(String brokerGroup, Set<Position> wanted, int max) {
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder()
                 .setTopic(ResourceNames.DEAD_LETTER_PREFIX + group)
-                .setTags(expression(FilterType.TAG))
-                .setSql(expression(FilterType.SQL));
+                .setTags(filterExpression(FilterType.TAG))
+                .setSql(filterExpression(FilterType.SQL));
         List<ReceivedMessage> deadLetters = new ArrayList<>();
         String what = "reading dead letters of " + group;
         int enough = Math.min(max, wanted.size());
@@ -142,15 +142,15 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
      */
     private void requireGroup(List<String> brokerGroups) {
         if (new ConsumerGroupAdmin(targets).describeEach(brokerGroups, group).isEmpty()) {
-            throw AdminBrokerGroupTargets.noGroup(group);
+            throw AdminBrokerGroupTargets.groupNotFound(group);
         }
     }
 
     private ListDeadLettersResponse page(String brokerGroup, int queueId, long from) {
         ListDeadLettersRequest request = ListDeadLettersRequest.newBuilder()
                 .setGroup(group)
-                .setTags(expression(FilterType.TAG))
-                .setSql(expression(FilterType.SQL))
+                .setTags(filterExpression(FilterType.TAG))
+                .setSql(filterExpression(FilterType.SQL))
                 .build();
         return targets.forGroup(brokerGroup, "listing dead letters of " + group).deadLetters(request, queueId, from);
     }
@@ -160,7 +160,7 @@ record DeadLetterAdmin(AdminBrokerGroupTargets targets, String group, Filter fil
      * filter also yields an empty string. Sending its expression would needlessly require permission to read the
      * messages.
      */
-    private String expression(FilterType type) {
+    private String filterExpression(FilterType type) {
         FilterExpression wanted = filter.toProto();
         return wanted.getType() == type && !filter.equals(Filter.ALL) ? wanted.getExpression() : "";
     }

@@ -27,18 +27,20 @@ final class DeliveredMessage extends ProtobufMessage {
      * properties, but RocketMQ's C++ gRPC client uses a dedicated field, which takes precedence.
      */
     @Override
-    Map<String, String> trace() {
-        return system().getTraceContext().isEmpty() ? properties() : Map.of("traceparent", system().getTraceContext());
+    Map<String, String> traceHeaders() {
+        return systemProperties().getTraceContext().isEmpty()
+                ? properties()
+                : Map.of("traceparent", systemProperties().getTraceContext());
     }
 
     @Override
     public Instant bornAt() {
-        return ProtoTimes.toJava(system().getBornTimestamp());
+        return ProtoTimes.toJava(systemProperties().getBornTimestamp());
     }
 
     @Override
     public Instant storedAt() {
-        return ProtoTimes.toJava(system().getStoreTimestamp());
+        return ProtoTimes.toJava(systemProperties().getStoreTimestamp());
     }
 
     @Override
@@ -48,7 +50,7 @@ final class DeliveredMessage extends ProtobufMessage {
 
     @Override
     public int deliveryAttempt() {
-        return system().getDeliveryAttempt();
+        return systemProperties().getDeliveryAttempt();
     }
 
     @Override

@@ -13,7 +13,7 @@ import java.util.List;
  */
 abstract class FetchedRangeDecoder {
 
-    private static final byte PUBLISH = 1;
+    private static final byte PUBLISH_KIND = 1;
     private static final byte PUBLISH_VERSION = 1;
 
     /**
@@ -26,22 +26,22 @@ abstract class FetchedRangeDecoder {
     private static final int PUBLISH_ROW_BYTES = 8;
 
     /** Signals that the fetched bytes are corrupt, or in a format that this client does not know. */
-    static final class CorruptRunException extends Exception {
+    static final class CorruptRangeException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        CorruptRunException(String message) {
+        CorruptRangeException(String message) {
             super(message, null, false, false);
         }
     }
 
     /** Validates the bytes of a fetched range of messages, and returns a decoder for them. */
-    static FetchedRangeDecoder of(FetchedMessageRange range, QueueRef queue) throws CorruptRunException {
+    static FetchedRangeDecoder of(FetchedMessageRange range, QueueRef queue) throws CorruptRangeException {
         ByteBuffer payload = range.payload();
         byte kind = payload.remaining() > 1 ? payload.get(payload.position()) : 0;
         return switch (kind) {
-            case CompactBatch.KIND -> ofCompactBatch(range, queue);
-            case PUBLISH -> ofPublishBatch(range, queue);
-            default -> throw new CorruptRunException("a stored command of kind " + kind);
+            case CompactBatch.TYPE_BYTE -> ofCompactBatch(range, queue);
+            case PUBLISH_KIND -> ofPublishBatch(range, queue);
+            default -> throw new CorruptRangeException("a stored command of kind " + kind);
         };
     }
 
@@ -49,39 +49,39 @@ abstract class FetchedRangeDecoder {
     abstract List<ReceivedMessage> next(int count);
 
     private static FetchedRangeDecoder ofCompactBatch(FetchedMessageRange range, QueueRef queue)
-            throws CorruptRunException {
+            throws CorruptRangeException {
         if (CompactBatch.check(range.payload()) instanceof CompactBatch.CheckResult.Valid sound) {
             CompactBatch batch = sound.batch();
-            requireInside(range, batch.count());
-            ByteBuffer bodies = batch.openBodies()
-                    .orElseThrow(() -> new CorruptRunException("the bodies of " + batch + " cannot be decompressed"))
+            requireInBounds(range, batch.count());
+            ByteBuffer bodies = batch.decompressBodies()
+                    .orElseThrow(() -> new CorruptRangeException("the bodies of " + batch + " cannot be decompressed"))
                     .asReadOnlyBuffer();
             return new CompactBatchDecoder(range, new SharedBatchData(batch, bodies, queue, range.timestampMillis()));
         }
-        throw new CorruptRunException("a batch is corrupt");
+        throw new CorruptRangeException("a batch is corrupt");
     }
 
     private static FetchedRangeDecoder ofPublishBatch(FetchedMessageRange range, QueueRef queue)
-            throws CorruptRunException {
+            throws CorruptRangeException {
         ByteBuffer payload = range.payload();
         if (payload.remaining() < PUBLISH_TABLE_AT || payload.get(1) != PUBLISH_VERSION) {
-            throw new CorruptRunException("a stored command of " + payload.remaining() + " bytes");
+            throw new CorruptRangeException("a stored command of " + payload.remaining() + " bytes");
         }
         int count = payload.getShort(PUBLISH_COUNT_AT) & 0xffff;
-        requireInside(range, count);
+        requireInBounds(range, count);
         long end = PUBLISH_TABLE_AT + (long) count * PUBLISH_ROW_BYTES;
         for (int i = 0; i < count && end <= payload.remaining(); i++) {
             end += payload.getInt(PUBLISH_TABLE_AT + i * PUBLISH_ROW_BYTES) & 0xffffffffL;
         }
         if (end != payload.remaining()) {
-            throw new CorruptRunException("a stored command of " + payload.remaining() + " bytes instead of " + end);
+            throw new CorruptRangeException("a stored command of " + payload.remaining() + " bytes instead of " + end);
         }
         return new PublishCommandDecoder(range, queue, count);
     }
 
-    private static void requireInside(FetchedMessageRange range, int count) throws CorruptRunException {
+    private static void requireInBounds(FetchedMessageRange range, int count) throws CorruptRangeException {
         if (range.count() < 1 || range.firstOrdinal() < 0 || range.firstOrdinal() > count - range.count()) {
-            throw new CorruptRunException("messages " + range.firstOrdinal() + "+" + range.count() + " of " + count);
+            throw new CorruptRangeException("messages " + range.firstOrdinal() + "+" + range.count() + " of " + count);
         }
     }
 

@@ -65,8 +65,8 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
                     waitsIfAllFail,
                     pausedUntil,
                     pauseReason,
-                    LeaseRenewalTerms.TOTAL_MAX,
-                    LeaseRenewalTerms.TOTAL_MAX);
+                    LeaseRenewalTerms.TOTAL_LEASE_MAX,
+                    LeaseRenewalTerms.TOTAL_LEASE_MAX);
         }
 
         /**
@@ -133,14 +133,14 @@ public record GroupDescription(String name, Settings settings, List<Progress> qu
      * hours, so three hours is returned for them.
      */
     private static Duration ackTimeout(long millis) {
-        return millis == 0 ? LeaseRenewalTerms.TOTAL_MAX : Duration.ofMillis(millis);
+        return millis == 0 ? LeaseRenewalTerms.TOTAL_LEASE_MAX : Duration.ofMillis(millis);
     }
 
     /**
      * Combines this description with another broker group's description of the same consumer group. Queues and
      * consumers are merged, and the settings are taken from this description.
      */
-    GroupDescription plus(GroupDescription other) {
+    GroupDescription merge(GroupDescription other) {
         List<String> allConsumers = Stream.concat(consumers.stream(), other.consumers.stream())
                 .distinct()
                 .sorted()

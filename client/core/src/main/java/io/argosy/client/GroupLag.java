@@ -46,7 +46,7 @@ public record GroupLag(
      * Adds the lag that another broker group reports for the same consumer group. The numbers of consumers are not
      * added up, because each consumer connects to both broker groups and would be counted twice.
      */
-    GroupLag plus(GroupLag other) {
+    GroupLag merge(GroupLag other) {
         Map<String, Long> lags = new TreeMap<>(lagByTopic);
         other.lagByTopic.forEach((topic, lag) -> lags.merge(topic, lag, Long::sum));
         return new GroupLag(

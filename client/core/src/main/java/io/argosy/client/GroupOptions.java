@@ -1,6 +1,6 @@
 package io.argosy.client;
 
-import static io.argosy.client.ArgumentChecks.notNegative;
+import static io.argosy.client.ArgumentChecks.requireNonNegative;
 
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import java.time.Duration;
@@ -61,7 +61,7 @@ public final class GroupOptions {
     public GroupOptions delays(Duration... delays) {
         ConfigureGroupRequest.Delays.Builder all = ConfigureGroupRequest.Delays.newBuilder();
         for (Duration delay : delays) {
-            all.addMillis(notNegative(delay, "a delay").toMillis());
+            all.addMillis(requireNonNegative(delay, "a delay").toMillis());
         }
         return new GroupOptions(request.toBuilder().setDelays(all));
     }
@@ -81,7 +81,7 @@ public final class GroupOptions {
      */
     public GroupOptions keepFilters(Duration time) {
         return new GroupOptions(request.toBuilder()
-                .setKeepFiltersMillis(notNegative(time, "keepFilters").toMillis()));
+                .setKeepFiltersMillis(requireNonNegative(time, "keepFilters").toMillis()));
     }
 
     /**
@@ -107,7 +107,7 @@ public final class GroupOptions {
      */
     public GroupOptions ackTimeout(Duration timeout) {
         return new GroupOptions(request.toBuilder()
-                .setAckTimeoutMillis(notNegative(timeout, "ackTimeout").toMillis()));
+                .setAckTimeoutMillis(requireNonNegative(timeout, "ackTimeout").toMillis()));
     }
 
     /** Pauses delivery to the consumer group for the given time. Its consumers stay connected. */
@@ -122,7 +122,7 @@ public final class GroupOptions {
         return new GroupOptions(request.toBuilder().setPauseMillis(0).clearPauseReason());
     }
 
-    ConfigureGroupRequest toConfigure(String group) {
+    ConfigureGroupRequest toConfigureRequest(String group) {
         return request.toBuilder().setName(group).build();
     }
 }

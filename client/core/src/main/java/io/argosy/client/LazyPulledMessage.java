@@ -16,7 +16,7 @@ final class LazyPulledMessage extends ProtobufMessage {
     private final ByteBuffer bytes;
     private final long timestampMillis;
     // The parsed message, or null before the first access. Two threads may both parse it, which is harmless.
-    private volatile @Nullable Message parsed;
+    private volatile @Nullable Message parsedMessage;
 
     /**
      * Creates the message without parsing it.
@@ -31,7 +31,7 @@ final class LazyPulledMessage extends ProtobufMessage {
 
     @Override
     Message message() {
-        Message known = parsed;
+        Message known = parsedMessage;
         if (known == null) {
             try {
                 // The encoded bytes never change, so the parser may let the message body refer to them instead of
@@ -42,14 +42,16 @@ final class LazyPulledMessage extends ProtobufMessage {
             } catch (IOException e) {
                 throw new UncheckedIOException("message at " + queueOffset() + " of " + queue() + " is malformed", e);
             }
-            parsed = known;
+            parsedMessage = known;
         }
         return known;
     }
 
     @Override
     public Instant bornAt() {
-        return system().hasBornTimestamp() ? ProtoTimes.toJava(system().getBornTimestamp()) : storedAt();
+        return systemProperties().hasBornTimestamp()
+                ? ProtoTimes.toJava(systemProperties().getBornTimestamp())
+                : storedAt();
     }
 
     @Override

@@ -83,7 +83,7 @@ final class LeaseRenewer implements AutoCloseable {
         Map<TopicLocation, List<Lease>> byPlace = new LinkedHashMap<>();
         int overdue = 0;
         for (Lease lease : leases) {
-            if (nowNanos - lease.receivedNanos >= LeaseRenewalTerms.TOTAL_MAX.toNanos()) {
+            if (nowNanos - lease.receivedNanos >= LeaseRenewalTerms.TOTAL_LEASE_MAX.toNanos()) {
                 release(lease);
                 overdue++;
             } else {
@@ -95,7 +95,7 @@ final class LeaseRenewer implements AutoCloseable {
             log.warn(
                     "{} messages were not processed within {} hours and will be redelivered",
                     overdue,
-                    LeaseRenewalTerms.TOTAL_MAX.toHours());
+                    LeaseRenewalTerms.TOTAL_LEASE_MAX.toHours());
         }
         long nextRoundNanos = nowNanos + LeaseRenewalTerms.INTERVAL.toNanos();
         for (List<Lease> leases : byPlace.values()) {
@@ -117,7 +117,7 @@ final class LeaseRenewer implements AutoCloseable {
             return;
         }
         List<MessageHandle> handles = leases.stream().map(lease -> lease.handle).toList();
-        rpcs.renew(handles, REQUEST_TIMEOUT).whenComplete((response, failure) -> {
+        rpcs.renewLeases(handles, REQUEST_TIMEOUT).whenComplete((response, failure) -> {
             if (failure == null) {
                 response.getEndedList().forEach(position -> release(leases.get(position)));
                 return;
@@ -126,7 +126,7 @@ final class LeaseRenewer implements AutoCloseable {
             // anyway.
             log.debug("leases not renewed count={} reason={}", leases.size(), failure.getMessage());
             if (!(failure instanceof CallFailure call && call.kind() == CallFailure.Kind.REFUSED)) {
-                link.after(RETRY_MILLIS, () -> renew(leases, nextRoundNanos));
+                link.trySchedule(RETRY_MILLIS, () -> renew(leases, nextRoundNanos));
             }
         });
     }

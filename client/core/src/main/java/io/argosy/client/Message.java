@@ -253,7 +253,7 @@ public final class Message {
             if (time.compareTo(DELAY_MAX) > 0) {
                 throw new IllegalArgumentException("deliverAfter must be at most 366 days, not " + time);
             }
-            deliverAfter = ArgumentChecks.notNegative(time, "deliverAfter");
+            deliverAfter = ArgumentChecks.requireNonNegative(time, "deliverAfter");
             deliverAt = null;
             return this;
         }

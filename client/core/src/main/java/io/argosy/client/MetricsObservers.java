@@ -17,23 +17,23 @@ final class MetricsObservers {
     interface Observer {
 
         /** Reports a completed send. The failure is empty if the message was stored. */
-        void sent(String topic, Optional<ArgosyException> failure, long nanos);
+        void onSent(String topic, Optional<ArgosyException> failure, long nanos);
 
         void onConsumed(String group, String topic, boolean success, long nanos);
     }
 
-    private final List<Observer> all = new CopyOnWriteArrayList<>();
+    private final List<Observer> observers = new CopyOnWriteArrayList<>();
 
     void add(Observer observer) {
-        all.add(observer);
+        observers.add(observer);
     }
 
     void remove(Observer observer) {
-        all.remove(observer);
+        observers.remove(observer);
     }
 
     boolean isEmpty() {
-        return all.isEmpty();
+        return observers.isEmpty();
     }
 
     /**
@@ -41,7 +41,7 @@ final class MetricsObservers {
      * the listener unchanged if there are no observers.
      */
     SendListener observeSend(Message message, SendListener listener) {
-        return all.isEmpty() ? listener : new TimedSend(message.topic(), listener);
+        return observers.isEmpty() ? listener : new TimedSend(message.topic(), listener);
     }
 
     /**
@@ -49,10 +49,11 @@ final class MetricsObservers {
      * observers.
      */
     MessageListener observeListener(String group, MessageListener listener) {
-        return message -> all.isEmpty() ? listener.consume(message) : timed(group, listener, message);
+        return message -> observers.isEmpty() ? listener.consume(message) : consumeTimed(group, listener, message);
     }
 
-    private ConsumeResult timed(String group, MessageListener listener, ReceivedMessage message) throws Exception {
+    private ConsumeResult consumeTimed(String group, MessageListener listener, ReceivedMessage message)
+            throws Exception {
         long startNanos = System.nanoTime();
         ConsumeResult result = ConsumeResult.FAILURE;
         try {
@@ -60,7 +61,7 @@ final class MetricsObservers {
             return result;
         } finally {
             long nanos = System.nanoTime() - startNanos;
-            for (Observer observer : all) {
+            for (Observer observer : observers) {
                 observer.onConsumed(group, message.topic(), result == ConsumeResult.SUCCESS, nanos);
             }
         }
@@ -101,8 +102,8 @@ final class MetricsObservers {
 
         private void recordOutcome(Optional<ArgosyException> failure) {
             long nanos = System.nanoTime() - startNanos;
-            for (Observer observer : all) {
-                observer.sent(topic, failure, nanos);
+            for (Observer observer : observers) {
+                observer.onSent(topic, failure, nanos);
             }
         }
     }

@@ -49,13 +49,13 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private static final MethodDescriptor<PullMessageRequest, PullMessageResponse> PULL =
             MarshallerOverrides.aliasing(MessagingServiceGrpc.getPullMessageMethod());
 
-    private static final long SOON_MILLIS = 20;
+    private static final long SHORT_RETRY_MILLIS = 20;
 
     /**
      * The interval at which a blocked poll checks whether a broker group has been recreated or restored from a backup.
      * If so, the consumer looks up its offsets again, and retries a failed lookup at the same interval.
      */
-    private static final Duration RECHECK = Duration.ofSeconds(1);
+    private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
 
     /**
      * The maximum number of bytes that one fetch request asks for. Requests ask for less if the prefetch buffer is
@@ -74,7 +74,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      * The number of consecutive corrupt fetch responses after which the consumer stops retrying and {@code poll}
      * throws.
      */
-    private static final int CORRUPT_MAX = 5;
+    private static final int CORRUPT_RESPONSES_MAX = 5;
 
     /**
      * The prefetch options.
@@ -104,19 +104,19 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
     private final Condition notEmpty = lock.newCondition();
     private final Map<QueueRef, QueuePrefetcher> readers = new LinkedHashMap<>();
-    private final Map<String, FetchStreamClient> fetchLinks = new HashMap<>();
+    private final Map<String, FetchStreamClient> fetchClients = new HashMap<>();
     /**
      * Maps each broker group's name to the UUID that it had when the consumer began to read from it. A different UUID
      * means that the broker group was restored or recreated, which invalidates the consumer's read positions there.
      */
     private final Map<String, ByteString> groupUuids = new HashMap<>();
 
-    private final Deque<QueuePrefetcher> withMessages = new ArrayDeque<>();
+    private final Deque<QueuePrefetcher> readyReaders = new ArrayDeque<>();
     /**
      * The per-queue prefetchers that have stopped fetching because the buffer shared by all queues is full. They resume
      * when a poll frees space.
      */
-    private final Deque<QueuePrefetcher> awaitingSpace = new ArrayDeque<>();
+    private final Deque<QueuePrefetcher> blockedReaders = new ArrayDeque<>();
 
     private long bufferedBytes;
     private boolean closed;
@@ -151,7 +151,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     }
 
     @Override
-    public OptionalLong end(QueueRef queue) {
+    public OptionalLong stopQueue(QueueRef queue) {
         lock.lock();
         try {
             reloadIfReplaced();
@@ -236,7 +236,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 log.warn("the broker group was replaced; resuming at its committed offsets group={}", known.getKey());
                 readers.values().stream()
                         .filter(reader -> reader.queue.group().equals(known.getKey()))
-                        .forEach(QueuePrefetcher::reload);
+                        .forEach(QueuePrefetcher::reloadPosition);
             }
         }
     }
@@ -245,11 +245,11 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      * Returns the next messages of one queue, in order, or an empty list if the deadline passes first.
      *
      * @param otherwise a condition that makes this method return early when true; it is also checked after each call to
-     *     {@link #wake}
+     *     {@link #wakeUpPoll}
      */
     List<ReceivedMessage> poll(long deadlineNanos, BooleanSupplier otherwise) {
         while (true) {
-            Optional<PolledChunk> piece = next(deadlineNanos, otherwise);
+            Optional<PolledChunk> piece = awaitChunk(deadlineNanos, otherwise);
             if (piece.isEmpty()) {
                 return List.of();
             }
@@ -261,7 +261,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
     }
 
-    private Optional<PolledChunk> next(long deadlineNanos, BooleanSupplier otherwise) {
+    private Optional<PolledChunk> awaitChunk(long deadlineNanos, BooleanSupplier otherwise) {
         lock.lock();
         try {
             while (true) {
@@ -270,7 +270,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                     return Optional.empty();
                 }
                 reloadIfReplaced();
-                QueuePrefetcher reader = withMessages.poll();
+                QueuePrefetcher reader = readyReaders.poll();
                 if (reader != null) {
                     return Optional.of(reader.take());
                 }
@@ -278,7 +278,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 if (leftNanos <= 0) {
                     return Optional.empty();
                 }
-                long unused = notEmpty.awaitNanos(Math.min(leftNanos, RECHECK.toNanos()));
+                long unused = notEmpty.awaitNanos(Math.min(leftNanos, RECHECK_INTERVAL.toNanos()));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -289,7 +289,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     }
 
     @Override
-    public void wake() {
+    public void wakeUpPoll() {
         runLocked(() -> notEmpty.signalAll());
     }
 
@@ -299,7 +299,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             closed = true;
             readers.values().forEach(QueuePrefetcher::stop);
             readers.clear();
-            fetchLinks.values().forEach(FetchStreamClient::close);
+            fetchClients.values().forEach(FetchStreamClient::close);
             notEmpty.signalAll();
         });
     }
@@ -351,7 +351,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
     private abstract class QueuePrefetcher {
         final QueueRef queue;
         long position;
-        long nextFetch;
+        long nextFetchOffset;
         /**
          * Whether {@link #position} is invalid because the broker group was restored or recreated. A lookup of the new
          * position is then in progress.
@@ -359,7 +359,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         boolean reloading;
 
         private int generation;
-        private boolean waiting;
+        private boolean fetchPending;
         private int restarts;
         private @Nullable CallFailure failure;
 
@@ -371,7 +371,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             stop();
             reloading = false;
             position = offset;
-            nextFetch = offset;
+            nextFetchOffset = offset;
             fetch();
         }
 
@@ -379,10 +379,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
          * Restarts reading after the queue's broker group was restored from a backup or recreated. Reading continues at
          * the consumer group's committed offset or at this consumer's current position, whichever is lower.
          */
-        void reload() {
+        void reloadPosition() {
             stop();
             reloading = true;
-            int lookup = nextTurn();
+            int lookup = nextGeneration();
             var unused = resumeOffset
                     .apply(queue)
                     .whenComplete((offset, failed) -> onArrival(lookup, () -> {
@@ -390,8 +390,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                             restart(Math.min(offset, position));
                         } else {
                             log.warn("cannot look up the committed offset; retrying queue={}", queue, failed);
-                            int pause = nextTurn();
-                            link.after(RECHECK.toMillis(), () -> onArrival(pause, this::reload));
+                            int pause = nextGeneration();
+                            link.trySchedule(RECHECK_INTERVAL.toMillis(), () -> onArrival(pause, this::reloadPosition));
                         }
                     }));
         }
@@ -403,10 +403,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         void stop() {
             restarts++;
-            waiting = false;
+            fetchPending = false;
             failure = null;
-            withMessages.remove(this);
-            awaitingSpace.remove(this);
+            readyReaders.remove(this);
+            blockedReaders.remove(this);
             cancel();
             clear();
         }
@@ -434,20 +434,20 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         abstract PolledChunk takeMessages();
 
         void fetch() {
-            if (waiting || closed || failure != null || isFull()) {
+            if (fetchPending || closed || failure != null || isFull()) {
                 return;
             }
             if (bufferedBytes >= bufferBytesMax && !isEmpty()) {
-                if (!awaitingSpace.contains(this)) {
-                    awaitingSpace.add(this);
+                if (!blockedReaders.contains(this)) {
+                    blockedReaders.add(this);
                 }
                 return;
             }
-            sendRequest(nextTurn());
+            sendRequest(nextGeneration());
         }
 
-        private int nextTurn() {
-            waiting = true;
+        private int nextGeneration() {
+            fetchPending = true;
             return ++generation;
         }
 
@@ -459,14 +459,16 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         void onArrival(int forTurn, Runnable action) {
             lock.lock();
             try {
-                if (waiting && forTurn == generation) {
-                    waiting = false;
+                if (fetchPending && forTurn == generation) {
+                    fetchPending = false;
                     action.run();
                 }
             } catch (RuntimeException e) {
-                log.error("a response could not be read queue={} offset={}", queue, nextFetch, e);
+                log.error("a response could not be read queue={} offset={}", queue, nextFetchOffset, e);
                 failed(new CallFailure(
-                        CallFailure.Kind.REFUSED, 0, "reading " + queue + " at offset " + nextFetch + " failed: " + e));
+                        CallFailure.Kind.REFUSED,
+                        0,
+                        "reading " + queue + " at offset " + nextFetchOffset + " failed: " + e));
             } finally {
                 lock.unlock();
             }
@@ -478,22 +480,22 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         /** Wakes up a waiting {@link #poll}, because this queue now has messages or an error to report. */
         void signalReady() {
-            if (!withMessages.contains(this)) {
-                withMessages.add(this);
+            if (!readyReaders.contains(this)) {
+                readyReaders.add(this);
                 notEmpty.signal();
             }
         }
 
         void fetchLater(long delayMillis) {
-            int pause = nextTurn();
-            if (!link.after(delayMillis, () -> onArrival(pause, this::fetch))) {
+            int pause = nextGeneration();
+            if (!link.trySchedule(delayMillis, () -> onArrival(pause, this::fetch))) {
                 failed(new CallFailure(CallFailure.Kind.CLOSED, 0, "the client was closed"));
             }
         }
 
         void failed(CallFailure reason) {
-            if (StaleRouteRefresher.isIndicatedBy(reason)) {
-                link.staleRoutes().watch(queue.topic());
+            if (StaleRouteRefresher.isStaleRoute(reason)) {
+                link.staleRoutes().refreshRepeatedly(queue.topic());
             }
             failure = reason;
             signalReady();
@@ -510,11 +512,11 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             }
             PolledChunk piece = takeMessages();
             if (!isEmpty() || failure != null) {
-                withMessages.add(this);
+                readyReaders.add(this);
             }
             fetch();
-            while (bufferedBytes < bufferBytesMax && !awaitingSpace.isEmpty()) {
-                awaitingSpace.remove().fetch();
+            while (bufferedBytes < bufferBytesMax && !blockedReaders.isEmpty()) {
+                blockedReaders.remove().fetch();
             }
             return piece;
         }
@@ -525,23 +527,23 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
      * over the Fetch gRPC stream to the queue's broker group.
      */
     private final class FetchReader extends QueuePrefetcher {
-        private final FetchStreamClient fetchLink;
-        private final Deque<BufferedRun> buffer = new ArrayDeque<>();
-        private long ownBytes;
+        private final FetchStreamClient fetchClient;
+        private final Deque<BufferedRange> buffer = new ArrayDeque<>();
+        private long queueBytes;
         private FetchStreamClient.@Nullable PendingFetch pendingFetch;
         /** The number of consecutive fetch responses for this queue that could not be decoded. */
         private int corruptResponses;
 
         FetchReader(QueueRef queue) {
             super(queue);
-            this.fetchLink =
-                    fetchLinks.computeIfAbsent(queue.group(), group -> new FetchStreamClient(link, group, signer));
+            this.fetchClient =
+                    fetchClients.computeIfAbsent(queue.group(), group -> new FetchStreamClient(link, group, signer));
         }
 
         @Override
         void cancel() {
             if (pendingFetch != null) {
-                fetchLink.cancel(pendingFetch);
+                fetchClient.cancel(pendingFetch);
                 pendingFetch = null;
             }
         }
@@ -549,8 +551,8 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         @Override
         void clear() {
             buffer.clear();
-            bufferedBytes -= ownBytes;
-            ownBytes = 0;
+            bufferedBytes -= queueBytes;
+            queueBytes = 0;
         }
 
         @Override
@@ -560,7 +562,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         @Override
         boolean isFull() {
-            return ownBytes > (long) (RESPONSES_AHEAD - 1) * fetchBytes();
+            return queueBytes > (long) (RESPONSES_AHEAD - 1) * fetchBytes();
         }
 
         private int fetchBytes() {
@@ -570,30 +572,30 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         @Override
         void sendRequest(int generation) {
-            pendingFetch = fetchLink.fetch(
+            pendingFetch = fetchClient.fetch(
                     FetchRequest.newBuilder()
                             .setTopic(queue.topic())
                             .setGroup(group)
                             .setQueueId(queue.queueId())
-                            .setOffset(nextFetch)
+                            .setOffset(nextFetchOffset)
                             .setBytesMax(fetchBytes())
                             .setWaitMillis((int) longPolling.toMillis()),
                     ResponseCallback.of(
-                            response -> onArrival(generation, () -> accept(response)),
+                            response -> onArrival(generation, () -> onFetchResponse(response)),
                             failure -> onArrival(generation, () -> failed(failure))));
         }
 
-        private void accept(ParsedFetchResponse response) {
+        private void onFetchResponse(ParsedFetchResponse response) {
             pendingFetch = null;
             switch (response.code()) {
                 case Code.OK_VALUE -> {
                     for (FetchedMessageRange range : response.ranges()) {
-                        BufferedRun buffered = new BufferedRun(range);
+                        BufferedRange buffered = new BufferedRange(range);
                         buffer.add(buffered);
-                        ownBytes += buffered.bytes();
+                        queueBytes += buffered.bytes();
                         bufferedBytes += buffered.bytes();
                     }
-                    nextFetch = response.nextOffset();
+                    nextFetchOffset = response.nextOffset();
                     signalReady();
                     fetch();
                 }
@@ -605,11 +607,11 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                             .setMessage(response.message())
                             .build();
                     CallFailure failure =
-                            StatusCodeClassifier.failure(status, "reading " + queue + " at offset " + nextFetch);
+                            StatusCodeClassifier.failure(status, "reading " + queue + " at offset " + nextFetchOffset);
                     if (failure.kind() == CallFailure.Kind.REFUSED) {
                         failed(failure);
                     } else {
-                        fetchLater(SOON_MILLIS);
+                        fetchLater(SHORT_RETRY_MILLIS);
                     }
                 }
             }
@@ -617,21 +619,21 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
 
         @Override
         PolledChunk takeMessages() {
-            BufferedRun run = buffer.getFirst();
-            int count = Math.min(batchMax, run.remaining);
-            run.remaining -= count;
+            BufferedRange run = buffer.getFirst();
+            int count = Math.min(batchMax, run.remainingMessages);
+            run.remainingMessages -= count;
             long from = position;
-            position = run.fetched.baseOffset() + run.fetched.count() - run.remaining;
-            if (run.remaining == 0) {
+            position = run.fetched.baseOffset() + run.fetched.count() - run.remainingMessages;
+            if (run.remainingMessages == 0) {
                 buffer.removeFirst();
-                ownBytes -= run.bytes();
+                queueBytes -= run.bytes();
                 bufferedBytes -= run.bytes();
             }
             int seen = restarts();
-            return () -> expand(run, count, from, seen);
+            return () -> decodeRange(run, count, from, seen);
         }
 
-        private List<ReceivedMessage> expand(BufferedRun run, int count, long from, int seenRestarts) {
+        private List<ReceivedMessage> decodeRange(BufferedRange run, int count, long from, int seenRestarts) {
             if (!run.fetched.payload().hasRemaining()) {
                 // The broker sends no payload for messages that this consumer must skip: dead-letter messages that were
                 // resent to a different consumer group only.
@@ -645,9 +647,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 }
                 corruptResponses = 0;
                 return messages.next(count);
-            } catch (FetchedRangeDecoder.CorruptRunException e) {
+            } catch (FetchedRangeDecoder.CorruptRangeException e) {
                 log.warn("fetched bytes differ from the stored bytes queue={} offset={}", queue, from, e);
-                fetchLink.distrustServer();
+                fetchClient.avoidCurrentServer();
                 refetch(from, seenRestarts, e);
                 return List.of();
             } catch (LinkageError e) {
@@ -668,7 +670,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                     return;
                 }
                 restart(from);
-                if (++corruptResponses >= CORRUPT_MAX) {
+                if (++corruptResponses >= CORRUPT_RESPONSES_MAX) {
                     corruptResponses = 0;
                     stop();
                     failed(new CallFailure(
@@ -680,10 +682,10 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
         }
 
         /** A fetched range of consecutive messages, which stays in the buffer until polls have returned all of them. */
-        private static final class BufferedRun {
+        private static final class BufferedRange {
             final FetchedMessageRange fetched;
             /** The number of messages in this fetched range that {@code poll} has not returned yet. */
-            int remaining;
+            int remainingMessages;
             /**
              * The decoder for this fetched range, or null until the range is first polled. Only the polling thread
              * accesses it.
@@ -691,9 +693,9 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
             @Nullable
             FetchedRangeDecoder messages;
 
-            BufferedRun(FetchedMessageRange fetched) {
+            BufferedRange(FetchedMessageRange fetched) {
                 this.fetched = fetched;
-                this.remaining = fetched.count();
+                this.remainingMessages = fetched.count();
             }
 
             /**
@@ -749,7 +751,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                     .setGroup(RouteQueue.resource(signer.namespace(), group))
                     .setMessageQueue(
                             RouteQueue.toProto(signer.namespace(), queue.topic(), queue.group(), queue.queueId()))
-                    .setOffset(nextFetch)
+                    .setOffset(nextFetchOffset)
                     .setBatchSize(batchMax)
                     .setFilterExpression(filter.toProto())
                     .setLongPollingTimeout(ProtoTimes.toProto(longPolling))
@@ -763,12 +765,12 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                             "reading " + queue,
                             longPolling.plus(link.settings().requestTimeout()),
                             ResponseCallback.of(
-                                    parts -> onArrival(generation, () -> accept(parts)),
-                                    failure -> onArrival(generation, () -> broken(failure))))
+                                    parts -> onArrival(generation, () -> onFetchResponse(parts)),
+                                    failure -> onArrival(generation, () -> onStreamFailure(failure))))
                     .orElse(null);
         }
 
-        private void accept(List<PullMessageResponse> parts) {
+        private void onFetchResponse(List<PullMessageResponse> parts) {
             stream = null;
             Status status = Status.getDefaultInstance();
             long next = -1;
@@ -780,7 +782,7 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                         ReceivedMessage message = new DeliveredMessage(part.getMessage(), queue.group());
                         buffer.add(message);
                         bufferedBytes += message.bodySizeBytes();
-                        nextFetch = message.queueOffset() + 1;
+                        nextFetchOffset = message.queueOffset() + 1;
                         taken++;
                     }
                     case NEXT_OFFSET -> next = part.getNextOffset();
@@ -793,25 +795,26 @@ final class PrefetchBuffer implements PullQueuePrefetcher, AutoCloseable {
                 return;
             }
             if (code != Code.OK && code != Code.MESSAGE_NOT_FOUND) {
-                broken(StatusCodeClassifier.failure(status, "reading " + queue + " at offset " + nextFetch));
+                onStreamFailure(
+                        StatusCodeClassifier.failure(status, "reading " + queue + " at offset " + nextFetchOffset));
                 return;
             }
             // The server skips filtered and deleted messages, and returns the offset at which to continue.
-            nextFetch = Math.max(nextFetch, next);
+            nextFetchOffset = Math.max(nextFetchOffset, next);
             if (taken > 0) {
                 signalReady();
                 fetch();
             } else {
-                fetchLater(code == Code.OK ? 0 : SOON_MILLIS);
+                fetchLater(code == Code.OK ? 0 : SHORT_RETRY_MILLIS);
             }
         }
 
-        private void broken(CallFailure failure) {
+        private void onStreamFailure(CallFailure failure) {
             stream = null;
             if (failure.kind() == CallFailure.Kind.REFUSED || failure.kind() == CallFailure.Kind.CLOSED) {
                 failed(failure);
             } else {
-                fetchLater(SOON_MILLIS);
+                fetchLater(SHORT_RETRY_MILLIS);
             }
         }
 

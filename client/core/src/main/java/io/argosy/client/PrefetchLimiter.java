@@ -33,7 +33,7 @@ final class PrefetchLimiter {
      */
     record Limits(int messagesMax, long bytesMax, int concurrency, int receives) {}
 
-    private record Waiter(int requested, IntConsumer receive) {}
+    private record Waiter(int requestedMessages, IntConsumer onGranted) {}
 
     private final Limits limits;
     private final LongSupplier nanoClock;
@@ -42,8 +42,8 @@ final class PrefetchLimiter {
     // because listener threads and network threads both update them for each message.
     private final Deque<Waiter> waiters = new ArrayDeque<>();
     private int cachedMessages;
-    private long heldBytes;
-    private int reserved;
+    private long cachedBytes;
+    private int reservedMessages;
     private long windowStartNanos;
     private int finishedInWindow;
     private int finishedInLastWindow;
@@ -58,27 +58,27 @@ final class PrefetchLimiter {
      * Reserves cache space for a receive request of 1 to {@code requested} messages, as soon as the prefetch limits allow
      * it.
      *
-     * @param receive called once, without the lock held, with the number of messages reserved; {@link #received} must
+     * @param receive called once, without the lock held, with the number of messages reserved; {@link #onReceived} must
      *     be called afterwards
      */
     void reserve(int requested, IntConsumer receive) {
         synchronized (this) {
             waiters.add(new Waiter(requested, receive));
         }
-        grant();
+        grantToWaiters();
     }
 
     /**
      * Records that a receive request has completed. Frees the cache space reserved for the request, and counts the
      * messages that actually arrived, which is 0 after a failure.
      */
-    void received(int reservation, int messages, long bytes) {
+    void onReceived(int reservation, int messages, long bytes) {
         synchronized (this) {
-            reserved -= reservation;
+            reservedMessages -= reservation;
             cachedMessages += messages;
-            heldBytes += bytes;
+            cachedBytes += bytes;
         }
-        grant();
+        grantToWaiters();
     }
 
     /** Records that the listener has finished a message. */
@@ -98,12 +98,12 @@ final class PrefetchLimiter {
     void onDropped(long bytes) {
         synchronized (this) {
             cachedMessages--;
-            heldBytes -= bytes;
+            cachedBytes -= bytes;
             if (waiters.isEmpty()) {
                 return;
             }
         }
-        grant();
+        grantToWaiters();
     }
 
     /** Returns the number of received messages that are waiting for the listener or being processed by it. */
@@ -129,30 +129,30 @@ final class PrefetchLimiter {
      * Returns how many messages the next receive request may ask for. A result of 0 or less means that the request must
      * wait.
      */
-    private int available() {
+    private int availableCapacity() {
         advanceWindow(nanoClock.getAsLong());
         int belowTarget = limits.concurrency + Math.max(finishedInWindow, finishedInLastWindow) - cachedMessages;
-        if (belowTarget <= 0 || heldBytes >= limits.bytesMax) {
+        if (belowTarget <= 0 || cachedBytes >= limits.bytesMax) {
             return 0;
         }
         int share = (belowTarget + limits.receives - 1) / limits.receives;
-        return Math.min(share, limits.messagesMax - cachedMessages - reserved);
+        return Math.min(share, limits.messagesMax - cachedMessages - reservedMessages);
     }
 
-    private void grant() {
+    private void grantToWaiters() {
         while (true) {
             Waiter next;
             int granted;
             synchronized (this) {
-                int available = waiters.isEmpty() ? 0 : available();
+                int available = waiters.isEmpty() ? 0 : availableCapacity();
                 if (available <= 0) {
                     return;
                 }
                 next = waiters.remove();
-                granted = Math.min(next.requested, available);
-                reserved += granted;
+                granted = Math.min(next.requestedMessages, available);
+                reservedMessages += granted;
             }
-            next.receive.accept(granted);
+            next.onGranted.accept(granted);
         }
     }
 }

@@ -67,7 +67,7 @@ public final class Producer implements AutoCloseable {
     /**
      * The maximum number of bytes that protobuf encoding adds to one text field of a message, such as its tag or a key.
      */
-    private static final int FIELD_BYTES = 6;
+    private static final int FIELD_OVERHEAD_BYTES = 6;
 
     private final ArgosyClient client;
     private final SendOptions options;
@@ -77,12 +77,12 @@ public final class Producer implements AutoCloseable {
     private final DelayedAndHalfBatchSender pendingSender;
     private final OrderedSender ordered;
     private final RecallAndTransactionRpcs rpcs;
-    private final AtomicSend.ProducerContext together;
+    private final AtomicSend.ProducerContext atomicSendContext;
     private final Optional<TransactionCheckRunner> checks;
     private final BrokerSessions sessions;
     private final Map<String, TopicSendBacklogs> topics = new ConcurrentHashMap<>();
     /** The topics for which the broker may ask this producer whether an open transaction should commit or roll back. */
-    private final Set<String> checkedTopics = ConcurrentHashMap.newKeySet();
+    private final Set<String> transactionTopics = ConcurrentHashMap.newKeySet();
 
     private final Consumer<TopicRoute> routeListener = this::onRoute;
     private volatile int bodyBytesMax = BODY_BYTES_MAX;
@@ -92,22 +92,22 @@ public final class Producer implements AutoCloseable {
             ArgosyClient client, SendOptions options, Optional<TransactionChecker> checker, Set<String> checked) {
         this.client = client;
         this.options = options;
-        this.signer = client.newIdentity();
+        this.signer = client.newSigner();
         this.buffer = new SendBufferLimiter(options.bufferBytes());
         ClusterLink link = client.link();
-        MessageIdGenerator ids = new MessageIdGenerator(client.newProducerId(), client.newMessageId());
+        MessageIdGenerator ids = new MessageIdGenerator(client.newProducerId(), client.initialIdCounter());
         var inFlight = new InFlightLimiter(options.requestsInFlightMax(), options.bytesInFlightMax());
         SenderContext context =
                 new SenderContext(link, signer, new BufferOwner(), options, inFlight, client.firstQueue());
-        this.batchSender = new AccumulatingBatchSender(context, client.newProducerId(), client.newMessageId());
+        this.batchSender = new AccumulatingBatchSender(context, client.newProducerId(), client.initialIdCounter());
         this.ordered = new OrderedSender(context, ids, client::newProducerId);
-        this.pendingSender = new DelayedAndHalfBatchSender(context, client::newProducerId, client::newMessageId);
+        this.pendingSender = new DelayedAndHalfBatchSender(context, client::newProducerId, client::initialIdCounter);
         this.rpcs = new RecallAndTransactionRpcs(link, signer, options.deliveryTimeout());
-        this.together = new AtomicSend.ProducerContext(link, signer, ids, options.deliveryTimeout());
+        this.atomicSendContext = new AtomicSend.ProducerContext(link, signer, ids, options.deliveryTimeout());
         this.checks = checker.map(transactionChecker -> new TransactionCheckRunner(transactionChecker, rpcs));
-        this.checkedTopics.addAll(checked);
+        this.transactionTopics.addAll(checked);
         this.sessions = new BrokerSessions(link, signer, new SessionOwner());
-        link.onRoute(routeListener);
+        link.addRouteListener(routeListener);
         client.register(this);
         checked.forEach(this::openSessions);
     }
@@ -147,7 +147,7 @@ public final class Producer implements AutoCloseable {
     private void submit(Message message, SendListener listener, boolean half) {
         SendListener told = client.observers().observeSend(message, listener);
         try {
-            if (!accept(message, told, half)) {
+            if (!tryEnqueue(message, told, half)) {
                 told.failed(buffer.full());
             }
         } catch (ArgosyException e) {
@@ -165,7 +165,7 @@ public final class Producer implements AutoCloseable {
         MetricsObservers observers = client.observers();
         SendListener told = observers.isEmpty() ? null : observers.observeSend(message, new SendFuture());
         try {
-            if (!accept(message, told, false)) {
+            if (!tryEnqueue(message, told, false)) {
                 throw buffer.full().copy();
             }
         } catch (ArgosyException e) {
@@ -184,7 +184,7 @@ public final class Producer implements AutoCloseable {
         if (closed) {
             throw new ArgosyException.Closed("the producer is closed");
         }
-        return new AtomicSend(together);
+        return new AtomicSend(atomicSendContext);
     }
 
     /** @deprecated Use {@link #atomicSend}. */
@@ -210,8 +210,8 @@ public final class Producer implements AutoCloseable {
      */
     public CompletableFuture<Transaction> sendInTransactionAsync(Message message) {
         SendFuture stored = new SendFuture();
-        if (checks.isPresent() && checkedTopics.add(message.topic())) {
-            sessions.repeatSettings();
+        if (checks.isPresent() && transactionTopics.add(message.topic())) {
+            sessions.resendSettings();
         }
         submit(message, stored, true);
         return stored.thenApply(receipt -> new Transaction(rpcs, receipt));
@@ -264,7 +264,7 @@ public final class Producer implements AutoCloseable {
         }
         closed = true;
         if (!CallbackDeadlockGuard.isInCallback()
-                && !CallbackDeadlockGuard.awaitEnd(flushAll(), options.deliveryTimeout())) {
+                && !CallbackDeadlockGuard.awaitCompletion(flushAll(), options.deliveryTimeout())) {
             log.warn("producer closed with {} bytes not sent or not acknowledged", buffer.usedBytes());
         }
         buffer.close();
@@ -281,7 +281,7 @@ public final class Producer implements AutoCloseable {
      * Adds the message to the send buffer. Returns false if the buffer is full and this call may not wait for space. A
      * full buffer is not signaled by an exception, because throwing one would cost more than a send.
      */
-    private boolean accept(Message given, @Nullable SendListener listener, boolean half) {
+    private boolean tryEnqueue(Message given, @Nullable SendListener listener, boolean half) {
         Message message = given.withTraceContext();
         if (closed) {
             throw new ArgosyException.Closed("the producer is closed");
@@ -290,7 +290,7 @@ public final class Producer implements AutoCloseable {
         checkBody(bodyBytes);
         int messageBytes = bodyBytes + attributeBytes(message);
         TopicSendBacklogs topic = topic(message.topic());
-        boolean single = half || OrderedSender.isFor(message);
+        boolean single = half || OrderedSender.handles(message);
         int heldBytes = messageBytes + (single ? OrderedSender.OVERHEAD_BYTES : AccumulatingBatchSender.OVERHEAD_BYTES);
         // Never wait for buffer space inside a send callback: the callback runs on the thread that frees that space.
         if (options.maxBlock().isZero() || CallbackDeadlockGuard.isInCallback()) {
@@ -352,7 +352,7 @@ public final class Producer implements AutoCloseable {
                     rule.code().getNumber());
         });
         int fields = 1 + message.keys().size() + 3 * message.properties().size();
-        return (int) bytes + FIELD_BYTES * fields;
+        return (int) bytes + FIELD_OVERHEAD_BYTES * fields;
     }
 
     private static int utf8Bytes(String text) {
@@ -395,7 +395,7 @@ public final class Producer implements AutoCloseable {
             pendingSender.updateRoute(route);
             ordered.updateRoute(route);
         }
-        if (known != null || checkedTopics.contains(route.topic())) {
+        if (known != null || transactionTopics.contains(route.topic())) {
             route.groups().forEach(sessions::ensureSession);
         }
     }
@@ -411,7 +411,7 @@ public final class Producer implements AutoCloseable {
                 route.groups().forEach(sessions::ensureSession);
             } else if (!closed) {
                 log.warn("cannot receive transaction status checks yet topic={}: {}", topic, failure.getMessage());
-                client.link().after(RETRY_MILLIS, () -> openSessions(topic));
+                client.link().trySchedule(RETRY_MILLIS, () -> openSessions(topic));
             }
         });
     }
@@ -419,7 +419,7 @@ public final class Producer implements AutoCloseable {
     private final class BufferOwner implements SenderToProducerCallbacks {
 
         @Override
-        public void release(long sizeBytes) {
+        public void releaseBuffer(long sizeBytes) {
             buffer.release(sizeBytes);
         }
 
@@ -435,7 +435,7 @@ public final class Producer implements AutoCloseable {
         }
 
         @Override
-        public ArgosyException exception(CallFailure failure) {
+        public ArgosyException toException(CallFailure failure) {
             return ArgosyException.of(failure);
         }
     }
@@ -452,7 +452,7 @@ public final class Producer implements AutoCloseable {
             Publishing.Builder publishing = Publishing.newBuilder().setValidateMessageType(true);
             // Announce these topics to the broker. A broker sends status checks for a topic's open transactions only to
             // producers that have announced that topic.
-            checkedTopics.forEach(topic -> publishing.addTopics(RouteQueue.resource(signer.namespace(), topic)));
+            transactionTopics.forEach(topic -> publishing.addTopics(RouteQueue.resource(signer.namespace(), topic)));
             return Settings.newBuilder().setPublishing(publishing);
         }
 
@@ -483,7 +483,7 @@ public final class Producer implements AutoCloseable {
         private long bytesInFlightMax = 4L << 20;
         private Compression compression = Compression.NONE;
         private Optional<TransactionChecker> checker = Optional.empty();
-        private Set<String> checkedTopics = Set.of();
+        private Set<String> transactionTopics = Set.of();
 
         Builder(ArgosyClient client) {
             this.client = client;
@@ -496,7 +496,7 @@ public final class Producer implements AutoCloseable {
          * queue has no request in flight.
          */
         public Builder linger(Duration time) {
-            linger = ArgumentChecks.notNegative(time, "linger");
+            linger = ArgumentChecks.requireNonNegative(time, "linger");
             return this;
         }
 
@@ -524,7 +524,7 @@ public final class Producer implements AutoCloseable {
          */
         public Builder buffer(long bytes, Duration wait) {
             bufferBytes = ArgumentChecks.requireInRange(bytes, 1, Long.MAX_VALUE, "bufferBytes");
-            maxBlock = ArgumentChecks.notNegative(wait, "maxBlock");
+            maxBlock = ArgumentChecks.requireNonNegative(wait, "maxBlock");
             return this;
         }
 
@@ -572,8 +572,8 @@ public final class Producer implements AutoCloseable {
          */
         public Builder transactionChecker(TransactionChecker responses, String... topics) {
             checker = Optional.of(responses);
-            checkedTopics = Set.of(topics);
-            checkedTopics.forEach(ArgumentChecks::topic);
+            transactionTopics = Set.of(topics);
+            transactionTopics.forEach(ArgumentChecks::topic);
             return this;
         }
 
@@ -592,7 +592,7 @@ public final class Producer implements AutoCloseable {
                             bytesInFlightMax,
                             compression.codec()),
                     checker,
-                    checkedTopics);
+                    transactionTopics);
         }
     }
 }

@@ -16,13 +16,13 @@ abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredM
 
     abstract Message message();
 
-    final SystemProperties system() {
+    final SystemProperties systemProperties() {
         return message().getSystemProperties();
     }
 
     @Override
     public String messageId() {
-        return system().getMessageId();
+        return systemProperties().getMessageId();
     }
 
     @Override
@@ -44,12 +44,12 @@ abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredM
 
     @Override
     public Optional<String> tag() {
-        return system().hasTag() ? Optional.of(system().getTag()) : Optional.empty();
+        return systemProperties().hasTag() ? Optional.of(systemProperties().getTag()) : Optional.empty();
     }
 
     @Override
     public List<String> keys() {
-        return system().getKeysList();
+        return systemProperties().getKeysList();
     }
 
     @Override
@@ -59,11 +59,13 @@ abstract sealed class ProtobufMessage extends ReceivedMessage permits DeliveredM
 
     @Override
     public Optional<String> messageGroup() {
-        return system().hasMessageGroup() ? Optional.of(system().getMessageGroup()) : Optional.empty();
+        return systemProperties().hasMessageGroup()
+                ? Optional.of(systemProperties().getMessageGroup())
+                : Optional.empty();
     }
 
     @Override
     public String bornHost() {
-        return system().getBornHost();
+        return systemProperties().getBornHost();
     }
 }

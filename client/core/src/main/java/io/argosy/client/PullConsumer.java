@@ -58,10 +58,10 @@ public final class PullConsumer implements AutoCloseable {
         this.link = client.link();
         this.group = builder.group;
         this.filter = builder.filter;
-        RequestHeaderSigner signer = client.newIdentity();
+        RequestHeaderSigner signer = client.newSigner();
         this.offsets = new OffsetClient(link, signer, group);
         var bufferLimits = new PrefetchBuffer.Limits(builder.batchMax, builder.bufferBytesMax, builder.longPolling);
-        this.buffer = new PrefetchBuffer(link, signer, group, filter, bufferLimits, offsets::next);
+        this.buffer = new PrefetchBuffer(link, signer, group, filter, bufferLimits, offsets::resumeOffset);
         this.sessions = new BrokerSessions(
                 link,
                 signer,
@@ -76,7 +76,8 @@ public final class PullConsumer implements AutoCloseable {
                 builder.rebalanceListener,
                 buffer,
                 sessions::ensureSession);
-        this.routeWatcher = new AssignedTopicRouteWatcher(link, offsets::next, this::readNew, buffer::end);
+        this.routeWatcher =
+                new AssignedTopicRouteWatcher(link, offsets::resumeOffset, this::startAddedQueue, buffer::stopQueue);
         client.register(this);
     }
 
@@ -144,8 +145,8 @@ public final class PullConsumer implements AutoCloseable {
      */
     public void assign(QueueRef queue, long offset) {
         subscriptions.requireUnsubscribed(queue.topic());
-        requireKnown(queue);
-        read(queue, offset);
+        requireInRoute(queue);
+        startReading(queue, offset);
     }
 
     /**
@@ -153,16 +154,16 @@ public final class PullConsumer implements AutoCloseable {
      * application has meanwhile assigned that queue itself, unassigned all queues of the topic, or subscribed to the
      * topic.
      */
-    private void readNew(QueueRef queue, long offset) {
+    private void startAddedQueue(QueueRef queue, long offset) {
         Set<QueueRef> assigned = assigned();
         if (!subscriptions.topics().contains(queue.topic())
                 && !assigned.contains(queue)
                 && assigned.stream().anyMatch(other -> other.topic().equals(queue.topic()))) {
-            read(queue, offset);
+            startReading(queue, offset);
         }
     }
 
-    private void read(QueueRef queue, long offset) {
+    private void startReading(QueueRef queue, long offset) {
         buffer.startQueue(queue, offset);
         sessions.ensureSession(queue.group());
     }
@@ -170,7 +171,7 @@ public final class PullConsumer implements AutoCloseable {
     /** Stops reading an assigned queue, without committing its position. */
     public void unassign(QueueRef queue) {
         subscriptions.requireUnsubscribed(queue.topic());
-        OptionalLong unused = buffer.end(queue);
+        OptionalLong unused = buffer.stopQueue(queue);
     }
 
     /** Returns a snapshot of the queues that this consumer reads, whether assigned or from a subscription. */
@@ -222,19 +223,19 @@ public final class PullConsumer implements AutoCloseable {
     public List<ReceivedMessage> poll(Duration timeout) {
         CallbackDeadlockGuard.checkMayBlock();
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
-        subscriptions.pollBegins();
+        subscriptions.onPollStarted();
         try {
             List<ReceivedMessage> messages;
             do {
                 subscriptions.rebalance();
-                messages = buffer.poll(deadlineNanos, subscriptions::hasChanged);
-            } while (messages.isEmpty() && subscriptions.hasChanged());
+                messages = buffer.poll(deadlineNanos, subscriptions::needsRebalance);
+            } while (messages.isEmpty() && subscriptions.needsRebalance());
             subscriptions.onPolled(messages);
             return messages;
         } catch (CallFailure e) {
             throw ArgosyException.of(e);
         } finally {
-            subscriptions.pollEnds();
+            subscriptions.onPollFinished();
         }
     }
 
@@ -257,7 +258,7 @@ public final class PullConsumer implements AutoCloseable {
      * @throws IllegalStateException if the queue has moved to another consumer
      */
     public void commit(QueueRef queue, long offset) {
-        requireKnown(queue);
+        requireInRoute(queue);
         if (subscriptions.topics().contains(queue.topic()) && !assigned().contains(queue)) {
             throw new IllegalStateException("another consumer of the group now reads " + queue);
         }
@@ -266,8 +267,8 @@ public final class PullConsumer implements AutoCloseable {
 
     /** Returns the consumer group's committed offset, or empty if the group has never committed one for this queue. */
     public OptionalLong committed(QueueRef queue) {
-        requireKnown(queue);
-        return ArgosyClient.await(offsets.committed(queue));
+        requireInRoute(queue);
+        return ArgosyClient.await(offsets.committedOffset(queue));
     }
 
     /** Returns the offset of the oldest retained message. */
@@ -286,7 +287,7 @@ public final class PullConsumer implements AutoCloseable {
     }
 
     private long query(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
-        requireKnown(queue);
+        requireInRoute(queue);
         return ArgosyClient.await(offsets.query(queue, policy, time));
     }
 
@@ -314,7 +315,7 @@ public final class PullConsumer implements AutoCloseable {
      * Throws if the queue's broker group does not host the topic, according to the topic's route. Called before a
      * request about the queue is sent.
      */
-    private void requireKnown(QueueRef queue) {
+    private void requireInRoute(QueueRef queue) {
         Collection<String> groups =
                 client.route(queue.topic(), link.settings().requestTimeout()).groups();
         if (!groups.contains(queue.group())) {

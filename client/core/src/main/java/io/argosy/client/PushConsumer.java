@@ -68,15 +68,15 @@ public final class PushConsumer implements AutoCloseable {
      */
     private static final Duration SHORT_POLL = Duration.ofSeconds(1);
 
-    private static final long SOON_MILLIS = 20;
-    private static final long LATER_MILLIS = 1_000;
+    private static final long SHORT_RETRY_MILLIS = 20;
+    private static final long LONG_RETRY_MILLIS = 1_000;
     private static final Duration ACK_TIMEOUT = Duration.ofSeconds(30);
 
     /** How long interrupted listener calls may take to return before their messages go to other consumers. */
     private static final Duration INTERRUPT_GRACE = Duration.ofSeconds(5);
 
     /** The minimum interval between two logged stack traces of listener failures. */
-    private static final long TRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long STACK_TRACE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final ArgosyClient client;
     private final ClusterLink link;
@@ -101,7 +101,7 @@ public final class PushConsumer implements AutoCloseable {
     private final Consumer<TopicRoute> routeListener = this::onRoute;
     private volatile RetryDelays retryDelays = RetryDelays.DEFAULT;
     private volatile Duration longPolling = Duration.ofSeconds(20);
-    private volatile int batchUsual = 32;
+    private volatile int defaultBatchSize = 32;
     private volatile boolean closed;
 
     /** Whether {@link #close} has interrupted the running listener calls. */
@@ -123,7 +123,7 @@ public final class PushConsumer implements AutoCloseable {
         this.reportsFailures = builder.reportsFailures;
         this.closeTimeout = builder.closeTimeout;
         this.nextTraceNanos = new AtomicLong(link.nanoTime());
-        RequestHeaderSigner signer = client.newConcurrentIdentity();
+        RequestHeaderSigner signer = client.newConcurrentSigner();
         this.rpcs = new ReceiveAndAckRpcs(link, signer, builder.group, ACK_TIMEOUT);
         this.leases = new LeaseRenewer(link, rpcs);
         this.results = new AckSender(link, rpcs, leases, () -> closed);
@@ -131,7 +131,7 @@ public final class PushConsumer implements AutoCloseable {
                 "argosy-listener-" + builder.group, builder.concurrency, 30, new LinkedBlockingQueue<>()));
         this.sessions = new BrokerSessions(link, signer, new SessionOwner(signer.namespace(), builder.group));
         client.register(this);
-        link.onRoute(routeListener);
+        link.addRouteListener(routeListener);
         topics.keySet().forEach(this::start);
     }
 
@@ -146,7 +146,7 @@ public final class PushConsumer implements AutoCloseable {
                 onRoute(route);
             } else if (!closed) {
                 log.warn("cannot consume topic={} yet: {}", topic, failure.getMessage());
-                link.after(LATER_MILLIS, () -> start(topic));
+                link.trySchedule(LONG_RETRY_MILLIS, () -> start(topic));
             }
         });
     }
@@ -182,7 +182,7 @@ public final class PushConsumer implements AutoCloseable {
          */
         private String attemptId = UUID.randomUUID().toString();
 
-        private int reserved;
+        private int reservedMessages;
         private long requestedNanos;
 
         /** Whether the last receive request failed because its broker group does not have the topic. */
@@ -206,14 +206,14 @@ public final class PushConsumer implements AutoCloseable {
             if (closed) {
                 return;
             }
-            reserved = messagesMax;
+            reservedMessages = messagesMax;
             requestedNanos = link.nanoTime();
             stream = rpcs.receive(
                             new ReceiveAndAckRpcs.ReceiveOptions(
                                     topic,
                                     brokerGroup,
                                     topics.getOrDefault(topic, Filter.ALL),
-                                    reserved,
+                                    reservedMessages,
                                     Optional.empty(),
                                     prefetch.hasWaiters() ? SHORT_POLL : longPolling,
                                     attemptId),
@@ -235,17 +235,17 @@ public final class PushConsumer implements AutoCloseable {
                 attemptId = UUID.randomUUID().toString();
             }
             long nowNanos = link.nanoTime();
-            prefetch.received(
-                    reserved,
+            prefetch.onReceived(
+                    reservedMessages,
                     messages.size(),
                     messages.stream().mapToLong(ReceivedMessage::bodySizeBytes).sum());
             messages.forEach(message -> submit(message, leases.startRenewing(message, nowNanos)));
             // If the broker returned no messages almost immediately, pause before the next request to avoid a busy
             // loop.
             boolean early =
-                    messages.isEmpty() && nowNanos - requestedNanos < TimeUnit.MILLISECONDS.toNanos(SOON_MILLIS);
+                    messages.isEmpty() && nowNanos - requestedNanos < TimeUnit.MILLISECONDS.toNanos(SHORT_RETRY_MILLIS);
             if (early) {
-                link.after(SOON_MILLIS, this::requestNext);
+                link.trySchedule(SHORT_RETRY_MILLIS, this::requestNext);
             } else {
                 requestNext();
             }
@@ -253,7 +253,7 @@ public final class PushConsumer implements AutoCloseable {
 
         @Override
         public void failed(CallFailure failure) {
-            prefetch.received(reserved, 0, 0);
+            prefetch.onReceived(reservedMessages, 0, 0);
             if (closed || link.isClosed()) {
                 return;
             }
@@ -271,11 +271,11 @@ public final class PushConsumer implements AutoCloseable {
             boolean wasMissing = topicMissing;
             topicMissing = failure.code() == Code.TOPIC_NOT_FOUND_VALUE;
             if (topicMissing && !wasMissing) {
-                link.staleRoutes().watch(topic);
+                link.staleRoutes().refreshRepeatedly(topic);
             } else if (!soon) {
                 log.warn("cannot receive topic={}: {}", topic, failure.getMessage());
             }
-            link.after(soon ? SOON_MILLIS : LATER_MILLIS, this::requestNext);
+            link.trySchedule(soon ? SHORT_RETRY_MILLIS : LONG_RETRY_MILLIS, this::requestNext);
         }
     }
 
@@ -288,7 +288,7 @@ public final class PushConsumer implements AutoCloseable {
      */
     private int batch() {
         int loopsNow = Math.max(1, loops.size());
-        int large = Math.max(batchUsual, Math.min(BATCH_MAX, cacheMessagesMax / (2 * loopsNow)));
+        int large = Math.max(defaultBatchSize, Math.min(BATCH_MAX, cacheMessagesMax / (2 * loopsNow)));
         return Math.max(1, Math.min(large, cacheMessagesMax / loopsNow));
     }
 
@@ -302,7 +302,7 @@ public final class PushConsumer implements AutoCloseable {
         } catch (OutOfMemoryError e) {
             // The operating system cannot start another thread right now.
             log.warn("no thread for a listener, trying again message={}", message, e);
-            link.after(LATER_MILLIS, () -> submit(message, lease));
+            link.trySchedule(LONG_RETRY_MILLIS, () -> submit(message, lease));
         }
     }
 
@@ -320,7 +320,7 @@ public final class PushConsumer implements AutoCloseable {
             if (rejection.isEmpty()) {
                 results.ack(lease);
             } else {
-                results.nack(lease, retryDelays.after(message.deliveryAttempt()), rejection.get());
+                results.nack(lease, retryDelays.delayAfter(message.deliveryAttempt()), rejection.get());
             }
         } catch (RuntimeException | Error e) {
             // Neither an ack nor a nack will be sent. Stop renewing the lease, so that it expires and the broker
@@ -338,7 +338,8 @@ public final class PushConsumer implements AutoCloseable {
      */
     private Optional<String> call(ReceivedMessage message) {
         try {
-            ConsumeResult result = TracePropagator.INSTANCE.runIn(message::trace, () -> listener.consume(message));
+            ConsumeResult result =
+                    TracePropagator.INSTANCE.runInContext(message::traceHeaders, () -> listener.consume(message));
             return result == ConsumeResult.SUCCESS ? Optional.empty() : Optional.of("");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -356,7 +357,7 @@ public final class PushConsumer implements AutoCloseable {
     private void logFailure(ReceivedMessage message, Throwable thrown) {
         long nowNanos = link.nanoTime();
         long dueNanos = nextTraceNanos.get();
-        if (nowNanos - dueNanos >= 0 && nextTraceNanos.compareAndSet(dueNanos, nowNanos + TRACE_NANOS)) {
+        if (nowNanos - dueNanos >= 0 && nextTraceNanos.compareAndSet(dueNanos, nowNanos + STACK_TRACE_INTERVAL_NANOS)) {
             log.warn("listener failed message={} attempt={}", message, message.deliveryAttempt(), thrown);
         } else {
             log.warn(
@@ -395,7 +396,7 @@ public final class PushConsumer implements AutoCloseable {
             loops.values().forEach(ReceiveLoop::cancel);
             stopListeners();
             if (!CallbackDeadlockGuard.isInCallback()) {
-                CallbackDeadlockGuard.awaitEnd(results.idle(), ACK_TIMEOUT);
+                CallbackDeadlockGuard.awaitCompletion(results.idleFuture(), ACK_TIMEOUT);
             }
             leases.close();
             sessions.close();
@@ -458,12 +459,12 @@ public final class PushConsumer implements AutoCloseable {
             }
             int batch = settings.getSubscription().getReceiveBatchSize();
             if (batch > 0) {
-                batchUsual = batch;
+                defaultBatchSize = batch;
             }
         }
 
         @Override
-        public CompletableFuture<Status> verify(VerifyMessageCommand command) {
+        public CompletableFuture<Status> verifyConsumption(VerifyMessageCommand command) {
             ReceivedMessage message = new DeliveredMessage(command.getMessage(), "");
             CompletableFuture<Status> result = new CompletableFuture<>();
             try {
@@ -567,7 +568,7 @@ public final class PushConsumer implements AutoCloseable {
          * default is 30 s. Interrupted calls get another 5 s to return.
          */
         public Builder closeTimeout(Duration timeout) {
-            closeTimeout = ArgumentChecks.notNegative(timeout, "closeTimeout");
+            closeTimeout = ArgumentChecks.requireNonNegative(timeout, "closeTimeout");
             return this;
         }
 

@@ -47,7 +47,7 @@ final class RecallAndTransactionRpcs {
      * consumers.
      */
     CompletableFuture<Boolean> recall(String topic, String recallHandle) {
-        return link.staleRoutes().retrying(List.of(topic), timeout, () -> recallByRoute(topic, recallHandle));
+        return link.staleRoutes().callWithRetry(List.of(topic), timeout, () -> recallByRoute(topic, recallHandle));
     }
 
     private CompletableFuture<Boolean> recallByRoute(String topic, String recallHandle) {
@@ -90,12 +90,12 @@ final class RecallAndTransactionRpcs {
     }
 
     /** Commits a transaction of this producer, or rolls it back. */
-    CompletableFuture<Void> end(SendReceipt half, TransactionDecision decision) {
+    CompletableFuture<Void> endTransaction(SendReceipt half, TransactionDecision decision) {
         Optional<PendingMessageTicket> ticket = half.ticket();
         if (ticket.isPresent()) {
-            return ends.end(half.queue(), ticket.get(), decision == TransactionDecision.COMMIT);
+            return ends.endTransaction(half.queue(), ticket.get(), decision == TransactionDecision.COMMIT);
         }
-        return end(
+        return endTransaction(
                 half.queue().group(),
                 EndTransactionRequest.newBuilder()
                         .setTopic(RouteQueue.resource(
@@ -110,13 +110,14 @@ final class RecallAndTransactionRpcs {
      * Commits or rolls back the transaction whose ID is in the request. The decision {@code UNKNOWN} leaves the
      * transaction open.
      */
-    CompletableFuture<Void> end(
+    CompletableFuture<Void> endTransaction(
             String brokerGroup, EndTransactionRequest.Builder transaction, TransactionDecision decision) {
         TransactionResolution resolution = switch (decision) {
             case COMMIT -> TransactionResolution.COMMIT;
             case ROLLBACK -> TransactionResolution.ROLLBACK;
             case UNKNOWN -> TransactionResolution.TRANSACTION_RESOLUTION_UNSPECIFIED;
         };
-        return ends.end(brokerGroup, transaction.setResolution(resolution).build());
+        return ends.endTransaction(
+                brokerGroup, transaction.setResolution(resolution).build());
     }
 }

@@ -62,7 +62,7 @@ final class ReceiveAndAckRpcs {
     /**
      * The parameters of a receive request.
      *
-     * @param invisible how long the messages are hidden from other consumers; empty for a push consumer, which renews
+     * @param invisibleDuration how long the messages are hidden from other consumers; empty for a push consumer, which renews
      *     its leases
      * @param attemptId an ID that is reused after a failed attempt, so that the server returns the same messages again
      */
@@ -71,7 +71,7 @@ final class ReceiveAndAckRpcs {
             String brokerGroup,
             Filter filter,
             int messagesMax,
-            Optional<Duration> invisible,
+            Optional<Duration> invisibleDuration,
             Duration longPolling,
             String attemptId) {}
 
@@ -100,12 +100,12 @@ final class ReceiveAndAckRpcs {
                 .setMessageQueue(queue)
                 .setFilterExpression(receive.filter.toProto())
                 .setBatchSize(receive.messagesMax)
-                .setAutoRenew(receive.invisible.isEmpty())
+                .setAutoRenew(receive.invisibleDuration.isEmpty())
                 .setLongPollingTimeout(ProtoTimes.toProto(receive.longPolling))
                 .setAttemptId(receive.attemptId);
-        receive.invisible.ifPresentOrElse(
+        receive.invisibleDuration.ifPresentOrElse(
                 time -> request.setInvisibleDuration(ProtoTimes.toProto(time)),
-                () -> LeaseRenewalTerms.announce(request));
+                () -> LeaseRenewalTerms.setRenewalFlag(request));
         String what = "receiving from topic " + receive.topic + " for group " + group;
         return ServerStreamingCall.start(
                 link,
@@ -115,10 +115,10 @@ final class ReceiveAndAckRpcs {
                 signer,
                 what,
                 receive.longPolling.plus(link.settings().requestTimeout()),
-                ResponseCallback.of(parts -> unpack(receive, what, parts, reply), reply::failed));
+                ResponseCallback.of(parts -> unpackResponses(receive, what, parts, reply), reply::failed));
     }
 
-    private static void unpack(
+    private static void unpackResponses(
             ReceiveOptions receive,
             String what,
             List<ReceiveMessageResponse> parts,
@@ -137,7 +137,7 @@ final class ReceiveAndAckRpcs {
                 case CONTENT_NOT_SET -> {}
             }
         }
-        if (status.getCode() == Code.OK && !whole && receive.invisible.isEmpty()) {
+        if (status.getCode() == Code.OK && !whole && receive.invisibleDuration.isEmpty()) {
             // The response stream ended early, so report a failure. The caller's retry carries the same attempt ID, by
             // which the broker recognizes it and resends the same messages immediately.
             reply.failed(new CallFailure(
@@ -200,7 +200,7 @@ final class ReceiveAndAckRpcs {
      * Asks the broker to extend this consumer's leases (temporary claims) on the given messages. There must be 1 to
      * {@link LeaseRenewalTerms#HANDLES_MAX} messages, all of one topic in one broker group.
      */
-    CompletableFuture<RenewLeasesResponse> renew(List<MessageHandle> messages, Duration requestTimeout) {
+    CompletableFuture<RenewLeasesResponse> renewLeases(List<MessageHandle> messages, Duration requestTimeout) {
         TopicLocation location = messages.get(0).location;
         RenewLeasesRequest.Builder request = RenewLeasesRequest.newBuilder()
                 .setGroup(RouteQueue.resource(signer.namespace(), group))

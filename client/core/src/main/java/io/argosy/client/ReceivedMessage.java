@@ -73,7 +73,7 @@ public abstract sealed class ReceivedMessage permits ProtobufMessage, CompactBat
      * Returns the headers that carry the message's distributed tracing context. They include {@code traceparent} if the
      * producer sent the message within a trace.
      */
-    Map<String, String> trace() {
+    Map<String, String> traceHeaders() {
         return properties();
     }
 

@@ -15,11 +15,11 @@ interface RetryDelays {
      * The default redelivery delays, which the consumer uses until the broker has sent it the consumer group's retry
      * policy.
      */
-    RetryDelays DEFAULT = steps(List.of(
+    RetryDelays DEFAULT = ofSteps(List.of(
             ofSeconds(1), ofSeconds(5), ofSeconds(10), ofSeconds(30), Duration.ofMinutes(1), Duration.ofMinutes(2)));
 
     /** Returns the delay after the given attempt, where 1 is the first delivery. */
-    Duration after(int attempt);
+    Duration delayAfter(int attempt);
 
     static RetryDelays of(RetryPolicy policy) {
         return switch (policy.getStrategyCase()) {
@@ -27,7 +27,7 @@ interface RetryDelays {
                 var next = policy.getCustomizedBackoff().getNextList();
                 yield next.isEmpty()
                         ? DEFAULT
-                        : steps(next.stream().map(ProtoTimes::toJava).toList());
+                        : ofSteps(next.stream().map(ProtoTimes::toJava).toList());
             }
             case EXPONENTIAL_BACKOFF -> {
                 var backoff = policy.getExponentialBackoff();
@@ -41,7 +41,7 @@ interface RetryDelays {
         };
     }
 
-    private static RetryDelays steps(List<Duration> steps) {
+    private static RetryDelays ofSteps(List<Duration> steps) {
         return attempt -> steps.get(Math.min(Math.max(1, attempt), steps.size()) - 1);
     }
 }

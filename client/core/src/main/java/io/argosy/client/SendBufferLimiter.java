@@ -61,7 +61,7 @@ final class SendBufferLimiter {
             return;
         }
         try {
-            await(sizeBytes, maxBlock);
+            awaitSpace(sizeBytes, maxBlock);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ArgosyException("interrupted while waiting for space in the send buffer", 0, true);
@@ -81,7 +81,7 @@ final class SendBufferLimiter {
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // The volatile counter of waiters is updated only under the lock.
-    private void await(int sizeBytes, Duration maxBlock) throws InterruptedException {
+    private void awaitSpace(int sizeBytes, Duration maxBlock) throws InterruptedException {
         long leftNanos = maxBlock.toNanos();
         lock.lockInterruptibly();
         try {

@@ -76,7 +76,7 @@ public final class SendReceipt {
 
     /** Returns the handle for {@link Producer#recall}, or empty if the message is not delayed. */
     public Optional<String> recallHandle() {
-        if (ticket != null && ticket.dueMillis() != CompactBatch.HALF) {
+        if (ticket != null && ticket.dueMillis() != CompactBatch.HALF_MESSAGE) {
             return Optional.of(RecallHandleCodec.text(
                     queue.group(), ticket.topicId(), ticket.dueMillis(), ticket.number(), messageId()));
         }

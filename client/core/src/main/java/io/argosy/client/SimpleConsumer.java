@@ -60,7 +60,7 @@ public final class SimpleConsumer implements AutoCloseable {
         this.link = client.link();
         this.topics = Map.copyOf(builder.topics);
         this.awaitDuration = builder.awaitDuration;
-        RequestHeaderSigner signer = client.newIdentity();
+        RequestHeaderSigner signer = client.newSigner();
         this.rpcs = new ReceiveAndAckRpcs(link, signer, builder.group, Duration.ofSeconds(10));
         this.sessions = new BrokerSessions(
                 link,
@@ -88,7 +88,7 @@ public final class SimpleConsumer implements AutoCloseable {
         try {
             return ArgosyClient.await(receiving.result);
         } finally {
-            receiving.end();
+            receiving.cancel();
         }
     }
 
@@ -104,7 +104,7 @@ public final class SimpleConsumer implements AutoCloseable {
     final class PendingReceive implements ResponseCallback<List<ReceivedMessage>> {
         final CompletableFuture<List<ReceivedMessage>> result = new CompletableFuture<>();
         private final int messagesMax;
-        private final Duration invisible;
+        private final Duration invisibleDuration;
         private final long deadlineNanos = link.nanoTime() + awaitDuration.toNanos();
         private final String attemptId = UUID.randomUUID().toString();
         private volatile Optional<ServerStreamingCall<ReceiveMessageRequest, ReceiveMessageResponse>> stream =
@@ -114,7 +114,7 @@ public final class SimpleConsumer implements AutoCloseable {
          * Whether the topic being received from is hosted by several broker groups. If so, a broker group without
          * messages responds before the long poll times out, and the consumer then asks the next broker group.
          */
-        private volatile boolean multiGroup;
+        private volatile boolean spansBrokerGroups;
 
         /**
          * Whether this receive operation is still asking each of the topic's broker groups for the first time. These
@@ -127,9 +127,9 @@ public final class SimpleConsumer implements AutoCloseable {
         private volatile String topic = "";
         private final AtomicInteger emptyReceives = new AtomicInteger();
 
-        private PendingReceive(int messagesMax, Duration invisible) {
+        private PendingReceive(int messagesMax, Duration invisibleDuration) {
             this.messagesMax = messagesMax;
-            this.invisible = invisible;
+            this.invisibleDuration = invisibleDuration;
         }
 
         private void sendRequest() {
@@ -137,11 +137,13 @@ public final class SimpleConsumer implements AutoCloseable {
                 result.completeExceptionally(new ArgosyException.Closed("the consumer is closed"));
                 return;
             }
-            locations().thenAccept(locations -> sendRequest(next(locations))).whenComplete((asked, failure) -> {
-                if (failure != null) {
-                    result.completeExceptionally(failure);
-                }
-            });
+            locations()
+                    .thenAccept(locations -> sendRequest(pickTarget(locations)))
+                    .whenComplete((asked, failure) -> {
+                        if (failure != null) {
+                            result.completeExceptionally(failure);
+                        }
+                    });
         }
 
         private void sendRequest(ReceiveTarget turn) {
@@ -150,8 +152,8 @@ public final class SimpleConsumer implements AutoCloseable {
             }
             TopicLocation location = turn.location;
             topic = location.topic();
-            multiGroup = turn.groups > 1;
-            firstPass = multiGroup && roundRobin.getAndIncrement() < turn.groups;
+            spansBrokerGroups = turn.groups > 1;
+            firstPass = spansBrokerGroups && roundRobin.getAndIncrement() < turn.groups;
             Duration left = Duration.ofNanos(firstPass ? 0 : Math.max(0, deadlineNanos - link.nanoTime()));
             stream = rpcs.receive(
                     new ReceiveAndAckRpcs.ReceiveOptions(
@@ -159,7 +161,7 @@ public final class SimpleConsumer implements AutoCloseable {
                             location.brokerGroup(),
                             topics.getOrDefault(location.topic(), Filter.ALL),
                             messagesMax,
-                            Optional.of(invisible),
+                            Optional.of(invisibleDuration),
                             left,
                             attemptId),
                     this);
@@ -168,8 +170,8 @@ public final class SimpleConsumer implements AutoCloseable {
         @Override
         public void onResponse(List<ReceivedMessage> messages) {
             boolean hasTime = deadlineNanos - link.nanoTime() > TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS);
-            boolean continues = messages.isEmpty() && multiGroup && (firstPass || hasTime);
-            if (!(continues && link.after(firstPass ? 0 : PAUSE_MILLIS, this::sendRequest))) {
+            boolean continues = messages.isEmpty() && spansBrokerGroups && (firstPass || hasTime);
+            if (!(continues && link.trySchedule(firstPass ? 0 : PAUSE_MILLIS, this::sendRequest))) {
                 result.complete(messages);
             }
         }
@@ -177,8 +179,8 @@ public final class SimpleConsumer implements AutoCloseable {
         @Override
         public void failed(CallFailure failure) {
             ArgosyException reason = ArgosyException.of(failure);
-            if (StaleRouteRefresher.isIndicatedBy(failure)) {
-                link.staleRoutes().watch(topic);
+            if (StaleRouteRefresher.isStaleRoute(failure)) {
+                link.staleRoutes().refreshRepeatedly(topic);
                 link.staleRoutes()
                         .refreshForRetry(topic, emptyReceives.getAndIncrement(), deadlineNanos + GRACE_NANOS)
                         .thenAccept(retry -> {
@@ -191,13 +193,13 @@ public final class SimpleConsumer implements AutoCloseable {
                 return;
             }
             boolean again = reason.retryable() && link.nanoTime() - deadlineNanos < GRACE_NANOS;
-            if (!again || !link.after(PAUSE_MILLIS, this::sendRequest)) {
+            if (!again || !link.trySchedule(PAUSE_MILLIS, this::sendRequest)) {
                 result.completeExceptionally(reason);
             }
         }
 
         /** Cancels the receive if it has not completed, because the caller no longer waits for it. */
-        void end() {
+        void cancel() {
             if (!result.isDone()) {
                 result.cancel(false);
                 stream.ifPresent(ServerStreamingCall::cancel);
@@ -291,7 +293,7 @@ public final class SimpleConsumer implements AutoCloseable {
      * Picks the topic and broker group for the next receive request, round-robin. Skips unreachable broker groups,
      * unless all of them are unreachable.
      */
-    private ReceiveTarget next(List<ReceiveTarget> locations) {
+    private ReceiveTarget pickTarget(List<ReceiveTarget> locations) {
         List<ReceiveTarget> reachable = locations.stream()
                 .filter(turn -> !link.isDown(turn.location.brokerGroup()))
                 .toList();

@@ -33,18 +33,19 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
             return false;
         }
         if (request.getType() == TopicType.TOPIC_TYPE_FIFO) {
-            cluster.requireAll("may already have topic " + name
+            cluster.requireAllAvailable("may already have topic " + name
                     + ", which would lose its order if it existed in two broker groups");
         }
-        String chosen = BrokerGroupChooser.hostsFor(name, BrokerGroupChooser.up(cluster.groups()))
+        String chosen = BrokerGroupChooser.candidatesForTopic(
+                        name, BrokerGroupChooser.availableGroups(cluster.groups()))
                 .get(0)
                 .name();
         CreateTopicResponse response =
                 targets.request(chosen, AdminGrpc.getCreateTopicMethod(), request, "creating topic " + name);
         awaitRoute(name, Map.of(chosen, response.getTopic().getQueueCount()));
-        boolean created = AdminBrokerGroupTargets.isDone(response);
+        boolean created = AdminBrokerGroupTargets.isSuccess(response);
         if (created) {
-            requireReserve(
+            requireReserveApplied(
                     request.getReserveBytes(),
                     chosen,
                     response.getTopic(),
@@ -53,35 +54,36 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
         return created;
     }
 
-    private static void requireReserve(long reserveBytes, String brokerGroup, TopicInfo result, String effect) {
-        TopicChangePlanner.ignoredReserve(reserveBytes, brokerGroup, result).ifPresent(problem -> {
-            throw new ArgosyException.Refused(effect + problem, Code.UNSUPPORTED_VALUE);
-        });
+    private static void requireReserveApplied(long reserveBytes, String brokerGroup, TopicInfo result, String effect) {
+        TopicChangePlanner.ignoredReserveError(reserveBytes, brokerGroup, result)
+                .ifPresent(problem -> {
+                    throw new ArgosyException.Refused(effect + problem, Code.UNSUPPORTED_VALUE);
+                });
     }
 
     void alter(AlterTopicRequest change) {
         String name = change.getName();
         AdminBrokerGroupTargets.Cluster cluster = targets.cluster();
-        if (!TopicChangePlanner.isCopied(change)) {
-            cluster.requireAll("would not get the queues or the type of topic " + name);
+        if (!TopicChangePlanner.toleratesDownGroups(change)) {
+            cluster.requireAllAvailable("would not get the queues or the type of topic " + name);
         }
         SortedMap<String, TopicInfo> places = new TreeMap<>();
         describeEach(cluster.availableGroups(), name).forEach((where, topic) -> places.put(where, topic.getTopic()));
         if (places.isEmpty()) {
-            cluster.requireAll("no other broker group has topic " + name);
-            throw AdminBrokerGroupTargets.noTopic(name);
+            cluster.requireAllAvailable("no other broker group has topic " + name);
+            throw AdminBrokerGroupTargets.topicNotFound(name);
         }
         TopicChangePlanner whole = new TopicChangePlanner(change, places);
         whole.problem().ifPresent(problem -> {
             throw new ArgosyException.Refused(problem, Code.BAD_REQUEST_VALUE);
         });
-        TopicChangePlanner.reserveCheck(change)
+        TopicChangePlanner.reserveCheckRequest(change)
                 .ifPresent(check -> targets.requestEach(
                                 places.keySet(),
                                 AdminGrpc.getAlterTopicMethod(),
                                 any -> check,
                                 "altering topic " + name)
-                        .forEach((where, response) -> requireReserve(
+                        .forEach((where, response) -> requireReserveApplied(
                                 check.getReserveBytes(), where, response.getTopic(), "nothing was changed: ")));
         Map<String, AlterTopicRequest> requests =
                 whole.requests(targets.calls().now().toEpochMilli());
@@ -91,10 +93,10 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
                 where -> requireNonNull(requests.get(where)),
                 "altering topic " + name);
         if (done.isEmpty()) {
-            throw AdminBrokerGroupTargets.noTopic(name);
+            throw AdminBrokerGroupTargets.topicNotFound(name);
         }
         if (done.values().stream().allMatch(response -> response.getTopic().getChangedMillis() == 0)) {
-            cluster.requireAll("the broker groups that have the change are too old to forward it");
+            cluster.requireAllAvailable("the broker groups that have the change are too old to forward it");
         }
         Map<String, Integer> queues = new TreeMap<>();
         if (change.getQueueCount() != 0) {
@@ -132,7 +134,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
         return describeEach(targets.brokerGroups(), name).entrySet().stream()
                 .map(place -> TopicDescription.of(
                         place.getKey(), place.getValue().getTopic(), BrokerGroupAdmin.messages(place.getValue())))
-                .reduce(TopicDescription::plus);
+                .reduce(TopicDescription::merge);
     }
 
     /**
@@ -155,7 +157,7 @@ record TopicAdmin(AdminBrokerGroupTargets targets) {
                 all.merge(
                         topic.name(),
                         TopicDescription.of(brokerGroup, topic.settings(), messages),
-                        TopicDescription::plus);
+                        TopicDescription::merge);
             }
         }
         return List.copyOf(all.values());

@@ -69,7 +69,7 @@ public record TopicDescription(
      * Combines this description with another broker group's description of the same topic. Queue and message counts are
      * added, and the settings are taken from this description.
      */
-    TopicDescription plus(TopicDescription other) {
+    TopicDescription merge(TopicDescription other) {
         return new TopicDescription(
                 name,
                 Stream.concat(brokerGroups.stream(), other.brokerGroups.stream())

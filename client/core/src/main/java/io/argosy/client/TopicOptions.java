@@ -96,11 +96,11 @@ public final class TopicOptions {
         return new TopicOptions(request.toBuilder().setReserveBytes(bytes));
     }
 
-    AlterTopicRequest toAlter(String topic) {
+    AlterTopicRequest toAlterRequest(String topic) {
         return request.toBuilder().setName(topic).build();
     }
 
-    CreateTopicRequest toCreate(String topic) {
+    CreateTopicRequest toCreateRequest(String topic) {
         if (request.getPermission() != TopicPermission.TOPIC_PERMISSION_UNSPECIFIED) {
             throw new IllegalArgumentException(
                     "a new topic is always readable and writable; use alterTopic to change that");

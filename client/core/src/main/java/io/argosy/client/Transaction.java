@@ -44,11 +44,11 @@ public final class Transaction {
 
     /** Like {@link #commit}, but does not block. Actions chained to the future must not block either. */
     public CompletableFuture<Void> commitAsync() {
-        return rpcs.end(receipt, TransactionDecision.COMMIT);
+        return rpcs.endTransaction(receipt, TransactionDecision.COMMIT);
     }
 
     /** Like {@link #rollback}, but does not block. Actions chained to the future must not block either. */
     public CompletableFuture<Void> rollbackAsync() {
-        return rpcs.end(receipt, TransactionDecision.ROLLBACK);
+        return rpcs.endTransaction(receipt, TransactionDecision.ROLLBACK);
     }
 }

@@ -25,7 +25,7 @@ final class TransactionCheckRunner implements AutoCloseable {
      * The maximum number of transaction status checks from brokers that may wait for a checker thread. Further checks
      * are dropped, and the brokers repeat them later.
      */
-    private static final int WAITING_MAX = 10_000;
+    private static final int QUEUED_CHECKS_MAX = 10_000;
 
     private final TransactionChecker checker;
     private final RecallAndTransactionRpcs rpcs;
@@ -34,8 +34,8 @@ final class TransactionCheckRunner implements AutoCloseable {
     TransactionCheckRunner(TransactionChecker checker, RecallAndTransactionRpcs rpcs) {
         this.checker = checker;
         this.rpcs = rpcs;
-        this.threads =
-                DaemonThreads.pool("argosy-transaction-checker", THREADS, 30, new LinkedBlockingQueue<>(WAITING_MAX));
+        this.threads = DaemonThreads.pool(
+                "argosy-transaction-checker", THREADS, 30, new LinkedBlockingQueue<>(QUEUED_CHECKS_MAX));
     }
 
     /**
@@ -61,7 +61,7 @@ final class TransactionCheckRunner implements AutoCloseable {
                 .setMessageId(message.messageId())
                 .setTransactionId(question.getTransactionId())
                 .setSource(TransactionSource.SOURCE_SERVER_CHECK);
-        rpcs.end(brokerGroup, transaction, decision).whenComplete((done, failure) -> {
+        rpcs.endTransaction(brokerGroup, transaction, decision).whenComplete((done, failure) -> {
             if (failure != null) {
                 log.warn("could not end a transaction message={} reason={}", message, failure.getMessage());
             }

@@ -42,7 +42,7 @@ import java.util.function.Consumer;
 final class TransactionDecisionSender {
 
     private static final int REQUESTS_MAX = 4;
-    private static final int ENDS_MAX = 1024;
+    private static final int DECISIONS_MAX = 1024;
 
     /**
      * The maximum number of commits and rollbacks in one request, for transactional messages that were sent in batches.
@@ -51,7 +51,7 @@ final class TransactionDecisionSender {
      */
     private static final int TICKETS_MAX = 10_000;
 
-    private static final long SINGLY_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long UNBATCHED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
      * A commit or rollback that waits to be sent. It needs no timer for its deadline while it waits, because it waits
@@ -69,8 +69,8 @@ final class TransactionDecisionSender {
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
     private final Duration timeout;
-    private final Map<String, IdDecisionQueue> byIds = new ConcurrentHashMap<>();
-    private final Map<String, TicketDecisionQueue> byTickets = new ConcurrentHashMap<>();
+    private final Map<String, IdDecisionQueue> idQueues = new ConcurrentHashMap<>();
+    private final Map<String, TicketDecisionQueue> ticketQueues = new ConcurrentHashMap<>();
 
     /**
      * Creates the sender for one producer.
@@ -83,8 +83,8 @@ final class TransactionDecisionSender {
         this.timeout = timeout;
     }
 
-    CompletableFuture<Void> end(String brokerGroup, EndTransactionRequest request) {
-        return byIds.computeIfAbsent(brokerGroup, IdDecisionQueue::new)
+    CompletableFuture<Void> endTransaction(String brokerGroup, EndTransactionRequest request) {
+        return idQueues.computeIfAbsent(brokerGroup, IdDecisionQueue::new)
                 .add(request, request.getTopic().getName());
     }
 
@@ -92,8 +92,8 @@ final class TransactionDecisionSender {
      * Commits or rolls back a transactional message that was sent in a batch. The ticket identifies the message to the
      * broker.
      */
-    CompletableFuture<Void> end(QueueRef queue, PendingMessageTicket ticket, boolean commit) {
-        return byTickets
+    CompletableFuture<Void> endTransaction(QueueRef queue, PendingMessageTicket ticket, boolean commit) {
+        return ticketQueues
                 .computeIfAbsent(queue.group(), TicketDecisionQueue::new)
                 .add(new Decision(ticket, commit), queue.topic());
     }
@@ -104,15 +104,15 @@ final class TransactionDecisionSender {
      */
     private abstract class DecisionQueue<T> {
         final String brokerGroup;
-        private final Deque<PendingDecision<T>> waiting = new ArrayDeque<>();
-        private int requests;
+        private final Deque<PendingDecision<T>> pendingDecisions = new ArrayDeque<>();
+        private int requestsInFlight;
 
         DecisionQueue(String brokerGroup) {
             this.brokerGroup = brokerGroup;
         }
 
         /** Returns how many commits and rollbacks the next request may carry. Called with this queue's monitor held. */
-        abstract int endsMax(long nowNanos);
+        abstract int decisionsMax(long nowNanos);
 
         /**
          * Sends the given commits and rollbacks. When the response arrives, an implementation calls {@link #sendNext}
@@ -124,11 +124,11 @@ final class TransactionDecisionSender {
             PendingDecision<T> end =
                     new PendingDecision<>(asked, topic, link.nanoTime() + timeout.toNanos(), new CompletableFuture<>());
             synchronized (this) {
-                waiting.add(end);
-                if (requests == REQUESTS_MAX) {
+                pendingDecisions.add(end);
+                if (requestsInFlight == REQUESTS_MAX) {
                     return end.result;
                 }
-                requests++;
+                requestsInFlight++;
             }
             CallbackDeadlockGuard.defer(this::sendNext);
             return end.result;
@@ -139,13 +139,13 @@ final class TransactionDecisionSender {
             List<PendingDecision<T>> late = new ArrayList<>(0);
             long now = link.nanoTime();
             synchronized (this) {
-                int endsMax = endsMax(now);
-                while (!waiting.isEmpty() && ends.size() < endsMax) {
-                    PendingDecision<T> next = waiting.remove();
+                int endsMax = decisionsMax(now);
+                while (!pendingDecisions.isEmpty() && ends.size() < endsMax) {
+                    PendingDecision<T> next = pendingDecisions.remove();
                     (next.deadlineNanos - now > 0 ? ends : late).add(next);
                 }
                 if (ends.isEmpty()) {
-                    requests--;
+                    requestsInFlight--;
                 }
             }
             late.forEach(end -> end.result.completeExceptionally(new CallFailure(
@@ -184,7 +184,7 @@ final class TransactionDecisionSender {
         }
 
         @Override
-        int endsMax(long nowNanos) {
+        int decisionsMax(long nowNanos) {
             return TICKETS_MAX;
         }
 
@@ -249,21 +249,21 @@ final class TransactionDecisionSender {
         }
 
         @Override
-        int endsMax(long nowNanos) {
+        int decisionsMax(long nowNanos) {
             unbatched &= singlyUntilNanos - nowNanos > 0;
-            return unbatched ? 1 : ENDS_MAX;
+            return unbatched ? 1 : DECISIONS_MAX;
         }
 
         @Override
         void send(List<PendingDecision<EndTransactionRequest>> ends) {
             if (ends.size() == 1) {
-                sendAlone(ends.get(0), this::sendNext);
+                sendUnbatched(ends.get(0), this::sendNext);
             } else {
                 sendBatch(ends, this::sendNext);
             }
         }
 
-        private void sendAlone(PendingDecision<EndTransactionRequest> end, Runnable next) {
+        private void sendUnbatched(PendingDecision<EndTransactionRequest> end, Runnable next) {
             var unused = link.request(
                             new RequestTarget.Group(brokerGroup),
                             MessagingServiceGrpc.getEndTransactionMethod(),
@@ -286,16 +286,16 @@ final class TransactionDecisionSender {
             EndTransactionsRequest.Builder request = EndTransactionsRequest.newBuilder();
             ends.forEach(end -> request.addEnds(end.decision));
             var unused = call(request.build(), ends).whenComplete((response, failure) -> {
-                boolean unknown = failure != null && isUnknownCall(failure);
+                boolean unknown = failure != null && isUnimplemented(failure);
                 if (unknown) {
                     synchronized (this) {
                         unbatched = true;
-                        singlyUntilNanos = link.nanoTime() + SINGLY_NANOS;
+                        singlyUntilNanos = link.nanoTime() + UNBATCHED_NANOS;
                     }
                 }
                 next.run();
                 if (unknown) {
-                    ends.forEach(end -> sendAlone(end, () -> {}));
+                    ends.forEach(end -> sendUnbatched(end, () -> {}));
                 } else if (failure != null) {
                     ends.forEach(end -> end.result.completeExceptionally(failure));
                 } else {
@@ -309,7 +309,7 @@ final class TransactionDecisionSender {
      * Returns whether the request failed because the broker is too old to support the RPC that ends several
      * transactions at once.
      */
-    private static boolean isUnknownCall(Throwable failure) {
+    private static boolean isUnimplemented(Throwable failure) {
         return unwrap(failure) instanceof CallFailure call && call.kind() == Kind.REFUSED && call.code() == 0;
     }
 

@@ -24,10 +24,10 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
     void start() throws Exception {
         cluster = new FakeCluster(1);
         cluster.topic("t", 1);
-        client = FakeCluster.patientClient(cluster.endpoints());
+        client = FakeCluster.longTimeoutClient(cluster.endpoints());
     }
 
-    private Timer sends(String topic, String outcome) {
+    private Timer sendTimer(String topic, String outcome) {
         return registry.get("argosy.client.sends")
                 .tags("topic", topic, "outcome", outcome)
                 .timer();
@@ -38,7 +38,7 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
     }
 
     @Test
-    void eachWayOfSendingCountsOnceByItsOutcome() {
+    void everySendMethodIsCountedOnceAndTaggedWithItsOutcome() {
         cluster.onSend((replica, request) ->
                 request.getMessages(0).getBody().toStringUtf8().equals("bad")
                         ? Optional.of(FakeCluster.rejection(request, Code.ILLEGAL_MESSAGE_TAG))
@@ -57,10 +57,10 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
         producer.close();
         assertThatThrownBy(() -> producer.send(text("t", "late"))).isInstanceOf(ArgosyException.Closed.class);
 
-        assertThat(sends("t", "stored").count()).isEqualTo(3);
-        assertThat(sends("t", "stored").totalTime(TimeUnit.NANOSECONDS)).isPositive();
-        assertThat(sends("t", "refused").count()).isEqualTo(2);
-        assertThat(sends("t", "closed").count()).isOne();
+        assertThat(sendTimer("t", "stored").count()).isEqualTo(3);
+        assertThat(sendTimer("t", "stored").totalTime(TimeUnit.NANOSECONDS)).isPositive();
+        assertThat(sendTimer("t", "refused").count()).isEqualTo(2);
+        assertThat(sendTimer("t", "closed").count()).isOne();
     }
 
     @Test
@@ -79,7 +79,7 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
     }
 
     @Test
-    void callsOfListenersCountByGroupTopicAndOutcome() {
+    void listenerCallsAreCountedByGroupTopicAndOutcome() {
         CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
         client.pushConsumer("g")
                 .subscribe("t")
@@ -97,10 +97,10 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
         cluster.publish("t", "throws");
         cluster.publish("t", "fails");
 
-        await().ignoreExceptions().until(() -> calls("success") == 1 && calls("failure") >= 2);
+        await().ignoreExceptions().until(() -> listenerCallCount("success") == 1 && listenerCallCount("failure") >= 2);
     }
 
-    private long calls(String outcome) {
+    private long listenerCallCount(String outcome) {
         return registry.get("argosy.client.listener")
                 .tags("cluster", "east", "group", "g", "topic", "t", "outcome", outcome)
                 .timer()
@@ -117,7 +117,7 @@ final class ArgosyMetricsTest extends FakeClusterFixture {
         }
 
         assertThat(registry.find("argosy.client.sends").timers()).hasSize(ArgosyMetrics.TIMERS_MAX + 1);
-        assertThat(sends("(other)", "refused").count()).isEqualTo(5);
+        assertThat(sendTimer("(other)", "refused").count()).isEqualTo(5);
     }
 
     @Test

@@ -30,10 +30,10 @@ final class AssignedQueuesTest extends SimulationFixture {
     private final SimulatedGroup group = cluster.group("g1", 1);
     private final SimulatedHost server = group.hosts().get(0);
     private final List<String> events = new ArrayList<>();
-    private final Map<Integer, Long> committed = new HashMap<>();
-    private Set<Integer> assigned = Set.of();
+    private final Map<Integer, Long> committedOffsets = new HashMap<>();
+    private Set<Integer> assignedQueueIds = Set.of();
     private Status status = Status.newBuilder().setCode(Code.OK).build();
-    private ShareQueuesRequest last = ShareQueuesRequest.getDefaultInstance();
+    private ShareQueuesRequest lastRequest = ShareQueuesRequest.getDefaultInstance();
 
     private ArgosyClient client() {
         cluster.topic("t", 4);
@@ -62,36 +62,36 @@ final class AssignedQueuesTest extends SimulationFixture {
         return ids;
     }
 
-    private PullConsumer subscribed() {
-        serve();
+    private PullConsumer subscribedConsumer() {
+        installHandlers();
         PullConsumer consumer = consumer(client());
         time.await(consumer.subscribeAsync("t"));
         return consumer;
     }
 
-    private void serve() {
+    private void installHandlers() {
         server.serve(CallsGrpc.getShareQueuesMethod(), responses -> request -> {
-            if (!Set.copyOf(last.getHeldList()).equals(Set.copyOf(request.getHeldList()))) {
+            if (!Set.copyOf(lastRequest.getHeldList()).equals(Set.copyOf(request.getHeldList()))) {
                 events.add("holds " + new TreeSet<>(request.getHeldList()));
             }
-            last = request;
+            lastRequest = request;
             respondOnChange(request, request.getWaitMillis(), responses);
         });
-        server.serveOne(
+        server.serveUnary(
                 MessagingServiceGrpc.getGetOffsetMethod(),
                 request -> GetOffsetResponse.newBuilder()
                         .setStatus(Status.newBuilder().setCode(Code.OK))
-                        .setOffset(
-                                committed.getOrDefault(request.getMessageQueue().getId(), 0L))
+                        .setOffset(committedOffsets.getOrDefault(
+                                request.getMessageQueue().getId(), 0L))
                         .build());
-        server.serveOne(
+        server.serveUnary(
                 MessagingServiceGrpc.getQueryOffsetMethod(),
                 request -> QueryOffsetResponse.newBuilder()
                         .setStatus(Status.newBuilder().setCode(Code.OK))
                         .build());
-        server.serveOne(MessagingServiceGrpc.getUpdateOffsetMethod(), request -> {
+        server.serveUnary(MessagingServiceGrpc.getUpdateOffsetMethod(), request -> {
             events.add("committed " + request.getMessageQueue().getId() + " at " + request.getOffset());
-            committed.put(request.getMessageQueue().getId(), request.getOffset());
+            committedOffsets.put(request.getMessageQueue().getId(), request.getOffset());
             return UpdateOffsetResponse.newBuilder()
                     .setStatus(Status.newBuilder().setCode(Code.OK))
                     .build();
@@ -100,10 +100,12 @@ final class AssignedQueuesTest extends SimulationFixture {
 
     private void respondOnChange(
             ShareQueuesRequest request, long millisLeft, SimulatedHost.Outgoing<ShareQueuesResponse> responses) {
-        if (millisLeft <= 0 || !Set.copyOf(request.getHeldList()).equals(assigned) || status.getCode() != Code.OK) {
+        if (millisLeft <= 0
+                || !Set.copyOf(request.getHeldList()).equals(assignedQueueIds)
+                || status.getCode() != Code.OK) {
             responses.send(ShareQueuesResponse.newBuilder()
                     .setStatus(status)
-                    .addAllQueues(assigned)
+                    .addAllQueues(assignedQueueIds)
                     .build());
             responses.close(io.grpc.Status.OK);
         } else {
@@ -134,32 +136,32 @@ final class AssignedQueuesTest extends SimulationFixture {
 
     @Test
     void revokedQueueIsCommittedBeforeItIsReleased() {
-        serve();
+        installHandlers();
         ArgosyClient client = client();
         time.await(client.link().route("t", Duration.ofSeconds(1)));
         send(client, 1, 3);
-        committed.put(1, 1L);
-        assigned = Set.of(0, 1);
+        committedOffsets.put(1, 1L);
+        assignedQueueIds = Set.of(0, 1);
         PullConsumer consumer = consumer(client);
         time.await(consumer.subscribeAsync("t"));
         assertThat(pollFor(consumer, Duration.ofSeconds(3))).containsExactly("1/1", "1/2");
 
-        assigned = Set.of(0);
+        assignedQueueIds = Set.of(0);
         assertThat(pollFor(consumer, Duration.ofSeconds(1))).isEmpty();
 
         assertThat(events)
                 .containsExactly("holds [0, 1]", "assigned [0, 1]", "revoked [1]", "committed 1 at 3", "holds [0]");
         assertThat(ids(consumer.assigned())).containsExactly(0);
-        assertThat(time.thrown()).isEmpty();
+        assertThat(time.taskFailures()).isEmpty();
     }
 
     @Test
-    void queuesThatStayAreNotTouched() {
-        assigned = Set.of(0, 1, 2);
-        PullConsumer consumer = subscribed();
+    void rebalanceDoesNotInterruptRetainedQueues() {
+        assignedQueueIds = Set.of(0, 1, 2);
+        PullConsumer consumer = subscribedConsumer();
         pollFor(consumer, Duration.ofSeconds(1));
 
-        assigned = Set.of(0, 2, 3);
+        assignedQueueIds = Set.of(0, 2, 3);
         pollFor(consumer, Duration.ofSeconds(1));
 
         assertThat(events).contains("revoked [1]", "assigned [3]").noneMatch(event -> event.startsWith("committed 0"));
@@ -167,9 +169,9 @@ final class AssignedQueuesTest extends SimulationFixture {
     }
 
     @Test
-    void withoutContactAllQueuesAreGivenUpUncommittedBeforeOthersGetThem() {
-        assigned = Set.of(0, 1);
-        PullConsumer consumer = subscribed();
+    void disconnectedConsumerDropsItsQueuesWithoutCommitBeforeReassignment() {
+        assignedQueueIds = Set.of(0, 1);
+        PullConsumer consumer = subscribedConsumer();
         pollFor(consumer, Duration.ofSeconds(1));
 
         server.freeze();
@@ -182,13 +184,13 @@ final class AssignedQueuesTest extends SimulationFixture {
         server.thaw();
         pollFor(consumer, Duration.ofSeconds(8));
         assertThat(ids(consumer.assigned())).containsExactly(0, 1);
-        assertThat(committed).isEmpty();
+        assertThat(committedOffsets).isEmpty();
     }
 
     @Test
     void applicationThatStoppedPollingLosesItsQueuesAndGetsQueuesAgainWhenItPolls() {
-        assigned = Set.of(0);
-        PullConsumer consumer = subscribed();
+        assignedQueueIds = Set.of(0);
+        PullConsumer consumer = subscribedConsumer();
         pollFor(consumer, Duration.ofSeconds(1));
 
         time.advance(Duration.ofMinutes(4));
@@ -201,8 +203,8 @@ final class AssignedQueuesTest extends SimulationFixture {
     }
 
     @Test
-    void laterRejectionIsThrownByOnePoll() {
-        PullConsumer consumer = subscribed();
+    void rejectionAfterSubscribingIsThrownOnceFromPoll() {
+        PullConsumer consumer = subscribedConsumer();
         status = Status.newBuilder()
                 .setCode(Code.FORBIDDEN)
                 .setMessage("topic t gives no messages")
@@ -222,7 +224,7 @@ final class AssignedQueuesTest extends SimulationFixture {
     }
 
     @Test
-    void serverThatCannotShareQueuesIsReportedAsTooOld() {
+    void serverWithoutQueueAssignmentIsReportedAsTooOld() {
         PullConsumer consumer = consumer(client());
 
         CompletableFuture<Void> subscribing = consumer.subscribeAsync("t");

@@ -23,7 +23,7 @@ final class ClientArchitectureTest {
             .importPackages("io.argosy.client");
 
     @Test
-    void onlyOneClassTouchesCallsOfGrpc() {
+    void onlyOneClassUsesRawGrpcCalls() {
         noClasses()
                 .that()
                 .haveNameNotMatching("io\\.argosy\\.client\\.internal\\.GrpcCall(\\$.*)?")
@@ -34,7 +34,7 @@ final class ClientArchitectureTest {
     }
 
     @Test
-    void onlyOneClassSchedules() {
+    void onlyOneClassSchedulesTimerTasks() {
         noClasses()
                 .that()
                 .haveNameNotMatching("io\\.argosy\\.client\\.internal\\.TimerThread(\\$.*)?")
@@ -65,7 +65,7 @@ final class ClientArchitectureTest {
     }
 
     @Test
-    void internalPackagesKnowNoProducerAndNoConsumer() {
+    void internalPackagesDoNotDependOnProducersOrConsumers() {
         noClasses()
                 .that()
                 .resideInAPackage("io.argosy.client.internal..")

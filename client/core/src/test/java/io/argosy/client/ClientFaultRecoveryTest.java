@@ -2,7 +2,7 @@ package io.argosy.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.argosy.client.FaultInjectedClient.Sent;
+import io.argosy.client.FaultInjectedClient.SendRecord;
 import io.argosy.client.sim.StoredLog.Stored;
 import io.argosy.wire.testing.LongRun;
 import java.time.Duration;
@@ -50,17 +50,17 @@ final class ClientFaultRecoveryTest {
                 .isTrue();
         client.time.advance(Duration.ofSeconds(1));
         client.stopSending();
-        assertThat(client.time.awaitWithin(client.deliveryTimeout.plusSeconds(1), client.unanswered::isEmpty))
-                .as("every send has an outcome: %s", client.unanswered)
+        assertThat(client.time.awaitWithin(client.deliveryTimeout.plusSeconds(1), client.pendingSends::isEmpty))
+                .as("every send has an outcome: %s", client.pendingSends)
                 .isTrue();
-        requireTrueOutcomes(client);
+        assertOutcomesMatchLog(client);
         requireEverythingConsumed(client);
-        assertThat(client.time.thrown()).isEmpty();
+        assertThat(client.time.taskFailures()).isEmpty();
     }
 
-    private static void requireTrueOutcomes(FaultInjectedClient client) {
+    private static void assertOutcomesMatchLog(FaultInjectedClient client) {
         for (int queue = 0; queue < FaultInjectedClient.QUEUES; queue++) {
-            List<Stored> stored = client.stored(queue);
+            List<Stored> stored = client.storedMessages(queue);
             List<String> bodies = stored.stream().map(Stored::body).toList();
             Set<String> kept = new HashSet<>(bodies);
             assertThat(kept).as("nothing is stored twice").hasSameSizeAs(bodies);
@@ -69,17 +69,17 @@ final class ClientFaultRecoveryTest {
                     .filter(message -> message.queue == number && kept.contains(message.body))
                     .map(message -> message.body)
                     .toList();
-            requireSame("the order of queue " + queue, bodies, order);
-            for (Sent message : client.sent) {
+            assertSameMessages("the order of queue " + queue, bodies, order);
+            for (SendRecord message : client.sent) {
                 if (message.queue == queue) {
-                    requireTrueOutcome(message, stored, kept);
+                    assertOutcomeMatchesLog(message, stored, kept);
                 }
             }
         }
     }
 
-    private static void requireTrueOutcome(Sent message, List<Stored> stored, Set<String> kept) {
-        assertThat(message.outcomes).as("%s", message).isEqualTo(1);
+    private static void assertOutcomeMatchesLog(SendRecord message, List<Stored> stored, Set<String> kept) {
+        assertThat(message.outcomeCount).as("%s", message).isEqualTo(1);
         if (message.receipt != null) {
             assertThat(kept).as("%s", message).contains(message.body);
             if (message.receipt.queueOffset() >= 0) {
@@ -94,21 +94,21 @@ final class ClientFaultRecoveryTest {
     private static void requireEverythingConsumed(FaultInjectedClient client) {
         Set<String> all = new HashSet<>();
         for (int queue = 0; queue < FaultInjectedClient.QUEUES; queue++) {
-            client.stored(queue).forEach(message -> all.add(message.body()));
+            client.storedMessages(queue).forEach(message -> all.add(message.body()));
         }
-        client.time.awaitWithin(RECOVERY_TIMEOUT.plus(LONG_POLLING), () -> client.everyConsumerHas(all.size()));
-        requireAll("push consumer", client.pushed, all);
-        requireAll("simple consumer", client.received, all);
+        client.time.awaitWithin(RECOVERY_TIMEOUT.plus(LONG_POLLING), () -> client.allConsumersReceived(all.size()));
+        assertContainsAll("push consumer", client.pushedBodies, all);
+        assertContainsAll("simple consumer", client.receivedBodies, all);
         for (int queue = 0; queue < FaultInjectedClient.QUEUES; queue++) {
             List<String> bodies =
-                    client.stored(queue).stream().map(Stored::body).toList();
-            requireSame("pull consumer", client.pulled.get(queue), bodies);
-            requireSame("pull consumer with a filter", client.filtered.get(queue), bodies);
+                    client.storedMessages(queue).stream().map(Stored::body).toList();
+            assertSameMessages("pull consumer", client.pulledBodies.get(queue), bodies);
+            assertSameMessages("pull consumer with a filter", client.filteredBodies.get(queue), bodies);
         }
     }
 
     /** Thousands of messages would hide the one that matters. */
-    private static void requireSame(String what, List<String> actual, List<String> expected) {
+    private static void assertSameMessages(String what, List<String> actual, List<String> expected) {
         int same = 0;
         while (same < Math.min(actual.size(), expected.size())
                 && actual.get(same).equals(expected.get(same))) {
@@ -119,7 +119,7 @@ final class ClientFaultRecoveryTest {
                 .isEqualTo(expected.subList(same, Math.min(expected.size(), same + 3)));
     }
 
-    private static void requireAll(String who, Set<String> actual, Set<String> expected) {
+    private static void assertContainsAll(String who, Set<String> actual, Set<String> expected) {
         Set<String> missing = new TreeSet<>(expected);
         missing.removeAll(actual);
         assertThat(missing.stream().limit(3))

@@ -26,7 +26,7 @@ final class ClientSettingsTest {
     ClientSettingsTest() throws IOException {}
 
     @Test
-    void blankSettingsAreNotSetButKeepTlsOn() {
+    void blankSettingsCountAsUnsetButKeepTlsEnabled() {
         try (ArgosyClient client = builder.namespace(" ")
                 .accessKey("", "")
                 .trustedCertificates(EMPTY)
@@ -47,7 +47,7 @@ final class ClientSettingsTest {
     }
 
     @Test
-    void incompletePairsAndLineBreaksAreRejected() {
+    void incompleteSettingPairsAndValuesWithLineBreaksAreRejected() {
         assertRejected(() -> builder.accessKey("shop", ""), "the secret key is empty");
         assertRejected(() -> builder.accessKey("", "secret"), "the access key is empty");
         assertRejected(() -> builder.certificate(Path.of("shop.pem"), EMPTY), "the key path is empty");
@@ -68,7 +68,7 @@ final class ClientSettingsTest {
     }
 
     @Test
-    void producerThatNeverWaitsForBufferSpaceFindsItsRoute() {
+    void routeLookupSucceedsWithZeroMaxBlock() {
         cluster.topic("t", 1);
         try (ArgosyClient client = builder.build()) {
             Producer producer = client.producer().buffer(1 << 20, Duration.ZERO).build();

@@ -28,14 +28,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 final class ConsumersTest extends FakeClusterFixture {
 
-    private static final java.time.Duration INVISIBLE = java.time.Duration.ofSeconds(30);
+    private static final java.time.Duration INVISIBLE_DURATION = java.time.Duration.ofSeconds(30);
     private static final java.time.Duration TIMEOUT = java.time.Duration.ofSeconds(60);
 
     @BeforeEach
     void start(TestInfo test) throws Exception {
         cluster = new FakeCluster(replicasFor(test));
         cluster.topic("t", 1);
-        client = FakeCluster.patientClient(cluster.allEndpoints());
+        client = FakeCluster.longTimeoutClient(cluster.allEndpoints());
     }
 
     @Test
@@ -44,7 +44,7 @@ final class ConsumersTest extends FakeClusterFixture {
         cluster.publish("t", "b");
         try (SimpleConsumer consumer =
                 client.simpleConsumer("g").subscribe("t", Filter.tags("x", "y")).build()) {
-            List<ReceivedMessage> messages = consumer.receive(10, INVISIBLE);
+            List<ReceivedMessage> messages = consumer.receive(10, INVISIBLE_DURATION);
 
             assertThat(messages).extracting(m -> new String(m.body(), UTF_8)).containsExactly("a", "b");
             assertThat(messages).allMatch(m -> m.bodyBuffer().position() == 0);
@@ -66,9 +66,9 @@ final class ConsumersTest extends FakeClusterFixture {
     void consumerNotifiesTheBrokerOnClose() {
         await().until(() -> {
             try (SimpleConsumer consumer = simpleConsumer(java.time.Duration.ofMillis(1))) {
-                assertThat(consumer.receive(1, INVISIBLE)).isEmpty();
+                assertThat(consumer.receive(1, INVISIBLE_DURATION)).isEmpty();
             }
-            return !cluster.terminated.isEmpty();
+            return !cluster.terminatedClients.isEmpty();
         });
     }
 
@@ -94,16 +94,16 @@ final class ConsumersTest extends FakeClusterFixture {
     @Test
     void receivingNothingReturnsAnEmptyListInTime() {
         try (SimpleConsumer consumer = simpleConsumer(java.time.Duration.ofMillis(200))) {
-            assertThat(consumer.receive(1, INVISIBLE)).isEmpty();
+            assertThat(consumer.receive(1, INVISIBLE_DURATION)).isEmpty();
         }
     }
 
     @Test
-    void simpleConsumerKeepsTheNewestHandle() {
+    void simpleConsumerUsesTheLatestReceiptHandle() {
         cluster.publish("t", "a");
         try (SimpleConsumer consumer = client.simpleConsumer("g").subscribe("t").build()) {
-            ReceivedMessage message = consumer.receive(1, INVISIBLE).get(0);
-            consumer.changeInvisible(message, INVISIBLE);
+            ReceivedMessage message = consumer.receive(1, INVISIBLE_DURATION).get(0);
+            consumer.changeInvisible(message, INVISIBLE_DURATION);
             consumer.ack(message);
         }
 
@@ -114,7 +114,7 @@ final class ConsumersTest extends FakeClusterFixture {
     void staleHandleIsRejectedWithItsCode() {
         cluster.publish("t", "a");
         try (SimpleConsumer consumer = client.simpleConsumer("g").subscribe("t").build()) {
-            ReceivedMessage message = consumer.receive(1, INVISIBLE).get(0);
+            ReceivedMessage message = consumer.receive(1, INVISIBLE_DURATION).get(0);
             message.receiptHandle("stale");
 
             assertThatThrownBy(() -> consumer.ack(message))
@@ -128,7 +128,7 @@ final class ConsumersTest extends FakeClusterFixture {
     void receiveSurvivesTheDeathOfItsReplica() throws Exception {
         try (SimpleConsumer consumer = client.simpleConsumer("g").subscribe("t").build()) {
             List<ReceivedMessage> received = new ArrayList<>();
-            Thread waiting = new Thread(() -> received.addAll(consumer.receive(1, INVISIBLE)));
+            Thread waiting = new Thread(() -> received.addAll(consumer.receive(1, INVISIBLE_DURATION)));
             waiting.start();
             await().until(() -> !cluster.receives.isEmpty());
             cluster.kill(1);
@@ -143,14 +143,14 @@ final class ConsumersTest extends FakeClusterFixture {
     /** The election begins before the end of the await duration and ends after it. */
     @Test
     @Tag(THREE_REPLICAS)
-    void receiveWhoseTimeEndsDuringAnElectionWaitsForItsOutcome() throws Exception {
+    void receiveThatTimesOutDuringAnElectionWaitsForTheNewLeader() throws Exception {
         try (SimpleConsumer consumer = simpleConsumer(java.time.Duration.ofMillis(100))) {
-            assertThat(consumer.receive(1, INVISIBLE)).isEmpty();
+            assertThat(consumer.receive(1, INVISIBLE_DURATION)).isEmpty();
             cluster.publish("t", "late");
             cluster.kill(1);
             CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS).execute(() -> cluster.leader(2));
 
-            assertThat(consumer.receive(1, INVISIBLE)).hasSize(1);
+            assertThat(consumer.receive(1, INVISIBLE_DURATION)).hasSize(1);
         }
     }
 
@@ -178,7 +178,7 @@ final class ConsumersTest extends FakeClusterFixture {
             cluster.publish("t", "no");
 
             await().until(() -> seen.size() == 102 && cluster.changes.size() == 2);
-            await().until(() -> acknowledged() == 100);
+            await().until(() -> ackCount() == 100);
             await().until(() -> consumer.cachedMessages() == 0);
         }
 
@@ -186,7 +186,7 @@ final class ConsumersTest extends FakeClusterFixture {
                 .allSatisfy(change ->
                         assertThat(change.getInvisibleDuration().getSeconds()).isIn(1L, 7L));
         assertThat(cluster.changes)
-                .extracting(ConsumerFailureText::in)
+                .extracting(ConsumerFailureText::readFrom)
                 .containsExactlyInAnyOrder("java.lang.IllegalStateException: cannot do this one", "");
         assertThat(cluster.receives)
                 .allSatisfy(receive -> assertThat(receive.getAutoRenew()).isTrue());
@@ -204,19 +204,19 @@ final class ConsumersTest extends FakeClusterFixture {
         }
 
         assertThat(cluster.changes)
-                .extracting(ConsumerFailureText::in)
+                .extracting(ConsumerFailureText::readFrom)
                 .containsOnly("java.lang.AssertionError: not as expected");
     }
 
     /** Else the server keeps the message with it for hours, and its message group waits. */
     @ParameterizedTest
     @EnumSource(ConsumeResult.class)
-    void pushConsumerRetriesItsResultUntilTheServerAcceptsOrRejectsIt(ConsumeResult result) {
-        cluster.handleFailures.addAll(List.of(Code.INTERNAL_ERROR, Code.FORBIDDEN, Code.INVALID_RECEIPT_HANDLE));
+    void pushConsumerRetriesAcksAndNacksUntilAcceptedOrRejected(ConsumeResult result) {
+        cluster.nextAckErrors.addAll(List.of(Code.INTERNAL_ERROR, Code.FORBIDDEN, Code.INVALID_RECEIPT_HANDLE));
         cluster.publish("t", "a");
         PushConsumer consumer = pushConsumer(message -> result);
         try (consumer) {
-            await().until(cluster.handleFailures::isEmpty);
+            await().until(cluster.nextAckErrors::isEmpty);
         }
 
         assertThat(cluster.acks.size() + cluster.changes.size()).isEqualTo(3);
@@ -233,7 +233,7 @@ final class ConsumersTest extends FakeClusterFixture {
             return ConsumeResult.SUCCESS;
         });
         try (consumer) {
-            await().until(() -> seen.contains("b") && acknowledged() >= 2);
+            await().until(() -> seen.contains("b") && ackCount() >= 2);
         }
 
         assertThat(seen).contains("a");
@@ -253,11 +253,11 @@ final class ConsumersTest extends FakeClusterFixture {
             await().until(() -> !cluster.changes.isEmpty());
         }
 
-        assertThat(cluster.changes).extracting(ConsumerFailureText::in).containsOnly("");
+        assertThat(cluster.changes).extracting(ConsumerFailureText::readFrom).containsOnly("");
     }
 
     @Test
-    void pushConsumerHoldsNoMoreThanItsCache() throws Exception {
+    void pushConsumerPrefetchStaysWithinTheCacheLimit() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         for (int i = 0; i < 200; i++) {
             cluster.publish("t", "m" + i);
@@ -276,7 +276,7 @@ final class ConsumersTest extends FakeClusterFixture {
             await().until(() -> consumer.cachedMessages() == 50);
             go.countDown();
             await().until(() -> done.size() == 200);
-            await().until(() -> acknowledged() == 200);
+            await().until(() -> ackCount() == 200);
         }
     }
 
@@ -296,12 +296,12 @@ final class ConsumersTest extends FakeClusterFixture {
         go.countDown();
         await().until(() -> !closing.isAlive());
 
-        assertThat(acknowledged()).isEqualTo(1);
+        assertThat(ackCount()).isEqualTo(1);
     }
 
     /** Messages may have been on their way when the leader died: by the same attempt id they come again. */
     @Test
-    void pushConsumerRepeatsItsAttemptUntilItGetsMessages() {
+    void pushConsumerReusesItsAttemptIdUntilItReceivesMessages() {
         cluster.leaderless = true;
         try (PushConsumer consumer = client.pushConsumer("g")
                 .subscribe("t")
@@ -407,7 +407,7 @@ final class ConsumersTest extends FakeClusterFixture {
         });
     }
 
-    private long acknowledged() {
+    private long ackCount() {
         return cluster.acks.stream()
                 .mapToLong(request -> request.getEntriesCount())
                 .sum();

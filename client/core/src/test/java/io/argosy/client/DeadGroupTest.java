@@ -46,8 +46,8 @@ final class DeadGroupTest extends SimulationFixture {
             .setStatus(Status.newBuilder().setCode(Code.MESSAGE_NOT_FOUND))
             .build();
 
-    private final SimulatedGroup first = cluster.group("g1", 1);
-    private final SimulatedGroup second = cluster.group("g2", 1);
+    private final SimulatedGroup firstGroup = cluster.group("g1", 1);
+    private final SimulatedGroup secondGroup = cluster.group("g2", 1);
 
     private static List<String> groups(List<CompletableFuture<SendReceipt>> sends) {
         return sends.stream()
@@ -68,22 +68,22 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     @AfterEach
-    void nothingWasThrown() {
-        assertThat(time.thrown()).isEmpty();
+    void assertNoTaskThrew() {
+        assertThat(time.taskFailures()).isEmpty();
     }
 
     @Test
-    void messagesWithoutAQueueGoToTheOtherGroupUntilItIsBack() {
+    void messagesWithoutAFixedQueueFailOverUntilTheBrokerGroupRecovers() {
         assertThat(groups(send())).containsExactlyInAnyOrder("g1", "g2");
 
-        first.hosts().get(0).kill();
+        firstGroup.hosts().get(0).kill();
         time.advance(Duration.ofSeconds(1));
         assertThat(groups(send())).containsExactly("g2");
 
-        first.hosts().get(0).start();
+        firstGroup.hosts().get(0).start();
         time.advance(Duration.ofSeconds(3));
         assertThat(groups(send())).containsExactlyInAnyOrder("g1", "g2");
-        assertThat(second.log().queue("t", 0)).isNotEmpty();
+        assertThat(secondGroup.log().queue("t", 0)).isNotEmpty();
     }
 
     @Test
@@ -104,7 +104,7 @@ final class DeadGroupTest extends SimulationFixture {
         failingHost().kill(); // Ends the stream that stands.
         failingHost().start();
         time.advance(Duration.ofSeconds(2));
-        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         failingHost().kill();
 
         assertThat(time.awaitWithin(Duration.ofSeconds(1), () -> isDone(sends))).isFalse();
@@ -113,7 +113,7 @@ final class DeadGroupTest extends SimulationFixture {
         assertThat(groups(sends)).containsExactly("g2");
         assertThat(ids(sends)).doesNotHaveDuplicates().containsAll(seenByFirst);
         assertThat(seenByFirst).isNotEmpty();
-        assertThat(stored(second)).containsAll(ids(sends)).doesNotHaveDuplicates();
+        assertThat(storedMessages(secondGroup)).containsAll(ids(sends)).doesNotHaveDuplicates();
     }
 
     @Test
@@ -121,8 +121,8 @@ final class DeadGroupTest extends SimulationFixture {
         send();
         failingHost().freeze();
 
-        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
-        sends.addAll(startSends(DeadGroupTest::delayed));
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
+        sends.addAll(startSends(DeadGroupTest::delayedMessage));
 
         assertThat(time.awaitWithin(Duration.ofSeconds(15), () -> isDone(sends)))
                 .isTrue();
@@ -130,23 +130,23 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     @Test
-    void groupThatIsOnlySlowKeepsItsMessages() {
+    void slowBrokerGroupCausesNoFailover() {
         send();
         failingHost().freeze();
-        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         time.advance(Duration.ofSeconds(7));
         failingHost().thaw();
 
         assertThat(time.awaitWithin(Duration.ofSeconds(5), () -> isDone(sends))).isTrue();
         assertThat(groups(sends)).contains("g1");
-        assertThat(stored(first)).doesNotContainAnyElementsOf(stored(second));
+        assertThat(storedMessages(firstGroup)).doesNotContainAnyElementsOf(storedMessages(secondGroup));
     }
 
     @Test
-    void groupThatIsBackWithinTwoSecondsGetsWhatWasMeantForIt() {
+    void outageShorterThanTwoSecondsCausesNoFailover() {
         send();
         failingHost().freeze();
-        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         failingHost().kill();
         failingHost().start();
 
@@ -155,18 +155,18 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     @Test
-    void delayedMessagesGoToTheOtherGroupAndThoseWithAQueueWait() {
+    void delayedMessagesFailOverButMessagesWithAFixedQueueWait() {
         send();
         failingHost().freeze();
-        var batched = producer.sendAsync(plain(0).queueIndex(0).build());
-        var single = producer.sendAsync(delayed(0).queueIndex(0).build());
-        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::delayed);
-        sends.addAll(startSends(DeadGroupTest::plain));
+        var batched = producer.sendAsync(normalMessage(0).queueIndex(0).build());
+        var single = producer.sendAsync(delayedMessage(0).queueIndex(0).build());
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::delayedMessage);
+        sends.addAll(startSends(DeadGroupTest::normalMessage));
         failingHost().kill();
 
         assertThat(time.awaitWithin(Duration.ofSeconds(3), () -> isDone(sends))).isTrue();
         assertThat(groups(sends)).containsExactly("g2");
-        assertThat(second.sent().stored()).hasSize(40);
+        assertThat(secondGroup.sendLog().storedMessages()).hasSize(40);
         assertThat(List.of(batched, single)).noneMatch(CompletableFuture::isDone);
 
         failingHost().start();
@@ -175,12 +175,12 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     @Test
-    void queuesThatWereReadOnlyForAWhileStoreWhatComesAfterwards() {
+    void temporarilyReadOnlyQueuesStoreLaterSends() {
         List<CompletableFuture<SendReceipt>> sends = send();
-        cluster.leaving(first);
+        cluster.setDraining(firstGroup);
         time.advance(Duration.ofSeconds(31));
         assertThat(groups(send())).containsExactly("g2");
-        cluster.leaving();
+        cluster.setDraining();
         time.advance(Duration.ofSeconds(31));
 
         sends.addAll(send());
@@ -188,15 +188,15 @@ final class DeadGroupTest extends SimulationFixture {
         assertThat(ids(sends.stream()
                         .filter(send -> send.join().queue().group().equals("g1"))
                         .toList()))
-                .containsExactlyInAnyOrderElementsOf(stored(first));
+                .containsExactlyInAnyOrderElementsOf(storedMessages(firstGroup));
     }
 
     @Test
     void atomicSendGoesToAnAvailableWritableGroup() {
-        for (SimulatedGroup group : List.of(first, second)) {
+        for (SimulatedGroup group : List.of(firstGroup, secondGroup)) {
             group.hosts()
                     .get(0)
-                    .serveOne(
+                    .serveUnary(
                             CallsGrpc.getSendTogetherMethod(),
                             request -> SendTogetherResponse.newBuilder()
                                     .setStatus(Status.newBuilder().setCode(Code.OK))
@@ -205,11 +205,11 @@ final class DeadGroupTest extends SimulationFixture {
         }
         assertThat(sendAtomically()).isEqualTo("g1");
 
-        cluster.leaving(first);
+        cluster.setDraining(firstGroup);
         time.advance(Duration.ofSeconds(31));
         assertThat(sendAtomically()).isEqualTo("g2");
 
-        cluster.leaving();
+        cluster.setDraining();
         time.advance(Duration.ofSeconds(31));
         failingHost().kill();
         time.advance(Duration.ofSeconds(1));
@@ -224,9 +224,10 @@ final class DeadGroupTest extends SimulationFixture {
     })
     void rejectedAtomicSendRetryHasAnUnknownOutcome(Code before, Code then, boolean unknown) {
         Iterator<Code> codes = List.of(before, then).iterator();
-        first.hosts()
+        firstGroup
+                .hosts()
                 .get(0)
-                .serveOne(
+                .serveUnary(
                         CallsGrpc.getSendTogetherMethod(),
                         request -> SendTogetherResponse.newBuilder()
                                 .setStatus(Status.newBuilder().setCode(codes.next()))
@@ -240,9 +241,10 @@ final class DeadGroupTest extends SimulationFixture {
     @Test
     void atomicSendRetryWithAReassignedInputHasAnUnknownOutcome() {
         AtomicReference<Code> code = new AtomicReference<>(Code.PROXY_TIMEOUT);
-        first.hosts()
+        firstGroup
+                .hosts()
                 .get(0)
-                .serveOne(
+                .serveUnary(
                         CallsGrpc.getSendTogetherMethod(),
                         request -> SendTogetherResponse.newBuilder()
                                 .setStatus(Status.newBuilder().setCode(code.get()))
@@ -259,15 +261,15 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     private String sendAtomically() {
-        return time.await(producer.atomicSend().add(plain(0).build()).sendAsync())
+        return time.await(producer.atomicSend().add(normalMessage(0).build()).sendAsync())
                 .get(0)
                 .queue()
                 .group();
     }
 
     @Test
-    void simpleConsumerContinuesAtTheNextGroupWhenOneHasNothing() {
-        time.await(producer.sendAsync(plain(0).queueIndex(4).build()));
+    void simpleConsumerTriesTheNextBrokerGroupAfterAnEmptyReceive() {
+        time.await(producer.sendAsync(normalMessage(0).queueIndex(4).build()));
         SimpleConsumer consumer = client.simpleConsumer("c").subscribe("t").build();
 
         assertThat(time.await(consumer.startReceive(1, Duration.ofSeconds(10)).result))
@@ -275,9 +277,9 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     @Test
-    void pushConsumerLeavesAGroupThatIsGoneAndReadsItWhenItReturns() {
+    void pushConsumerStopsPollingARemovedBrokerGroupAndResumesOnItsReturn() {
         int[] receives = {0};
-        failingHost().serveOne(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
+        failingHost().serveUnary(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
             receives[0]++;
             return EMPTY_RESPONSE;
         });
@@ -287,7 +289,7 @@ final class DeadGroupTest extends SimulationFixture {
                 .build();
         time.advance(Duration.ofSeconds(1));
 
-        cluster.remove(first);
+        cluster.remove(firstGroup);
         failingHost().kill();
         time.advance(Duration.ofSeconds(5));
         failingHost().start(); // Perhaps another program has the port by now.
@@ -296,37 +298,37 @@ final class DeadGroupTest extends SimulationFixture {
         assertThat(receives[0]).isZero();
         assertThat(client.link().isDown("g1")).isTrue();
 
-        cluster.add(first);
+        cluster.add(firstGroup);
         time.advance(Duration.ofSeconds(31));
         assertThat(receives[0]).isPositive();
     }
 
     @Test
-    void simpleConsumerContinuesWhenAGroupThatWasRemovedHasNoTopicAnyMore() {
-        time.await(producer.sendAsync(plain(0).queueIndex(4).build()));
+    void simpleConsumerSurvivesTopicNotFoundFromARemovedBrokerGroup() {
+        time.await(producer.sendAsync(normalMessage(0).queueIndex(4).build()));
         failingHost()
-                .serveOne(
+                .serveUnary(
                         MessagingServiceGrpc.getReceiveMessageMethod(),
                         request -> ReceiveMessageResponse.newBuilder()
                                 .setStatus(Status.newBuilder().setCode(Code.TOPIC_NOT_FOUND))
                                 .build());
         SimpleConsumer consumer = client.simpleConsumer("c").subscribe("t").build();
-        cluster.remove(first);
+        cluster.remove(firstGroup);
 
         assertThat(time.await(consumer.startReceive(1, Duration.ofSeconds(10)).result))
                 .hasSize(1);
     }
 
     @Test
-    void pushConsumerAsksForTheRouteWhenAGroupHasNoTopicAnyMore() {
+    void pushConsumerRefreshesTheRouteOnTopicNotFound() {
         int[] receives = {0};
-        failingHost().serveOne(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
+        failingHost().serveUnary(MessagingServiceGrpc.getReceiveMessageMethod(), request -> {
             receives[0]++;
             return ReceiveMessageResponse.newBuilder()
                     .setStatus(Status.newBuilder().setCode(Code.TOPIC_NOT_FOUND))
                     .build();
         });
-        cluster.remove(first);
+        cluster.remove(firstGroup);
 
         client.pushConsumer("c")
                 .subscribe("t")
@@ -347,8 +349,8 @@ final class DeadGroupTest extends SimulationFixture {
 
         third.hosts().subList(0, 2).forEach(powerCut ? SimulatedHost::freeze : SimulatedHost::kill);
         third.elect();
-        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
-        sends.addAll(startSends(DeadGroupTest::delayed));
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
+        sends.addAll(startSends(DeadGroupTest::delayedMessage));
 
         assertThat(time.awaitWithin(Duration.ofSeconds(powerCut ? 25 : 6), () -> isDone(sends)))
                 .isTrue();
@@ -361,7 +363,7 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     @Test
-    void groupThatElectsForSecondsIsNotDown() {
+    void slowElectionDoesNotMarkTheBrokerGroupAsDown() {
         SimulatedGroup third = cluster.group("g3", 3);
         time.advance(Duration.ofSeconds(31));
 
@@ -374,19 +376,19 @@ final class DeadGroupTest extends SimulationFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void queuesOfAWholeTopicContinueAtTheirPositionsIfTheSameGroupReturns(boolean same) {
+    void assignedTopicResumesAtItsOffsetsWhenTheSameBrokerGroupReturns(boolean same) {
         Map<QueueRef, Long> begun = new HashMap<>();
         AssignedTopicRouteWatcher whole = new AssignedTopicRouteWatcher(
                 client.link(), queue -> CompletableFuture.completedFuture(0L), begun::put, queue -> OptionalLong.of(7));
         time.advance(Duration.ofSeconds(6));
         whole.add("t", List.of(new QueueRef("t", "g1", 0)));
-        cluster.remove(first);
+        cluster.remove(firstGroup);
         failingHost().kill();
         time.advance(Duration.ofSeconds(65));
 
         if (!same) {
             failingHost()
-                    .serveOne(
+                    .serveUnary(
                             ClusterGrpc.getDescribeClusterMethod(),
                             request -> DescribeClusterResponse.newBuilder()
                                     .addGroups(GroupView.newBuilder()
@@ -395,22 +397,22 @@ final class DeadGroupTest extends SimulationFixture {
                                     .build());
         }
         failingHost().start();
-        cluster.add(first);
+        cluster.add(firstGroup);
         time.advance(Duration.ofSeconds(65));
 
         assertThat(begun).containsEntry(new QueueRef("t", "g1", 0), same ? 7L : 0L);
     }
 
     private SimulatedHost failingHost() {
-        return first.hosts().get(0);
+        return firstGroup.hosts().get(0);
     }
 
-    private static Message.Builder plain(int number) {
+    private static Message.Builder normalMessage(int number) {
         return Message.builder("t", Integer.toString(number).getBytes(UTF_8));
     }
 
-    private static Message.Builder delayed(int number) {
-        return plain(number).deliverAfter(Duration.ofHours(1));
+    private static Message.Builder delayedMessage(int number) {
+        return normalMessage(number).deliverAfter(Duration.ofHours(1));
     }
 
     private static boolean isDone(List<CompletableFuture<SendReceipt>> sends) {
@@ -421,7 +423,7 @@ final class DeadGroupTest extends SimulationFixture {
         return sends.stream().map(send -> send.join().messageId()).toList();
     }
 
-    private static List<String> stored(SimulatedGroup group) {
+    private static List<String> storedMessages(SimulatedGroup group) {
         return IntStream.range(0, 4)
                 .mapToObj(queue -> group.log().queue("t", queue))
                 .flatMap(List::stream)
@@ -440,7 +442,7 @@ final class DeadGroupTest extends SimulationFixture {
     }
 
     private List<CompletableFuture<SendReceipt>> send() {
-        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::plain);
+        List<CompletableFuture<SendReceipt>> sends = startSends(DeadGroupTest::normalMessage);
         time.awaitWithin(Duration.ofSeconds(5), () -> sends.stream().allMatch(CompletableFuture::isDone));
         assertThat(sends).allMatch(CompletableFuture::isDone);
         return sends;

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What becomes of messages that get no answer, in virtual time. */
 final class DeliveryTimeoutTest extends SimulationFixture {
 
-    private static final Duration DELIVERY = Duration.ofSeconds(2);
+    private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(2);
 
     /** One that left at the last moment would reach the cluster and fail nevertheless. */
     @ParameterizedTest
@@ -26,14 +26,14 @@ final class DeliveryTimeoutTest extends SimulationFixture {
         Producer producer = connect()
                 .producer()
                 .buffer(1 << 20, Duration.ZERO)
-                .deliveryTimeout(DELIVERY)
+                .deliveryTimeout(DELIVERY_TIMEOUT)
                 .build();
         time.await(producer.sendAsync(message("warm", ordered)));
 
         replica.freeze();
         CompletableFuture<SendReceipt> inFlight = producer.sendAsync(message("x", ordered));
         CompletableFuture<SendReceipt> waiting = producer.sendAsync(message("y", ordered));
-        time.advance(DELIVERY.plusMillis(200));
+        time.advance(DELIVERY_TIMEOUT.plusMillis(200));
 
         assertThatThrownBy(() -> waiting.getNow(null)).hasCauseInstanceOf(ArgosyException.Busy.class);
         assertThatThrownBy(() -> inFlight.getNow(null))
@@ -41,7 +41,7 @@ final class DeliveryTimeoutTest extends SimulationFixture {
                 .hasMessageContaining("may or may not");
         replica.thaw();
         time.await(producer.sendAsync(message("z", ordered)));
-        assertThat(time.thrown()).isEmpty();
+        assertThat(time.taskFailures()).isEmpty();
     }
 
     /** The first try may stand in a topic that was deleted before the second, and comes back. */
@@ -51,21 +51,21 @@ final class DeliveryTimeoutTest extends SimulationFixture {
         SimulatedGroup group = cluster.group("g1", 1);
         if (compact) {
             group.enableBatchVersion2();
-            group.sent().spreadGroupsOver(1);
+            group.sendLog().setFifoQueueCount(1);
         }
         Producer producer = connect().producer().build();
         time.await(producer.sendAsync(message("warm", ordered)));
 
         group.answerSendsWith(Code.PROXY_TIMEOUT, Code.FORBIDDEN);
         CompletableFuture<SendReceipt> unknown = producer.sendAsync(message("x", ordered));
-        time.advance(DELIVERY);
+        time.advance(DELIVERY_TIMEOUT);
         assertThatThrownBy(() -> unknown.getNow(null))
                 .hasCauseInstanceOf(ArgosyException.UnknownOutcome.class)
                 .hasMessageContaining("FORBIDDEN");
 
         group.answerSendsWith(Code.TOO_MANY_REQUESTS, Code.FORBIDDEN);
         CompletableFuture<SendReceipt> rejected = producer.sendAsync(message("y", ordered));
-        time.advance(DELIVERY);
+        time.advance(DELIVERY_TIMEOUT);
         assertThatThrownBy(() -> rejected.getNow(null)).hasCauseInstanceOf(ArgosyException.Refused.class);
     }
 

@@ -128,18 +128,18 @@ final class FakeCluster implements AutoCloseable {
     final List<Integer> requestBatches = new CopyOnWriteArrayList<>();
 
     final ConcurrentLinkedQueue<TelemetryCommand> telemetry = new ConcurrentLinkedQueue<>();
-    final ConcurrentLinkedQueue<String> terminated = new ConcurrentLinkedQueue<>();
+    final ConcurrentLinkedQueue<String> terminatedClients = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<AckMessageRequest> acks = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<ChangeInvisibleDurationRequest> changes = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<ReceiveMessageRequest> receives = new ConcurrentLinkedQueue<>();
     /** The next answer with messages ends after the first one, as if the way to the leader had broken. */
     final AtomicBoolean truncateNextResponse = new AtomicBoolean();
     /** The next acknowledgement or change of a handle each is answered with this. */
-    final ConcurrentLinkedQueue<Code> handleFailures = new ConcurrentLinkedQueue<>();
+    final ConcurrentLinkedQueue<Code> nextAckErrors = new ConcurrentLinkedQueue<>();
     /** Receives end at once, with no message. */
     volatile boolean leaderless;
 
-    final ConcurrentLinkedQueue<EndTransactionRequest> ends = new ConcurrentLinkedQueue<>();
+    final ConcurrentLinkedQueue<EndTransactionRequest> endRequests = new ConcurrentLinkedQueue<>();
 
     /** Open streams, on which clients can be asked something. */
     final List<StreamObserver<TelemetryCommand>> sessions = new CopyOnWriteArrayList<>();
@@ -158,17 +158,17 @@ final class FakeCluster implements AutoCloseable {
     private final Map<String, List<Message>> queues = new LinkedHashMap<>();
 
     private final Map<String, Long> offsetOfId = new HashMap<>();
-    private final Map<String, Long> committed = new HashMap<>();
+    private final Map<String, Long> committedOffsets = new HashMap<>();
     /** Messages that a receive can have, by topic. */
-    private final Map<String, List<Message>> visible = new HashMap<>();
+    private final Map<String, List<Message>> visibleMessages = new HashMap<>();
 
     /** What each attempt to receive got: its repetition gets that again, as the first answer may be lost. */
     private final Map<String, List<Message>> messagesByAttempt = new HashMap<>();
     /** Fetches give compact batches. */
-    volatile boolean compact;
+    volatile boolean servesCompactBatches;
 
     /** Knows no calls of ours that came after the first version. */
-    volatile boolean old;
+    volatile boolean legacyServer;
 
     /** How many ends came in each request that had several. */
     final List<Integer> requestsOfEnds = new CopyOnWriteArrayList<>();
@@ -176,13 +176,13 @@ final class FakeCluster implements AutoCloseable {
     /** What to answer to a fetch instead of what is stored, by replica. */
     volatile BiFunction<Integer, FetchResponse, FetchResponse> fetchScript = (replica, response) -> response;
 
-    private final Map<Integer, Messaging> current = new ConcurrentHashMap<>();
+    private final Map<Integer, Messaging> servicesByReplica = new ConcurrentHashMap<>();
     private volatile ByteString uuid = DescribeClusterService.bytes(new UUID(1, 1));
     private volatile ByteString describedUuid = uuid;
     private int leader = 1;
     private long term = 1;
     private boolean paused;
-    private int handles;
+    private int handleCounter;
     private BiFunction<Integer, SendMessageRequest, Optional<SendMessageResponse>> sendScript =
             (replica, request) -> Optional.empty();
     private Settings.@Nullable Builder settingsResponse;
@@ -199,7 +199,7 @@ final class FakeCluster implements AutoCloseable {
         return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
                 .executor(threads)
                 .maxInboundMessageSize(64 << 20)
-                .addService(messaging(id))
+                .addService(newMessagingService(id))
                 .addService(fetchService(id))
                 .addService(new Cluster())
                 .addService(new Calls())
@@ -217,14 +217,14 @@ final class FakeCluster implements AutoCloseable {
                 .addMethod(fetch)
                 .addMethod(
                         ProduceFetchRpcDescriptors.PRODUCE_SERVER,
-                        ServerCalls.asyncBidiStreamingCall(response ->
-                                Objects.requireNonNull(current.get(id)).produce(response)))
+                        ServerCalls.asyncBidiStreamingCall(response -> Objects.requireNonNull(servicesByReplica.get(id))
+                                .produce(response)))
                 .build();
     }
 
-    private Messaging messaging(int id) {
+    private Messaging newMessagingService(int id) {
         Messaging fresh = new Messaging(id);
-        current.put(id, fresh);
+        servicesByReplica.put(id, fresh);
         return fresh;
     }
 
@@ -233,7 +233,7 @@ final class FakeCluster implements AutoCloseable {
     }
 
     /** Builds a client that repeats no call only because the machine is slow: tests count what arrives. */
-    static ArgosyClient patientClient(String endpoints) {
+    static ArgosyClient longTimeoutClient(String endpoints) {
         return clientBuilder(endpoints).build();
     }
 
@@ -289,7 +289,7 @@ final class FakeCluster implements AutoCloseable {
                 paused = true;
             }
         }
-        Optional.ofNullable(current.get(id)).ifPresent(gone -> gone.dead = true);
+        Optional.ofNullable(servicesByReplica.get(id)).ifPresent(gone -> gone.dead = true);
         servers.get(id - 1).shutdownNow();
     }
 
@@ -310,20 +310,20 @@ final class FakeCluster implements AutoCloseable {
         settingsResponse = response;
     }
 
-    synchronized List<Message> stored(String topic, int queue) {
+    synchronized List<Message> storedMessages(String topic, int queue) {
         return List.copyOf(queues.getOrDefault(topic + "/" + queue, List.of()));
     }
 
-    synchronized List<Message> stored(String topic) {
+    synchronized List<Message> storedMessages(String topic) {
         List<Message> all = new ArrayList<>();
         for (int queue = 0; queue < topics.getOrDefault(topic, 0); queue++) {
-            all.addAll(stored(topic, queue));
+            all.addAll(storedMessages(topic, queue));
         }
         return all;
     }
 
     synchronized long committed(String group, String topic, int queue) {
-        return committed.getOrDefault(group + "/" + topic + "/" + queue, -1L);
+        return committedOffsets.getOrDefault(group + "/" + topic + "/" + queue, -1L);
     }
 
     /** Makes a message that can be received. */
@@ -347,14 +347,14 @@ final class FakeCluster implements AutoCloseable {
     synchronized List<Message> awaitStored(
             String topic, int queue, long offset, long waitMillis, ServerCallStreamObserver<?> call) {
         long deadline = System.nanoTime() + waitMillis * 1_000_000;
-        while (stored(topic, queue).size() == offset && System.nanoTime() < deadline && !call.isCancelled()) {
+        while (storedMessages(topic, queue).size() == offset && System.nanoTime() < deadline && !call.isCancelled()) {
             try {
                 wait(20);
             } catch (InterruptedException e) {
                 break;
             }
         }
-        return stored(topic, queue);
+        return storedMessages(topic, queue);
     }
 
     private synchronized long store(Message message) {
@@ -373,7 +373,7 @@ final class FakeCluster implements AutoCloseable {
                 .build();
         stored.add(complete);
         offsetOfId.put(message.getSystemProperties().getMessageId(), offset);
-        visible.computeIfAbsent(topic, name -> new ArrayList<>()).add(complete);
+        visibleMessages.computeIfAbsent(topic, name -> new ArrayList<>()).add(complete);
         notifyAll();
         return offset;
     }
@@ -381,7 +381,7 @@ final class FakeCluster implements AutoCloseable {
     /**
      * Stores the message, or keeps it until its transaction ends or it is recalled: the time itself never comes here.
      */
-    SendResultEntry accept(Message message) {
+    SendResultEntry storeMessage(Message message) {
         SystemProperties system = message.getSystemProperties();
         SendResultEntry.Builder entry = SendResultEntry.newBuilder()
                 .setStatus(Statuses.OK)
@@ -448,7 +448,7 @@ final class FakeCluster implements AutoCloseable {
     }
 
     private synchronized Status end(EndTransactionRequest request) {
-        ends.add(request);
+        endRequests.add(request);
         Message half = pendingMessages.remove(request.getTransactionId());
         if (half != null) {
             resolutions.put(request.getTransactionId(), request.getResolution());
@@ -463,7 +463,7 @@ final class FakeCluster implements AutoCloseable {
     private final class Calls extends CallsGrpc.CallsImplBase {
         @Override
         public void endTransactions(EndTransactionsRequest request, StreamObserver<EndTransactionsResponse> response) {
-            if (old) {
+            if (legacyServer) {
                 super.endTransactions(request, response);
                 return;
             }
@@ -541,8 +541,8 @@ final class FakeCluster implements AutoCloseable {
                     threads.execute(() -> {
                         ProduceResponse.Builder built = ProduceResponse.newBuilder();
                         for (int ordinal = 0; ordinal < request.batches().size(); ordinal++) {
-                            built.addOutcomes(outcome(send(clientId, expanded(request, ordinal)))
-                                    .setCorrelation(request.correlation() + ordinal));
+                            built.addOutcomes(outcome(send(clientId, toSendRequest(request, ordinal)))
+                                    .setCorrelation(request.correlationId() + ordinal));
                         }
                         synchronized (response) {
                             if (!dead) {
@@ -575,7 +575,7 @@ final class FakeCluster implements AutoCloseable {
                     : outcome;
         }
 
-        private SendMessageRequest expanded(InboundProduceRequest request, int ordinal) {
+        private SendMessageRequest toSendRequest(InboundProduceRequest request, int ordinal) {
             InboundProduceRequest.BatchRange place = request.batches().get(ordinal);
             CompactBatch batch = ((CompactBatch.CheckResult.Valid)
                             CompactBatch.check(ByteBuffer.wrap(request.bytes(), place.offset(), place.sizeBytes())))
@@ -583,7 +583,7 @@ final class FakeCluster implements AutoCloseable {
             SendMessageRequest.Builder expanded = SendMessageRequest.newBuilder();
             ByteString bytes = ByteString.copyFrom(batch.bytes());
             int start = batch.bytes().position();
-            ByteString bodies = ByteString.copyFrom(batch.openBodies().orElseThrow());
+            ByteString bodies = ByteString.copyFrom(batch.decompressBodies().orElseThrow());
             CompactBatchCursor cursor = batch.cursor();
             while (cursor.next()) {
                 int properties = cursor.propertiesLength() == 0 ? 0 : cursor.propertiesPosition() - start;
@@ -626,7 +626,7 @@ final class FakeCluster implements AutoCloseable {
             } else {
                 SendMessageResponse.Builder built =
                         SendMessageResponse.newBuilder().setStatus(Statuses.OK);
-                request.getMessagesList().forEach(message -> built.addEntries(accept(message)));
+                request.getMessagesList().forEach(message -> built.addEntries(storeMessage(message)));
                 response = built.build();
             }
             return response;
@@ -667,7 +667,7 @@ final class FakeCluster implements AutoCloseable {
         @Override
         public void notifyClientTermination(
                 NotifyClientTerminationRequest request, StreamObserver<NotifyClientTerminationResponse> response) {
-            terminated.add(CLIENT_ID.get());
+            terminatedClients.add(CLIENT_ID.get());
             response.onNext(NotifyClientTerminationResponse.newBuilder()
                     .setStatus(Statuses.OK)
                     .build());
@@ -714,7 +714,7 @@ final class FakeCluster implements AutoCloseable {
             synchronized (FakeCluster.this) {
                 long deadline = System.nanoTime()
                         + ProtoTimes.toJava(request.getLongPollingTimeout()).toNanos();
-                List<Message> available = visible.computeIfAbsent(topic, name -> new ArrayList<>());
+                List<Message> available = visibleMessages.computeIfAbsent(topic, name -> new ArrayList<>());
                 while (available.isEmpty()
                         && !messagesByAttempt.containsKey(request.getAttemptId())
                         && System.nanoTime() < deadline
@@ -736,7 +736,7 @@ final class FakeCluster implements AutoCloseable {
                     Message message = available.remove(0);
                     taken.add(message.toBuilder()
                             .setSystemProperties(message.getSystemProperties().toBuilder()
-                                    .setReceiptHandle("handle-" + handles++)
+                                    .setReceiptHandle("handle-" + handleCounter++)
                                     .setDeliveryAttempt(
                                             message.getSystemProperties().getDeliveryAttempt() + 1))
                             .build());
@@ -763,14 +763,14 @@ final class FakeCluster implements AutoCloseable {
             response.onCompleted();
         }
 
-        private Code handleCode() {
-            return Objects.requireNonNullElse(handleFailures.poll(), Code.OK);
+        private Code nextAckCode() {
+            return Objects.requireNonNullElse(nextAckErrors.poll(), Code.OK);
         }
 
         @Override
         public void ackMessage(AckMessageRequest request, StreamObserver<AckMessageResponse> response) {
             acks.add(request);
-            AckMessageResponse.Builder built = AckMessageResponse.newBuilder().setStatus(Statuses.of(handleCode()));
+            AckMessageResponse.Builder built = AckMessageResponse.newBuilder().setStatus(Statuses.of(nextAckCode()));
             request.getEntriesList()
                     .forEach(entry -> built.addEntries(AckMessageResultEntry.newBuilder()
                             .setMessageId(entry.getMessageId())
@@ -788,7 +788,7 @@ final class FakeCluster implements AutoCloseable {
                 ChangeInvisibleDurationRequest request, StreamObserver<ChangeInvisibleDurationResponse> response) {
             changes.add(request);
             response.onNext(ChangeInvisibleDurationResponse.newBuilder()
-                    .setStatus(Statuses.of(handleCode()))
+                    .setStatus(Statuses.of(nextAckCode()))
                     .setReceiptHandle("handle-new-" + request.getReceiptHandle())
                     .build());
             response.onCompleted();
@@ -851,7 +851,7 @@ final class FakeCluster implements AutoCloseable {
         @Override
         public void updateOffset(UpdateOffsetRequest request, StreamObserver<UpdateOffsetResponse> response) {
             synchronized (FakeCluster.this) {
-                committed.put(
+                committedOffsets.put(
                         request.getGroup().getName() + "/"
                                 + request.getMessageQueue().getTopic().getName() + "/"
                                 + request.getMessageQueue().getId(),

@@ -18,7 +18,7 @@ import java.util.concurrent.Executor;
 /** Fetch streams of one replica of a {@link FakeCluster}: batches of ten messages. */
 final class FakeFetchService extends BulkGrpc.BulkImplBase {
 
-    static final int BATCH = 10;
+    static final int BATCH_SIZE = 10;
 
     private final int replica;
     private final FakeCluster cluster;
@@ -74,9 +74,10 @@ final class FakeFetchService extends BulkGrpc.BulkImplBase {
         int bytes = 0;
         int offset = (int) request.getOffset();
         while (offset < stored.size() && (bytes == 0 || bytes < request.getBytesMax())) {
-            int base = offset / BATCH * BATCH;
-            List<Message> batch = stored.subList(base, Math.min(base + BATCH, stored.size()));
-            ByteString payload = ByteString.copyFrom(cluster.compact ? compact(batch) : publish(batch));
+            int base = offset / BATCH_SIZE * BATCH_SIZE;
+            List<Message> batch = stored.subList(base, Math.min(base + BATCH_SIZE, stored.size()));
+            ByteString payload = ByteString.copyFrom(
+                    cluster.servesCompactBatches ? encodeCompactBatch(batch) : encodePublishBatch(batch));
             response.addRuns(Run.newBuilder()
                     .setBaseOffset(offset)
                     .setFirstOrdinal(offset - base)
@@ -92,7 +93,7 @@ final class FakeFetchService extends BulkGrpc.BulkImplBase {
     }
 
     /** As a broker stores what official clients send. */
-    private static ByteBuffer publish(List<Message> messages) {
+    private static ByteBuffer encodePublishBatch(List<Message> messages) {
         int bytes = messages.stream().mapToInt(Message::getSerializedSize).sum();
         ByteBuffer payload = ByteBuffer.allocate(36 + 8 * messages.size() + bytes);
         payload.put(0, (byte) 1).put(1, (byte) 1).putShort(34, (short) messages.size());
@@ -102,7 +103,7 @@ final class FakeFetchService extends BulkGrpc.BulkImplBase {
         return payload.flip();
     }
 
-    private static ByteBuffer compact(List<Message> messages) {
+    private static ByteBuffer encodeCompactBatch(List<Message> messages) {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[64], "host");
         for (Message message : messages) {
             var system = message.getSystemProperties();

@@ -29,32 +29,32 @@ final class FaultInjectedClient {
 
     static final String TOPIC = "t";
     static final int QUEUES = 4;
-    private static final Duration SEND_EVERY = Duration.ofMillis(100);
-    private static final Duration POLL_EVERY = Duration.ofMillis(100);
+    private static final Duration SEND_INTERVAL = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     final VirtualTime time = new VirtualTime();
     final Random random;
     final SimulatedNetwork network;
     final SimulatedGroup group;
     final Duration deliveryTimeout;
-    final List<Sent> sent = new ArrayList<>();
-    final Set<Sent> unanswered = new LinkedHashSet<>();
+    final List<SendRecord> sent = new ArrayList<>();
+    final Set<SendRecord> pendingSends = new LinkedHashSet<>();
     private final long[] newestStoredNanos = new long[QUEUES];
-    final List<List<String>> pulled = new ArrayList<>();
-    final List<List<String>> filtered = new ArrayList<>();
-    final Set<String> pushed = new HashSet<>();
-    final Set<String> received = new HashSet<>();
+    final List<List<String>> pulledBodies = new ArrayList<>();
+    final List<List<String>> filteredBodies = new ArrayList<>();
+    final Set<String> pushedBodies = new HashSet<>();
+    final Set<String> receivedBodies = new HashSet<>();
 
     private final ArgosyClient client;
     private final Producer producer;
     private boolean sending = true;
 
     /** A message and what its sender heard of it. */
-    final class Sent implements SendListener {
+    final class SendRecord implements SendListener {
         final int queue;
         final String body;
         final long atNanos;
-        int outcomes;
+        int outcomeCount;
 
         @Nullable
         SendReceipt receipt;
@@ -62,7 +62,7 @@ final class FaultInjectedClient {
         @Nullable
         ArgosyException failure;
 
-        Sent(int queue, String body, long atNanos) {
+        SendRecord(int queue, String body, long atNanos) {
             this.queue = queue;
             this.body = body;
             this.atNanos = atNanos;
@@ -83,8 +83,8 @@ final class FaultInjectedClient {
 
         /** Some programs send the next message right here. */
         private void outcome() {
-            outcomes++;
-            unanswered.remove(this);
+            outcomeCount++;
+            pendingSends.remove(this);
             if (sending && random.nextInt(20) == 0) {
                 send(queue, body + "+");
             }
@@ -92,8 +92,8 @@ final class FaultInjectedClient {
 
         @Override
         public String toString() {
-            return "message " + body + " sent at " + atNanos / 1_000_000 + " ms: " + outcomes + " outcomes, " + receipt
-                    + ", " + failure;
+            return "message " + body + " sent at " + atNanos / 1_000_000 + " ms: " + outcomeCount + " outcomes, "
+                    + receipt + ", " + failure;
         }
     }
 
@@ -115,19 +115,19 @@ final class FaultInjectedClient {
                 .linger(Duration.ofMillis(random.nextInt(3)))
                 .build();
         for (int queue = 0; queue < QUEUES; queue++) {
-            pulled.add(new ArrayList<>());
-            filtered.add(new ArrayList<>());
-            sendOn(queue, 0);
+            pulledBodies.add(new ArrayList<>());
+            filteredBodies.add(new ArrayList<>());
+            sendRepeatedly(queue, 0);
         }
-        pull(client.pullConsumer("pull"), pulled);
-        pull(client.pullConsumer("filtered").filter(Filter.sql("a > 1")), filtered);
+        startPullConsumer(client.pullConsumer("pull"), pulledBodies);
+        startPullConsumer(client.pullConsumer("filtered").filter(Filter.sql("a > 1")), filteredBodies);
         client.pushConsumer("push")
                 .subscribe(TOPIC)
                 .subscribe("idle")
                 .cache(20 + random.nextInt(100), 100 + random.nextInt(1000))
                 .threads(new SimulatedExecutor(time, () -> random.nextInt(3_000_000)))
                 .listener(message -> {
-                    pushed.add(text(message));
+                    pushedBodies.add(text(message));
                     return ConsumeResult.SUCCESS;
                 })
                 .build();
@@ -141,27 +141,27 @@ final class FaultInjectedClient {
         return new String(message.body(), UTF_8);
     }
 
-    private void sendOn(int queue, int number) {
+    private void sendRepeatedly(int queue, int number) {
         if (sending) {
             send(queue, queue + "/" + number);
-            time.after(SEND_EVERY.toNanos(), () -> sendOn(queue, number + 1));
+            time.schedule(SEND_INTERVAL.toNanos(), () -> sendRepeatedly(queue, number + 1));
         }
     }
 
     private void send(int queue, String body) {
-        Sent message = new Sent(queue, body, time.nanoTime());
+        SendRecord message = new SendRecord(queue, body, time.nanoTime());
         sent.add(message);
-        unanswered.add(message);
+        pendingSends.add(message);
         producer.sendAsync(
                 Message.builder(TOPIC, body.getBytes(UTF_8)).queueIndex(queue).build(), message);
     }
 
-    private void pull(PullConsumer.Builder builder, List<List<String>> into) {
+    private void startPullConsumer(PullConsumer.Builder builder, List<List<String>> into) {
         PullConsumer consumer = builder.longPolling(Duration.ofSeconds(2)).build();
         for (int queue = 0; queue < QUEUES; queue++) {
             consumer.assign(new QueueRef(TOPIC, "g1", queue), 0);
         }
-        time.schedulePeriodic(POLL_EVERY.toNanos(), () -> {
+        time.schedulePeriodic(POLL_INTERVAL.toNanos(), () -> {
             List<ReceivedMessage> messages = consumer.poll(Duration.ZERO);
             while (!messages.isEmpty()) {
                 messages.forEach(message -> into.get(message.queue().queueId()).add(text(message)));
@@ -173,10 +173,10 @@ final class FaultInjectedClient {
     private void receive(SimpleConsumer consumer) {
         consumer.startReceive(32, Duration.ofSeconds(30)).result.whenComplete((messages, failure) -> {
             if (failure == null) {
-                messages.forEach(message -> received.add(text(message)));
+                messages.forEach(message -> receivedBodies.add(text(message)));
                 consumer.acknowledge(messages);
             }
-            time.after(POLL_EVERY.toNanos(), () -> receive(consumer));
+            time.schedule(POLL_INTERVAL.toNanos(), () -> receive(consumer));
         });
     }
 
@@ -189,18 +189,18 @@ final class FaultInjectedClient {
         return Arrays.stream(newestStoredNanos).allMatch(newest -> newest >= nanos);
     }
 
-    boolean everyConsumerHas(int messages) {
-        return pushed.size() == messages
-                && received.size() == messages
-                && pulled.stream().mapToInt(List::size).sum() >= messages
-                && filtered.stream().mapToInt(List::size).sum() >= messages;
+    boolean allConsumersReceived(int messages) {
+        return pushedBodies.size() == messages
+                && receivedBodies.size() == messages
+                && pulledBodies.stream().mapToInt(List::size).sum() >= messages
+                && filteredBodies.stream().mapToInt(List::size).sum() >= messages;
     }
 
     void stopSending() {
         sending = false;
     }
 
-    List<Stored> stored(int queue) {
+    List<Stored> storedMessages(int queue) {
         return group.log().queue(TOPIC, queue);
     }
 }

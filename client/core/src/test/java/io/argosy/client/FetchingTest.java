@@ -36,7 +36,7 @@ final class FetchingTest extends FakeClusterFixture {
     void start() throws Exception {
         cluster = new FakeCluster(3);
         cluster.topic("t", 1);
-        client = FakeCluster.patientClient(cluster.allEndpoints());
+        client = FakeCluster.longTimeoutClient(cluster.allEndpoints());
     }
 
     private static List<ReceivedMessage> read(PullConsumer consumer, int count) {
@@ -50,7 +50,7 @@ final class FetchingTest extends FakeClusterFixture {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void fetchedMessagesKeepTheirAttributes(boolean compact) {
-        cluster.compact = compact;
+        cluster.servesCompactBatches = compact;
         for (int i = 0; i < 25; i++) {
             cluster.publish(Message.newBuilder()
                     .setTopic(io.argosy.client.internal.RouteQueue.resource("", "t"))
@@ -85,20 +85,22 @@ final class FetchingTest extends FakeClusterFixture {
                 assertThat(message.deliveryAttempt()).isZero();
                 assertThat(message.messageId())
                         .isEqualTo(
-                                compact ? MessageIdFormatter.text(77, 5, 100 + i % FakeFetchService.BATCH) : "id" + i);
+                                compact
+                                        ? MessageIdFormatter.text(77, 5, 100 + i % FakeFetchService.BATCH_SIZE)
+                                        : "id" + i);
             }
             assertThat(consumer.position(QUEUE)).isEqualTo(25);
         }
     }
 
     @Test
-    void garbledBatchIsFetchedFromAnotherReplica() {
-        cluster.compact = true;
+    void corruptBatchIsRefetchedFromAnotherReplica() {
+        cluster.servesCompactBatches = true;
         publish(100);
         Set<Integer> asked = ConcurrentHashMap.newKeySet();
         cluster.fetchScript = (replica, response) -> {
             asked.add(replica);
-            return isFirst(replica) ? garbled(response) : response;
+            return isFirstContacted(replica) ? corruptResponse(response) : response;
         };
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assignTopic("t");
@@ -109,11 +111,13 @@ final class FetchingTest extends FakeClusterFixture {
     }
 
     @Test
-    void batchThatIsGarbledEverywhereIsReportedAndCanBeSkipped() {
-        cluster.compact = true;
+    void batchCorruptOnAllReplicasIsReportedAndCanBeSkipped() {
+        cluster.servesCompactBatches = true;
         publish(30);
         cluster.fetchScript = (replica, response) ->
-                response.getRunsCount() > 0 && response.getRuns(0).getBaseOffset() < 10 ? garbled(response) : response;
+                response.getRunsCount() > 0 && response.getRuns(0).getBaseOffset() < 10
+                        ? corruptResponse(response)
+                        : response;
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assign(QUEUE, 0);
 
@@ -126,7 +130,7 @@ final class FetchingTest extends FakeClusterFixture {
     @Test
     void consumerSwitchesReplicaIfAMessageIsMissing() {
         publish(100);
-        cluster.fetchScript = (replica, response) -> isFirst(replica)
+        cluster.fetchScript = (replica, response) -> isFirstContacted(replica)
                 ? response.toBuilder()
                         .clearRuns()
                         .setCode(Code.HA_NOT_AVAILABLE_VALUE)
@@ -154,7 +158,7 @@ final class FetchingTest extends FakeClusterFixture {
     }
 
     @Test
-    void offsetOutsideOfTheQueueIsReportedAndASeekHelps() {
+    void outOfRangeOffsetIsReportedAndSeekRecovers() {
         publish(10);
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             consumer.assign(QUEUE, 11);
@@ -168,7 +172,7 @@ final class FetchingTest extends FakeClusterFixture {
     }
 
     @Test
-    void readingAheadStaysWithinTheBuffer() {
+    void prefetchStaysWithinTheBufferLimit() {
         cluster.topic("t", 4);
         publish(5_000);
         AtomicLong sent = new AtomicLong();
@@ -193,7 +197,7 @@ final class FetchingTest extends FakeClusterFixture {
     }
 
     @Test
-    void newLeaderIsFollowed() {
+    void fetchSwitchesToTheNewLeader() {
         publish(10);
         Set<Integer> asked = ConcurrentHashMap.newKeySet();
         cluster.fetchScript = (replica, response) -> {
@@ -213,18 +217,18 @@ final class FetchingTest extends FakeClusterFixture {
         }
     }
 
-    private final AtomicInteger firstAsked = new AtomicInteger();
+    private final AtomicInteger firstContactedReplicaId = new AtomicInteger();
 
     /** Mostly the leader, but the client need not know it yet. */
-    private boolean isFirst(int replica) {
-        return firstAsked.updateAndGet(first -> first == 0 ? replica : first) == replica;
+    private boolean isFirstContacted(int replica) {
+        return firstContactedReplicaId.updateAndGet(first -> first == 0 ? replica : first) == replica;
     }
 
-    private int published;
+    private int publishedCount;
 
     private void publish(int count) {
         for (int i = 0; i < count; i++) {
-            cluster.publish("t", "m" + published++);
+            cluster.publish("t", "m" + publishedCount++);
         }
     }
 
@@ -235,7 +239,7 @@ final class FetchingTest extends FakeClusterFixture {
         }
     }
 
-    private static FetchResponse garbled(FetchResponse response) {
+    private static FetchResponse corruptResponse(FetchResponse response) {
         FetchResponse.Builder result = response.toBuilder().clearRuns();
         for (Run run : response.getRunsList()) {
             byte[] payload = run.getPayload().toByteArray();

@@ -22,11 +22,11 @@ final class FewerQueuesTest extends SimulationFixture {
         client = newClient("g1-1");
         time.await(client.link().route("t", TIMEOUT));
         producer = client.producer().build();
-        group.hasOnlyQueues(2);
+        group.limitQueues(2);
     }
 
     @Test
-    void noSendFailsThoughTheRouteStaysOld() {
+    void noSendFailsDespiteAStaleRoute() {
         for (int i = 0; i < 16; i++) {
             SendReceipt receipt = time.await(producer.sendAsync(Message.of("t", new byte[1])));
 
@@ -43,7 +43,8 @@ final class FewerQueuesTest extends SimulationFixture {
         time.await(producer.sendAsync(Message.of("t", new byte[1])));
         time.advance(Duration.ofMillis(100));
 
-        assertThat(time.await(client.link().route("t", TIMEOUT)).writable()).hasSize(2);
+        assertThat(time.await(client.link().route("t", TIMEOUT)).writableQueues())
+                .hasSize(2);
     }
 
     @Test

@@ -42,11 +42,11 @@ final class OrderedSenderTest extends FakeClusterFixture {
         cluster = new FakeCluster(replicasFor(test));
         cluster.topic("steps", 1);
         cluster.topic("t", 4);
-        client = FakeCluster.patientClient(cluster.endpoints());
+        client = FakeCluster.longTimeoutClient(cluster.endpoints());
     }
 
     @Test
-    void messageGroupTravelsWithItsMessageAndTheClusterChoosesTheQueue() {
+    void messageGroupIsSentAndTheBrokerChoosesTheQueue() {
         try (Producer producer = client.producer().build()) {
             SendReceipt receipt = producer.send(Message.builder("steps", "x".getBytes(UTF_8))
                     .messageGroup("order-7")
@@ -55,7 +55,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
                     .property("p", "v")
                     .build());
 
-            var stored = cluster.stored("steps", 0).get(0);
+            var stored = cluster.storedMessages("steps", 0).get(0);
             SystemProperties system = stored.getSystemProperties();
             assertThat(system.getMessageGroup()).isEqualTo("order-7");
             assertThat(system.getMessageType()).isEqualTo(MessageType.FIFO);
@@ -72,7 +72,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
     /** The cluster refuses some groups for a moment, and one leader dies. */
     @Test
     @Tag(THREE_REPLICAS)
-    void thousandsOfSendsKeepTheOrderOfEachGroupWhateverFails() throws Exception {
+    void messageGroupOrderIsPreservedDespiteSendFailures() throws Exception {
         Random random = new Random(1);
         cluster.onSend((replica, request) -> {
             int rejected = random.nextInt(2 * GROUPS);
@@ -87,13 +87,13 @@ final class OrderedSenderTest extends FakeClusterFixture {
                                     ? SendResultEntry.newBuilder()
                                             .setStatus(Statuses.of(Code.TOO_MANY_REQUESTS))
                                             .build()
-                                    : cluster.accept(message)));
+                                    : cluster.storeMessage(message)));
             return Optional.of(response.build());
         });
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 10_000; i++) {
-                sends.add(producer.sendAsync(inGroup(i % GROUPS, Integer.toString(i))));
+                sends.add(producer.sendAsync(fifoMessage(i % GROUPS, Integer.toString(i))));
                 if (i == 5_000) {
                     sends.get(0).join();
                     cluster.kill(1);
@@ -104,7 +104,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
         }
 
         assertThat(sends).allSatisfy(send -> assertThat(send).isCompleted());
-        var stored = cluster.stored("steps");
+        var stored = cluster.storedMessages("steps");
         assertThat(stored).hasSize(10_000);
         for (int group = 0; group < GROUPS; group++) {
             String name = "order-" + group;
@@ -132,13 +132,13 @@ final class OrderedSenderTest extends FakeClusterFixture {
                                     ? SendResultEntry.newBuilder()
                                             .setStatus(Statuses.of(Code.ILLEGAL_MESSAGE_GROUP))
                                             .build()
-                                    : cluster.accept(message)));
+                                    : cluster.storeMessage(message)));
             return Optional.of(response.build());
         });
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 30; i++) {
-                sends.add(producer.sendAsync(inGroup(0, Integer.toString(i))));
+                sends.add(producer.sendAsync(fifoMessage(0, Integer.toString(i))));
             }
             producer.flush();
         }
@@ -150,7 +150,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
     }
 
     @Test
-    void allKindsOfMessagesShareTheBoundOfRequestsInFlight() {
+    void allMessageTypesShareTheInFlightRequestLimit() {
         AtomicInteger inFlight = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
         cluster.onSend((replica, request) -> {
@@ -165,7 +165,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
             for (int i = 0; i < 400; i++) {
                 producer.sendOneWay(
                         i % 2 == 0
-                                ? inGroup(i % GROUPS, "x")
+                                ? fifoMessage(i % GROUPS, "x")
                                 : Message.builder("t", "x".getBytes(UTF_8)).build());
             }
             producer.flush();
@@ -175,16 +175,16 @@ final class OrderedSenderTest extends FakeClusterFixture {
     }
 
     @Test
-    void requestsRespectTheirBoundsInBytesAndMessages() {
+    void requestsRespectByteAndMessageCountLimits() {
         try (Producer producer = client.producer().batch(10_000, 7).build()) {
             for (int i = 0; i < 200; i++) {
-                producer.sendOneWay(inGroup(i % 3, "x".repeat(i % 50 == 0 ? 20_000 : 1_000)));
+                producer.sendOneWay(fifoMessage(i % 3, "x".repeat(i % 50 == 0 ? 20_000 : 1_000)));
             }
             producer.flush();
             assertThat(producer.bufferedBytes()).isZero();
         }
 
-        assertThat(cluster.stored("steps")).hasSize(200);
+        assertThat(cluster.storedMessages("steps")).hasSize(200);
         assertThat(cluster.arrivals).allSatisfy(arrival -> {
             assertThat(arrival.request().getMessagesCount()).isBetween(1, 7);
             if (arrival.request().getMessagesCount() > 1) {
@@ -211,7 +211,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
     }
 
     @Test
-    void delayCountsFromTheSend() {
+    void deliveryDelayIsMeasuredFromTheSendCall() {
         Message message = Message.builder("t", "x".getBytes(UTF_8))
                 .deliverAfter(Duration.ofHours(1))
                 .build();
@@ -239,7 +239,7 @@ final class OrderedSenderTest extends FakeClusterFixture {
             assertThat(producer.send(delayedMessage().partitionKey("a").build())
                             .queue()
                             .queueId())
-                    .isEqualTo(Partitioner.of("a", 4));
+                    .isEqualTo(Partitioner.queueIndexOf("a", 4));
             assertThatThrownBy(
                             () -> producer.send(delayedMessage().queueIndex(4).build()))
                     .hasMessageContaining("has 4 queues");
@@ -257,8 +257,8 @@ final class OrderedSenderTest extends FakeClusterFixture {
             return Optional.empty();
         });
         Producer producer = client.producer().build();
-        CompletableFuture<SendReceipt> inFlight = producer.sendAsync(inGroup(0, "a"));
-        CompletableFuture<SendReceipt> waiting = producer.sendAsync(inGroup(0, "b"));
+        CompletableFuture<SendReceipt> inFlight = producer.sendAsync(fifoMessage(0, "a"));
+        CompletableFuture<SendReceipt> waiting = producer.sendAsync(fifoMessage(0, "b"));
         Thread closing = new Thread(producer::close);
         closing.start();
         await().until(() -> closing.getState() == Thread.State.TIMED_WAITING);
@@ -267,14 +267,14 @@ final class OrderedSenderTest extends FakeClusterFixture {
 
         assertThat(inFlight).isCompleted();
         assertThat(waiting).isCompleted();
-        assertThatThrownBy(() -> producer.send(inGroup(0, "c"))).isInstanceOf(ArgosyException.Closed.class);
+        assertThatThrownBy(() -> producer.send(fifoMessage(0, "c"))).isInstanceOf(ArgosyException.Closed.class);
     }
 
     private static Message.Builder delayedMessage() {
         return Message.builder("t", "x".getBytes(UTF_8)).deliverAfter(Duration.ofDays(1));
     }
 
-    private static Message inGroup(int group, String body) {
+    private static Message fifoMessage(int group, String body) {
         return Message.builder("steps", body.getBytes(UTF_8))
                 .messageGroup("order-" + group)
                 .build();

@@ -52,23 +52,23 @@ final class OrderingUnderFaultsTest {
         private final SimulatedGroup brokers;
         private final Duration deliveryTimeout;
         private final Producer producer;
-        private final List<Sent> sent = new ArrayList<>();
+        private final List<SendRecord> sent = new ArrayList<>();
         private final long[] newestStoredNanos = new long[GROUPS];
         private final boolean acceptsBatches;
-        private int unanswered;
+        private int pendingSends;
         private boolean sending = true;
 
-        private final class Sent implements SendListener {
+        private final class SendRecord implements SendListener {
             private final int group;
             private final String body;
             private final long atNanos = time.nanoTime();
-            private int outcomes;
+            private int outcomeCount;
 
             private @Nullable SendReceipt receipt;
 
             private @Nullable ArgosyException failure;
 
-            Sent(int group, String body) {
+            SendRecord(int group, String body) {
                 this.group = group;
                 this.body = body;
             }
@@ -77,20 +77,20 @@ final class OrderingUnderFaultsTest {
             public void stored(SendReceipt given) {
                 receipt = given;
                 newestStoredNanos[group] = atNanos;
-                outcomes++;
-                unanswered--;
+                outcomeCount++;
+                pendingSends--;
             }
 
             @Override
             public void failed(ArgosyException reason) {
                 failure = reason;
-                outcomes++;
-                unanswered--;
+                outcomeCount++;
+                pendingSends--;
             }
 
             @Override
             public String toString() {
-                return "message " + body + " sent at " + atNanos / 1_000_000 + " ms: " + outcomes + " outcomes, "
+                return "message " + body + " sent at " + atNanos / 1_000_000 + " ms: " + outcomeCount + " outcomes, "
                         + receipt + ", " + failure;
             }
         }
@@ -103,7 +103,7 @@ final class OrderingUnderFaultsTest {
             cluster.topic("steps", 3);
             acceptsBatches = seed % 3 != 0;
             if (acceptsBatches) {
-                time.after(random.nextInt(500_000_000), () -> spread(3));
+                time.schedule(random.nextInt(500_000_000), () -> changeFifoQueueCount(3));
             }
             deliveryTimeout = Duration.ofSeconds(5 + random.nextInt(100));
             ArgosyClient client = SimulatedClients.builder(
@@ -117,28 +117,28 @@ final class OrderingUnderFaultsTest {
                     .linger(Duration.ofMillis(random.nextInt(3)))
                     .build();
             for (int group = 0; group < GROUPS; group++) {
-                sendOn(group, 0);
+                sendRepeatedly(group, 0);
             }
         }
 
-        private void spread(int queues) {
-            brokers.sent().spreadGroupsOver(queues);
+        private void changeFifoQueueCount(int queues) {
+            brokers.sendLog().setFifoQueueCount(queues);
             if (sending) {
-                time.after(random.nextInt(2_000_000_000), () -> spread(1 + random.nextInt(8)));
+                time.schedule(random.nextInt(2_000_000_000), () -> changeFifoQueueCount(1 + random.nextInt(8)));
             }
         }
 
-        private void sendOn(int group, int number) {
+        private void sendRepeatedly(int group, int number) {
             if (sending) {
-                Sent message = new Sent(group, group + "/" + number);
+                SendRecord message = new SendRecord(group, group + "/" + number);
                 sent.add(message);
-                unanswered++;
+                pendingSends++;
                 producer.sendAsync(
                         Message.builder("steps", message.body.getBytes(UTF_8))
                                 .messageGroup("order-" + group)
                                 .build(),
                         message);
-                time.after(random.nextInt(100_000_000), () -> sendOn(group, number + 1));
+                time.schedule(random.nextInt(100_000_000), () -> sendRepeatedly(group, number + 1));
             }
         }
 
@@ -151,13 +151,13 @@ final class OrderingUnderFaultsTest {
                     .as("every group sends again")
                     .isTrue();
             sending = false;
-            assertThat(time.awaitWithin(deliveryTimeout.plusSeconds(1), () -> unanswered == 0))
+            assertThat(time.awaitWithin(deliveryTimeout.plusSeconds(1), () -> pendingSends == 0))
                     .as("every send has an outcome")
                     .isTrue();
             assertThat(producer.bufferedBytes()).isZero();
-            requireTrueOutcomes();
-            assertThat(brokers.sent().storedInBatches() > 0).isEqualTo(acceptsBatches);
-            assertThat(time.thrown()).isEmpty();
+            assertOutcomesMatchLog();
+            assertThat(brokers.sendLog().storedInBatches() > 0).isEqualTo(acceptsBatches);
+            assertThat(time.taskFailures()).isEmpty();
         }
 
         private boolean everyGroupTookOneSince(long nanos) {
@@ -169,21 +169,21 @@ final class OrderingUnderFaultsTest {
             return true;
         }
 
-        private void requireTrueOutcomes() {
-            List<String> bodies = brokers.sent().stored().stream()
+        private void assertOutcomesMatchLog() {
+            List<String> bodies = brokers.sendLog().storedMessages().stream()
                     .map(message -> message.getBody().toStringUtf8())
                     .toList();
             Set<String> kept = new HashSet<>(bodies);
             assertThat(kept).as("nothing is stored twice").hasSameSizeAs(bodies);
             Map<String, String> ids = new HashMap<>();
-            brokers.sent()
-                    .stored()
+            brokers.sendLog()
+                    .storedMessages()
                     .forEach(message -> ids.put(
                             message.getSystemProperties().getMessageId(),
                             message.getBody().toStringUtf8()));
             Set<String> acknowledged = new HashSet<>();
-            for (Sent message : sent) {
-                assertThat(message.outcomes).as("%s", message).isEqualTo(1);
+            for (SendRecord message : sent) {
+                assertThat(message.outcomeCount).as("%s", message).isEqualTo(1);
                 if (message.receipt != null) {
                     acknowledged.add(message.body);
                     assertThat(ids).as("%s", message).containsEntry(message.receipt.messageId(), message.body);

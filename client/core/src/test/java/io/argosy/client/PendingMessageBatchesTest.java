@@ -48,7 +48,7 @@ final class PendingMessageBatchesTest {
         SimulatedCluster cluster = new SimulatedCluster(network);
         group = cluster.group("g1", 3);
         group.hosts()
-                .forEach(host -> host.serveOne(CallsGrpc.getEndTransactionsMethod(), request -> {
+                .forEach(host -> host.serveUnary(CallsGrpc.getEndTransactionsMethod(), request -> {
                     ends.add(request);
                     EndTransactionsResponse built = response.build();
                     response.clearFailures();
@@ -65,11 +65,11 @@ final class PendingMessageBatchesTest {
     @AfterEach
     void nothingWasThrownAndNothingIsHeld() {
         time.advance(Duration.ofSeconds(1));
-        assertThat(time.thrown()).isEmpty();
+        assertThat(time.taskFailures()).isEmpty();
         assertThat(producer.bufferedBytes()).isZero();
     }
 
-    private void raiseLevel() {
+    private void enableBatchVersion2() {
         group.enableBatchVersion2();
         time.advance(Duration.ofSeconds(6));
     }
@@ -78,17 +78,17 @@ final class PendingMessageBatchesTest {
         return Message.builder("t", body.getBytes(UTF_8));
     }
 
-    private List<Stored> inBatches() {
+    private List<Stored> batchedMessages() {
         return group.log().queue("t", 0);
     }
 
     private List<String> sentUnbatched() {
-        return group.sent().stored().stream()
+        return group.sendLog().storedMessages().stream()
                 .map(sent -> sent.getBody().toStringUtf8())
                 .toList();
     }
 
-    private static TicketRun run(long first, int count, boolean commit) {
+    private static TicketRun ticketRange(long first, int count, boolean commit) {
         return TicketRun.newBuilder()
                 .setTopicId(StoredLog.TOPIC_ID)
                 .setFirstTicket(first)
@@ -102,20 +102,20 @@ final class PendingMessageBatchesTest {
         time.advance(Duration.ofSeconds(6));
         time.await(producer.sendInTransactionAsync(message("before").build()));
 
-        raiseLevel();
+        enableBatchVersion2();
         time.await(producer.sendInTransactionAsync(message("after").build()));
 
         assertThat(sentUnbatched()).containsExactly("before");
-        assertThat(inBatches()).singleElement().satisfies(stored -> {
+        assertThat(batchedMessages()).singleElement().satisfies(stored -> {
             assertThat(stored.body()).isEqualTo("after");
             assertThat(stored.batch().isPending()).isTrue();
-            assertThat(stored.batch().dueMillis(0)).isEqualTo(CompactBatch.HALF);
+            assertThat(stored.batch().dueMillis(0)).isEqualTo(CompactBatch.HALF_MESSAGE);
         });
     }
 
     @Test
     void alternatingMessageKindsFillSeparateBatches() {
-        raiseLevel();
+        enableBatchVersion2();
         List<CompletableFuture<?>> sends = new ArrayList<>();
 
         for (int i = 0; i < 100; i++) {
@@ -126,16 +126,16 @@ final class PendingMessageBatchesTest {
         }
         sends.forEach(time::await);
 
-        assertThat(inBatches()).hasSize(300).extracting(Stored::messageId).doesNotHaveDuplicates();
-        assertThat(inBatches().stream().map(Stored::batch).distinct()).hasSize(6);
-        assertThat(inBatches())
+        assertThat(batchedMessages()).hasSize(300).extracting(Stored::messageId).doesNotHaveDuplicates();
+        assertThat(batchedMessages().stream().map(Stored::batch).distinct()).hasSize(6);
+        assertThat(batchedMessages())
                 .allSatisfy(stored -> assertThat(stored.batch().isPending())
                         .isEqualTo(!stored.body().equals("now")));
     }
 
     @Test
     void eachDelayedMessageHasItsOwnTimeAndRecallHandle() {
-        raiseLevel();
+        enableBatchVersion2();
         Instant due = NOW.plusSeconds(60);
 
         List<CompletableFuture<SendReceipt>> sends = IntStream.range(0, 3)
@@ -144,7 +144,7 @@ final class PendingMessageBatchesTest {
                 .toList();
         SendReceipt last = time.await(sends.get(2));
 
-        Stored stored = inBatches().get(2);
+        Stored stored = batchedMessages().get(2);
         assertThat(stored.ordinal()).isEqualTo(1);
         assertThat(stored.batch().dueMillis(1)).isEqualTo(due.toEpochMilli() - 2);
         assertThat(last.queueOffset()).isEqualTo(-1);
@@ -155,7 +155,7 @@ final class PendingMessageBatchesTest {
 
     @Test
     void messageThatWouldInvalidateABatchOrBeItsOnlyMessageIsSentIndividually() {
-        raiseLevel();
+        enableBatchVersion2();
 
         List<CompletableFuture<?>> sends = List.of(
                 producer.sendAsync(
@@ -172,13 +172,13 @@ final class PendingMessageBatchesTest {
                         message("in order").messageGroup("g").build()));
         sends.forEach(time::await);
 
-        assertThat(inBatches()).extracting(Stored::body).containsExactly("under way", "open");
+        assertThat(batchedMessages()).extracting(Stored::body).containsExactly("under way", "open");
         assertThat(sentUnbatched()).containsExactlyInAnyOrder("apart", "over", "far", "both", "in order");
     }
 
     @Test
     void commitsOfOneBatchAreSentAsOneRange() {
-        raiseLevel();
+        enableBatchVersion2();
 
         IntStream.range(0, 100)
                 .mapToObj(i -> producer.sendInTransactionAsync(message("m" + i).build())
@@ -189,12 +189,12 @@ final class PendingMessageBatchesTest {
         assertThat(ends).extracting(EndTransactionsRequest::getBrokerGroup).containsOnly("g1");
         assertThat(ends)
                 .flatExtracting(EndTransactionsRequest::getRunsList)
-                .containsExactlyInAnyOrder(run(0, 1, true), run(1, 99, true));
+                .containsExactlyInAnyOrder(ticketRange(0, 1, true), ticketRange(1, 99, true));
     }
 
     @Test
-    void undecidedTransactionEndIsRetriedIndividually() {
-        raiseLevel();
+    void throttledEndTransactionIsRetriedIndividually() {
+        enableBatchVersion2();
         CompletableFuture<?> inFlight =
                 producer.sendInTransactionAsync(message("first").build());
         response.addFailures(FailedEnd.newBuilder()
@@ -210,12 +210,12 @@ final class PendingMessageBatchesTest {
 
         assertThat(ends)
                 .flatExtracting(EndTransactionsRequest::getRunsList)
-                .containsExactly(run(1, 3, true), run(2, 1, true));
+                .containsExactly(ticketRange(1, 3, true), ticketRange(2, 1, true));
     }
 
     @Test
     void failedTransactionEndDoesNotFailOthers() {
-        raiseLevel();
+        enableBatchVersion2();
         CompletableFuture<?> inFlight =
                 producer.sendInTransactionAsync(message("first").build());
         response.addFailures(FailedEnd.newBuilder()
@@ -232,7 +232,7 @@ final class PendingMessageBatchesTest {
 
         assertThat(ends)
                 .flatExtracting(EndTransactionsRequest::getRunsList)
-                .containsExactly(run(1, 2, true), run(3, 1, false));
+                .containsExactly(ticketRange(1, 2, true), ticketRange(3, 1, false));
         assertThatThrownBy(() -> ArgosyClient.await(ended.get(1))).isInstanceOf(ArgosyException.Refused.class);
     }
 }

@@ -11,14 +11,14 @@ import org.junit.jupiter.api.Test;
 final class PrefetchLimiterTest {
 
     private final VirtualTime time = new VirtualTime();
-    private final List<String> granted = new ArrayList<>();
+    private final List<String> grants = new ArrayList<>();
 
     private PrefetchLimiter limiter(int messagesMax, int concurrency) {
         return new PrefetchLimiter(new PrefetchLimiter.Limits(messagesMax, 1_000, concurrency, 1), time::nanoTime);
     }
 
     private void reserve(PrefetchLimiter limiter, String receive, int wanted) {
-        limiter.reserve(wanted, messages -> granted.add(receive + messages));
+        limiter.reserve(wanted, messages -> grants.add(receive + messages));
     }
 
     @Test
@@ -28,12 +28,12 @@ final class PrefetchLimiterTest {
         reserve(limiter, "b", 8);
         reserve(limiter, "c", 1);
         reserve(limiter, "d", 1);
-        assertThat(granted).containsExactly("a8", "b2");
+        assertThat(grants).containsExactly("a8", "b2");
         assertThat(limiter.hasWaiters()).isTrue();
 
-        limiter.received(8, 3, 0);
+        limiter.onReceived(8, 3, 0);
 
-        assertThat(granted).containsExactly("a8", "b2", "c1", "d1");
+        assertThat(grants).containsExactly("a8", "b2", "c1", "d1");
         assertThat(limiter.cachedMessages()).isEqualTo(3);
         assertThat(limiter.hasWaiters()).isFalse();
     }
@@ -41,20 +41,20 @@ final class PrefetchLimiterTest {
     @Test
     void sizeLimitBlocksReceivesUntilTheMessagesAreFinished() {
         PrefetchLimiter limiter = limiter(10, 16);
-        limiter.received(0, 1, 1_000);
+        limiter.onReceived(0, 1, 1_000);
         reserve(limiter, "a", 1);
-        assertThat(granted).isEmpty();
+        assertThat(grants).isEmpty();
 
         limiter.onFinished(1_000);
 
-        assertThat(granted).containsExactly("a1");
+        assertThat(grants).containsExactly("a1");
     }
 
     @Test
     void prefetchTargetFollowsTheRecentConsumeRate() {
         PrefetchLimiter limiter = limiter(1_000, 2);
         reserve(limiter, "start", 128);
-        limiter.received(2, 40, 0);
+        limiter.onReceived(2, 40, 0);
         for (int i = 0; i < 30; i++) {
             limiter.onFinished(0);
         }
@@ -68,6 +68,6 @@ final class PrefetchLimiterTest {
         time.advance(Duration.ofSeconds(1));
         reserve(limiter, "idle", 128);
 
-        assertThat(granted).containsExactly("start2", "fast32", "still32", "idle2");
+        assertThat(grants).containsExactly("start2", "fast32", "still32", "idle2");
     }
 }

@@ -40,7 +40,7 @@ final class ProducerTest extends FakeClusterFixture {
         cluster = new FakeCluster(replicasFor(test));
         cluster.topic("t", 4);
         cluster.topic("one", 1);
-        client = FakeCluster.patientClient(cluster.endpoints());
+        client = FakeCluster.longTimeoutClient(cluster.endpoints());
     }
 
     @Test
@@ -56,7 +56,7 @@ final class ProducerTest extends FakeClusterFixture {
             assertThat(receipt.queue()).isEqualTo(new QueueRef("t", "g1", 2));
             assertThat(receipt.queueOffset()).isZero();
             assertThat(receipt.messageId()).matches("01[0-9A-F]{32}");
-            var stored = cluster.stored("t", 2).get(0);
+            var stored = cluster.storedMessages("t", 2).get(0);
             assertThat(stored.getBody().toStringUtf8()).isEqualTo("hello");
             assertThat(stored.getUserPropertiesMap()).containsEntry("p", "v");
             var system = stored.getSystemProperties();
@@ -74,7 +74,7 @@ final class ProducerTest extends FakeClusterFixture {
         BlockingQueue<TopicRoute> told = new LinkedBlockingQueue<>();
         try (Producer producer = client.producer().build()) {
             producer.send(text("t", "1"));
-            client.link().onRoute(told::add);
+            client.link().addRouteListener(told::add);
             client.link().refreshRoute("t");
             TopicRoute before = told.take();
             client.link().refreshRoute("t");
@@ -124,7 +124,7 @@ final class ProducerTest extends FakeClusterFixture {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 200})
-    void smallBatchesOfManyQueuesShareARequestAndFailAlone(long lingerMillis) throws Exception {
+    void batchesOfManyQueuesShareARequestButFailIndependently(long lingerMillis) throws Exception {
         cluster.topic("wide", 100);
         CountDownLatch first = new CountDownLatch(1);
         AtomicInteger busy = new AtomicInteger(1);
@@ -159,7 +159,7 @@ final class ProducerTest extends FakeClusterFixture {
     }
 
     @Test
-    void messagesThatAlternateBetweenTopicsShareRequestsNevertheless() throws Exception {
+    void messagesAlternatingBetweenTopicsStillShareRequests() throws Exception {
         cluster.topic("orders", 10);
         cluster.topic("payments", 10);
         CountDownLatch first = new CountDownLatch(1);
@@ -185,7 +185,7 @@ final class ProducerTest extends FakeClusterFixture {
     }
 
     @Test
-    void batchesRespectTheirBoundsInBytesAndMessages() {
+    void batchesRespectByteAndMessageCountLimits() {
         try (Producer producer =
                 client.producer().batch(10_000, 7).linger(Duration.ofMillis(5)).build()) {
             for (int i = 0; i < 200; i++) {
@@ -194,7 +194,7 @@ final class ProducerTest extends FakeClusterFixture {
             producer.flush();
         }
 
-        assertThat(cluster.stored("one")).hasSize(200);
+        assertThat(cluster.storedMessages("one")).hasSize(200);
         assertThat(cluster.arrivals).allSatisfy(arrival -> {
             assertThat(arrival.request().getMessagesCount()).isBetween(1, 7);
             if (arrival.request().getMessagesCount() > 1) {
@@ -205,7 +205,7 @@ final class ProducerTest extends FakeClusterFixture {
 
     @ParameterizedTest
     @EnumSource(Compression.class)
-    void bodiesArriveAsTheyWereHoweverTheyAreCompressed(Compression how) {
+    void bodiesRoundTripWithEveryCompressionCodec(Compression how) {
         try (Producer producer =
                 client.producer().compression(how).linger(Duration.ofMillis(5)).build()) {
             for (int i = 0; i < 300; i++) {
@@ -214,8 +214,9 @@ final class ProducerTest extends FakeClusterFixture {
             producer.flush();
         }
 
-        assertThat(cluster.stored("one")).hasSize(300);
-        assertThat(cluster.stored("one").get(299).getBody().toStringUtf8()).isEqualTo("again and again the same 299");
+        assertThat(cluster.storedMessages("one")).hasSize(300);
+        assertThat(cluster.storedMessages("one").get(299).getBody().toStringUtf8())
+                .isEqualTo("again and again the same 299");
     }
 
     @Test
@@ -227,7 +228,7 @@ final class ProducerTest extends FakeClusterFixture {
         }
 
         for (int queue = 0; queue < 4; queue++) {
-            assertThat(cluster.stored("t", queue)).hasSize(10);
+            assertThat(cluster.storedMessages("t", queue)).hasSize(10);
         }
     }
 
@@ -244,11 +245,11 @@ final class ProducerTest extends FakeClusterFixture {
             }
         }
 
-        assertThat(queues).containsExactly(Partitioner.of("customer-7", 4));
+        assertThat(queues).containsExactly(Partitioner.queueIndexOf("customer-7", 4));
     }
 
     @Test
-    void busyClusterIsAskedAgainUnderTheSameIdAndClientId() {
+    void retryAfterABusyResponseKeepsMessageIdAndClientId() {
         AtomicInteger rejections = new AtomicInteger(3);
         cluster.onSend((replica, request) -> rejections.getAndDecrement() > 0
                 ? Optional.of(FakeCluster.rejection(request, Code.TOO_MANY_REQUESTS))
@@ -265,7 +266,7 @@ final class ProducerTest extends FakeClusterFixture {
     }
 
     @Test
-    void rejectionFailsAtOnceAndSaysWhy() {
+    void rejectedSendFailsImmediatelyWithTheReason() {
         cluster.onSend((replica, request) -> Optional.of(FakeCluster.rejection(request, Code.ILLEGAL_MESSAGE_TAG)));
         try (Producer producer = client.producer().build()) {
             assertThatThrownBy(() -> producer.send(text("t", "x")))
@@ -308,7 +309,7 @@ final class ProducerTest extends FakeClusterFixture {
     }
 
     @Test
-    void requestThatIsSentIncludesTheWaitingMessages() throws Exception {
+    void outgoingRequestIncludesLingeringMessages() throws Exception {
         cluster.topic("wide", 3);
         CountDownLatch first = new CountDownLatch(1);
         cluster.onSend((replica, request) -> {
@@ -359,7 +360,7 @@ final class ProducerTest extends FakeClusterFixture {
     }
 
     @Test
-    void unknownTopicNamesTheCommandThatCreatesIt() {
+    void unknownTopicErrorSuggestsTheCreateCommand() {
         try (Producer producer = client.producer().build()) {
             assertThatThrownBy(() -> producer.send(text("nope", "x")))
                     .isInstanceOf(ArgosyException.Refused.class)
@@ -386,7 +387,7 @@ final class ProducerTest extends FakeClusterFixture {
 
     @Test
     @Tag(THREE_REPLICAS)
-    void leaderIsAskedDirectly() {
+    void sendsGoDirectlyToTheLeader() {
         cluster.leader(2);
         try (Producer producer = client.producer().build()) {
             producer.send(text("t", "first"));
@@ -419,7 +420,7 @@ final class ProducerTest extends FakeClusterFixture {
             }
         }
 
-        List<String> bodies = cluster.stored("one").stream()
+        List<String> bodies = cluster.storedMessages("one").stream()
                 .map(message -> message.getBody().toStringUtf8())
                 .toList();
         assertThat(bodies).hasSize(3001);
@@ -430,7 +431,7 @@ final class ProducerTest extends FakeClusterFixture {
 
     @Test
     @Tag(THREE_REPLICAS)
-    void frozenLeaderIsLeftOnceAnotherReplicaLeads() throws Exception {
+    void producerSwitchesFromAFrozenLeaderToTheNewLeader() throws Exception {
         CountDownLatch thawed = new CountDownLatch(1);
         CountDownLatch frozen = new CountDownLatch(1);
         try (ArgosyClient patient = FakeCluster.clientBuilder(cluster.endpoints())
@@ -480,7 +481,7 @@ final class ProducerTest extends FakeClusterFixture {
             producer.send(text("t", "c"));
         }
 
-        assertThat(cluster.stored("t")).hasSize(3);
+        assertThat(cluster.storedMessages("t")).hasSize(3);
     }
 
     @Test
@@ -543,7 +544,7 @@ final class ProducerTest extends FakeClusterFixture {
     }
 
     @Test
-    void fullBufferFailsOrBlocksAsAsked() throws Exception {
+    void sendOnAFullBufferFailsOrBlocksAsConfigured() throws Exception {
         // Known beforehand: the first look-up of a young process can take longer than a send may block here.
         assertThat(client.queues("one")).isNotEmpty();
         cluster.pause();
@@ -664,7 +665,7 @@ final class ProducerTest extends FakeClusterFixture {
             try (Producer producer = client.producer().build()) {
                 producer.send(text("t", "x"));
             }
-            return !cluster.terminated.isEmpty();
+            return !cluster.terminatedClients.isEmpty();
         });
     }
 
@@ -705,7 +706,7 @@ final class ProducerTest extends FakeClusterFixture {
                 SendReceipt receipt = producer.send(textForQueue("wide", queue, "x"));
 
                 assertThat(receipt.queue().queueId()).isEqualTo(queue);
-                assertThat(cluster.stored("wide", queue)).hasSize(1);
+                assertThat(cluster.storedMessages("wide", queue)).hasSize(1);
             }
         }
     }

@@ -22,14 +22,14 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
     @BeforeEach
     void start() throws IOException {
         cluster = new FakeCluster(1);
-        client = FakeCluster.patientClient(cluster.endpoints());
+        client = FakeCluster.longTimeoutClient(cluster.endpoints());
     }
 
     /** Reads ten messages and commits six of them. Then restores the broker group, which gets five more. */
     private void readAndRestore(PullConsumer consumer) {
         LongStream.range(0, 10).forEach(i -> cluster.publish("t", "m" + i));
         consumer.assign(QUEUE, 0);
-        assertThat(client.link().uuidNow("g1").join()).isNotEmpty();
+        assertThat(client.link().fetchGroupUuid("g1").join()).isNotEmpty();
         assertThat(offsets(consumer, 10)).hasSize(10);
         consumer.commit(QUEUE, 6);
         cluster.restore();
@@ -48,7 +48,7 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void nothingIsReadAtThePositionOfTheLostHistory(boolean filtered) {
+    void preRestorePositionIsNotUsedForReading(boolean filtered) {
         Filter filter = filtered ? Filter.tags("a") : Filter.ALL;
         try (PullConsumer consumer = client.pullConsumer("g").filter(filter).build()) {
             readAndRestore(consumer);
@@ -63,7 +63,7 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
     }
 
     @Test
-    void positionOfTheLostHistoryIsNotCommitted() {
+    void preRestorePositionIsNotCommitted() {
         try (PullConsumer consumer = client.pullConsumer("g").build()) {
             readAndRestore(consumer);
 
@@ -71,7 +71,7 @@ final class PullAfterRestoreTest extends FakeClusterFixture {
                     .isInstanceOf(ArgosyException.Refused.class)
                     .hasMessageContaining("was restored");
             cluster.describeNewUuid();
-            assertThat(client.link().uuidNow("g1").join()).isNotEmpty();
+            assertThat(client.link().fetchGroupUuid("g1").join()).isNotEmpty();
             assertThatThrownBy(() -> consumer.commit(QUEUE, 10)).hasMessageContaining("was restored");
 
             assertThat(cluster.committed("g", "t", 0)).isEqualTo(6);

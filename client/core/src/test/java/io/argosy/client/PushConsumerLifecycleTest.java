@@ -19,11 +19,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The listener threads of a push consumer, and their running calls when the consumer or its client closes. */
 final class PushConsumerLifecycleTest {
 
-    private static final Duration LONG = Duration.ofMinutes(2);
+    private static final Duration LONG_TIMEOUT = Duration.ofMinutes(2);
 
     private final FakeCluster cluster = new FakeCluster(1);
-    private final ArgosyClient client = FakeCluster.patientClient(cluster.allEndpoints());
-    private final CountDownLatch proceed = new CountDownLatch(1);
+    private final ArgosyClient client = FakeCluster.longTimeoutClient(cluster.allEndpoints());
+    private final CountDownLatch listenerLatch = new CountDownLatch(1);
 
     PushConsumerLifecycleTest() throws IOException {
         cluster.topic("t", 1);
@@ -32,13 +32,13 @@ final class PushConsumerLifecycleTest {
 
     @AfterEach
     void stop() {
-        proceed.countDown();
+        listenerLatch.countDown();
         client.close();
         cluster.close();
     }
 
     /** Returns a consumer whose listener has been called. */
-    private PushConsumer running(Duration closeTimeout, MessageListener listener) throws InterruptedException {
+    private PushConsumer runningConsumer(Duration closeTimeout, MessageListener listener) throws InterruptedException {
         CountDownLatch called = new CountDownLatch(1);
         PushConsumer consumer = client.pushConsumer("g")
                 .subscribe("t")
@@ -52,7 +52,7 @@ final class PushConsumerLifecycleTest {
         return consumer;
     }
 
-    private static Thread blockedIn(Runnable close) {
+    private static Thread startBlockedThread(Runnable close) {
         Thread thread = new Thread(close);
         thread.start();
         await().until(thread::getState, state -> state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING);
@@ -61,9 +61,9 @@ final class PushConsumerLifecycleTest {
 
     @ParameterizedTest
     @EnumSource(ConsumeResult.class)
-    void resultOfAnInterruptedCallIsNotSent(ConsumeResult result) throws InterruptedException {
-        PushConsumer consumer = running(Duration.ZERO, message -> {
-            Background.await(proceed);
+    void interruptedListenerResultIsNotSentToTheBroker(ConsumeResult result) throws InterruptedException {
+        PushConsumer consumer = runningConsumer(Duration.ZERO, message -> {
+            Background.await(listenerLatch);
             return result;
         });
 
@@ -75,14 +75,14 @@ final class PushConsumerLifecycleTest {
     }
 
     @Test
-    void failureWithinTheCloseTimeoutIsSent() throws InterruptedException {
-        PushConsumer consumer = running(LONG, message -> {
-            proceed.await();
+    void listenerFailureWithinTheCloseTimeoutIsNacked() throws InterruptedException {
+        PushConsumer consumer = runningConsumer(LONG_TIMEOUT, message -> {
+            listenerLatch.await();
             return ConsumeResult.FAILURE;
         });
-        Thread closing = blockedIn(consumer::close);
+        Thread closing = startBlockedThread(consumer::close);
 
-        proceed.countDown();
+        listenerLatch.countDown();
         closing.join();
 
         assertThat(cluster.changes).hasSize(1);
@@ -90,21 +90,21 @@ final class PushConsumerLifecycleTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void runningCallCanSendWhileTheClientCloses(boolean consumerIsClosing) throws InterruptedException {
+    void runningListenerCanSendWhileTheClientCloses(boolean consumerIsClosing) throws InterruptedException {
         cluster.topic("out", 1);
         List<Producer> producers =
                 Stream.generate(client.producer()::build).limit(4).toList();
-        PushConsumer consumer = running(LONG, message -> {
-            proceed.await();
+        PushConsumer consumer = runningConsumer(LONG_TIMEOUT, message -> {
+            listenerLatch.await();
             producers.forEach(producer -> producer.send(Message.of("out", message.body())));
             return ConsumeResult.SUCCESS;
         });
         if (consumerIsClosing) {
-            blockedIn(consumer::close);
+            startBlockedThread(consumer::close);
         }
-        Thread closing = blockedIn(client::close);
+        Thread closing = startBlockedThread(client::close);
 
-        proceed.countDown();
+        listenerLatch.countDown();
         closing.join();
 
         assertThat(cluster.acks).hasSize(1);

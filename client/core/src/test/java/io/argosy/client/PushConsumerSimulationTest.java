@@ -15,11 +15,11 @@ import org.junit.jupiter.api.Test;
 /** The push consumer's prefetching and lease renewal, in virtual time. */
 final class PushConsumerSimulationTest extends SimulationFixture {
 
-    private static final Duration FAST = Duration.ofNanos(10_000);
+    private static final Duration FAST_PROCESSING = Duration.ofNanos(10_000);
 
     private final SimulatedGroup group = cluster.group("g1", 3);
-    private final List<Long> first = new ArrayList<>();
-    private final List<Long> second = new ArrayList<>();
+    private final List<Long> firstDeliveries = new ArrayList<>();
+    private final List<Long> secondDeliveries = new ArrayList<>();
     private ArgosyClient client;
 
     @BeforeEach
@@ -30,8 +30,8 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     }
 
     @AfterEach
-    void noTaskThrew() {
-        assertThat(time.thrown()).isEmpty();
+    void assertNoTaskThrew() {
+        assertThat(time.taskFailures()).isEmpty();
     }
 
     private void publish(int messages) {
@@ -56,32 +56,32 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     /** Starts a consumer that takes the only message, then a fast one that would get any redelivery. */
     private PushConsumer holdOneMessage(Duration perMessage) {
         publish(1);
-        PushConsumer slow = consumer(perMessage, first).build();
+        PushConsumer slow = consumer(perMessage, firstDeliveries).build();
         assertThat(time.awaitWithin(Duration.ofSeconds(5), () -> slow.cachedMessages() == 1))
                 .isTrue();
         return slow;
     }
 
     @Test
-    void slowConsumerLeavesTheBacklogToASecondOne() {
+    void slowConsumerDoesNotStarveASecondConsumer() {
         group.serveLeaseRenewals();
         publish(800);
-        PushConsumer slow = consumer(Duration.ofMillis(250), first).build();
+        PushConsumer slow = consumer(Duration.ofMillis(250), firstDeliveries).build();
         time.advance(Duration.ofSeconds(20));
         assertThat(slow.cachedMessages()).isBetween(1, 7);
-        assertThat(first).hasSizeGreaterThan(75);
+        assertThat(firstDeliveries).hasSizeGreaterThan(75);
 
-        consumer(FAST, second).build();
+        consumer(FAST_PROCESSING, secondDeliveries).build();
         time.advance(Duration.ofSeconds(5));
 
-        assertThat(first.size() + second.size()).isEqualTo(800);
-        assertThat(first).doesNotContainAnyElementsOf(second);
+        assertThat(firstDeliveries.size() + secondDeliveries.size()).isEqualTo(800);
+        assertThat(firstDeliveries).doesNotContainAnyElementsOf(secondDeliveries);
     }
 
     @Test
     void fastConsumerPrefetchesHundredsOfMessages() {
         publish(5_000);
-        PushConsumer fast = consumer(Duration.ofMillis(1), first).build();
+        PushConsumer fast = consumer(Duration.ofMillis(1), firstDeliveries).build();
 
         assertThat(time.awaitWithin(Duration.ofSeconds(3), () -> fast.cachedMessages() > 500))
                 .isTrue();
@@ -90,7 +90,7 @@ final class PushConsumerSimulationTest extends SimulationFixture {
     @Test
     void idleTopicsDoNotBlockABusyOne() {
         publish(100);
-        PushConsumer.Builder builder = consumer(Duration.ofMillis(100), first);
+        PushConsumer.Builder builder = consumer(Duration.ofMillis(100), firstDeliveries);
         for (int i = 0; i < 10; i++) {
             cluster.topic("idle" + i, 1);
             builder.subscribe("idle" + i);
@@ -99,7 +99,7 @@ final class PushConsumerSimulationTest extends SimulationFixture {
 
         time.advance(Duration.ofSeconds(11));
 
-        assertThat(first).hasSize(100);
+        assertThat(firstDeliveries).hasSize(100);
     }
 
     @Test
@@ -107,19 +107,19 @@ final class PushConsumerSimulationTest extends SimulationFixture {
         group.serveLeaseRenewals();
         group.loseReceiveResponses(1);
         publish(1);
-        consumer(FAST, first).build();
+        consumer(FAST_PROCESSING, firstDeliveries).build();
 
         time.advance(LeaseRenewalTerms.LEASE.minusSeconds(1));
-        assertThat(first).isEmpty();
+        assertThat(firstDeliveries).isEmpty();
         time.advance(Duration.ofSeconds(2));
-        assertThat(first).containsExactly(0L);
+        assertThat(firstDeliveries).containsExactly(0L);
     }
 
     @Test
     void slowListenerKeepsItsMessageThroughAFailoverAndLostRenewals() {
         group.serveLeaseRenewals();
         holdOneMessage(Duration.ofMinutes(3));
-        consumer(FAST, second).build();
+        consumer(FAST_PROCESSING, secondDeliveries).build();
 
         time.advance(Duration.ofSeconds(45));
         group.hosts().get(0).freeze();
@@ -128,8 +128,8 @@ final class PushConsumerSimulationTest extends SimulationFixture {
         group.loseRenewals(4);
         time.advance(Duration.ofSeconds(90));
 
-        assertThat(first).containsExactly(0L);
-        assertThat(second).isEmpty();
+        assertThat(firstDeliveries).containsExactly(0L);
+        assertThat(secondDeliveries).isEmpty();
         int renewals = group.renewalRequests();
         time.advance(Duration.ofMinutes(1));
         assertThat(group.renewalRequests()).isEqualTo(renewals);
@@ -140,14 +140,14 @@ final class PushConsumerSimulationTest extends SimulationFixture {
         group.serveLeaseRenewals();
         group.loseRenewals(Integer.MAX_VALUE);
         PushConsumer slow = holdOneMessage(Duration.ofMinutes(1));
-        consumer(FAST, second).build();
+        consumer(FAST_PROCESSING, secondDeliveries).build();
 
         time.advance(Duration.ofSeconds(35));
         group.loseRenewals(0);
         time.advance(Duration.ofMinutes(2));
 
-        assertThat(second).containsExactly(0L);
-        assertThat(first).isEmpty();
+        assertThat(secondDeliveries).containsExactly(0L);
+        assertThat(firstDeliveries).isEmpty();
         assertThat(slow.cachedMessages()).isZero();
     }
 
@@ -156,44 +156,44 @@ final class PushConsumerSimulationTest extends SimulationFixture {
         group.serveLeaseRenewals();
         holdOneMessage(Duration.ofHours(4));
 
-        time.advance(LeaseRenewalTerms.TOTAL_MAX.minusMinutes(1));
-        consumer(FAST, second).build();
+        time.advance(LeaseRenewalTerms.TOTAL_LEASE_MAX.minusMinutes(1));
+        consumer(FAST_PROCESSING, secondDeliveries).build();
         time.advance(Duration.ofMinutes(1));
-        assertThat(second).isEmpty();
+        assertThat(secondDeliveries).isEmpty();
         time.advance(LeaseRenewalTerms.LEASE.plusSeconds(1));
-        assertThat(second).containsExactly(0L);
+        assertThat(secondDeliveries).containsExactly(0L);
     }
 
     @Test
-    void brokerWithoutLeaseRenewalCostsNoMessage() {
+    void noMessageIsLostIfTheBrokerLacksLeaseRenewal() {
         group.grantLongLeases();
         holdOneMessage(Duration.ofMinutes(1));
 
         time.advance(Duration.ofSeconds(61));
 
-        assertThat(first).containsExactly(0L);
+        assertThat(firstDeliveries).containsExactly(0L);
     }
 
     @Test
     void closingConsumerKeepsRenewingItsPrefetchedMessages() {
         group.serveLeaseRenewals();
         publish(1);
-        PushConsumer closing = consumer(FAST, first)
+        PushConsumer closing = consumer(FAST_PROCESSING, firstDeliveries)
                 .threads(SimulatedExecutor.serial(time, Duration.ofSeconds(10).toNanos())
                         .terminatingAfter(LeaseRenewalTerms.LEASE.multipliedBy(3)))
                 .build();
         assertThat(time.awaitWithin(Duration.ofSeconds(5), () -> closing.cachedMessages() == 1))
                 .isTrue();
-        consumer(FAST, second).build();
+        consumer(FAST_PROCESSING, secondDeliveries).build();
 
         // The interrupt skips the wait for the termination notice, during which no virtual time would pass.
         Thread.currentThread().interrupt();
         closing.close();
 
         assertThat(Thread.interrupted()).isTrue();
-        assertThat(first).isEmpty();
-        assertThat(second).isEmpty();
+        assertThat(firstDeliveries).isEmpty();
+        assertThat(secondDeliveries).isEmpty();
         time.advance(LeaseRenewalTerms.LEASE.multipliedBy(2));
-        assertThat(second).containsExactly(0L);
+        assertThat(secondDeliveries).containsExactly(0L);
     }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 final class SendBufferLimiterTest {
 
-    private static final Duration LONG = Duration.ofMinutes(2);
+    private static final Duration LONG_TIMEOUT = Duration.ofMinutes(2);
 
     private final SendBufferLimiter buffer = new SendBufferLimiter(100);
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -42,7 +42,7 @@ final class SendBufferLimiterTest {
     @Test
     void messageLargerThanTheBufferWaitsUntilTheBufferIsEmpty() {
         buffer.acquire(1, Duration.ZERO);
-        CompletableFuture<Void> large = CompletableFuture.runAsync(() -> buffer.acquire(500, LONG), threads);
+        CompletableFuture<Void> large = CompletableFuture.runAsync(() -> buffer.acquire(500, LONG_TIMEOUT), threads);
         buffer.release(1);
 
         large.join();
@@ -58,7 +58,7 @@ final class SendBufferLimiterTest {
             senders.add(CompletableFuture.runAsync(
                     () -> {
                         for (int n = 0; n < 5_000; n++) {
-                            buffer.acquire(sizeBytes, LONG);
+                            buffer.acquire(sizeBytes, LONG_TIMEOUT);
                             assertThat(held.addAndGet(sizeBytes)).isLessThanOrEqualTo(100);
                             held.addAndGet(-sizeBytes);
                             buffer.release(sizeBytes);
@@ -72,11 +72,11 @@ final class SendBufferLimiterTest {
     }
 
     @Test
-    void closingEndsAllWaiting() {
+    void closeUnblocksAllWaitingSenders() {
         buffer.acquire(100, Duration.ZERO);
         List<CompletableFuture<Void>> waiting = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            waiting.add(CompletableFuture.runAsync(() -> buffer.acquire(1, LONG), threads));
+            waiting.add(CompletableFuture.runAsync(() -> buffer.acquire(1, LONG_TIMEOUT), threads));
         }
         buffer.close();
 

@@ -8,6 +8,6 @@ final class SimulatedClients {
     private SimulatedClients() {}
 
     static ArgosyClient.Builder builder(String endpoints, ClientEnvironment environment) {
-        return ArgosyClient.builder().endpoints(endpoints).surroundings(environment);
+        return ArgosyClient.builder().endpoints(endpoints).environment(environment);
     }
 }

@@ -33,8 +33,8 @@ final class StaleRouteTest {
     private final Random random = new Random(1);
     private final SimulatedNetwork network = new SimulatedNetwork(time, random);
     private final SimulatedCluster cluster = new SimulatedCluster(network);
-    private final SimulatedGroup before = cluster.group("g1", 1);
-    private final SimulatedGroup after = cluster.group("g2", 1);
+    private final SimulatedGroup oldGroup = cluster.group("g1", 1);
+    private final SimulatedGroup newGroup = cluster.group("g2", 1);
     private ArgosyClient client;
     private Producer producer;
 
@@ -53,7 +53,7 @@ final class StaleRouteTest {
     @BeforeEach
     void placeTopic() {
         cluster.topic("t", 4);
-        cluster.remove(after);
+        cluster.remove(newGroup);
         client = newClient();
         producer = client.producer().build();
     }
@@ -61,9 +61,9 @@ final class StaleRouteTest {
     /** Lets the brokers support the send path, and connects a producer that knows this. */
     private void connect(SendPath path) {
         if (path.name().endsWith("IN_BATCHES")) {
-            for (SimulatedGroup group : List.of(before, after)) {
+            for (SimulatedGroup group : List.of(oldGroup, newGroup)) {
                 group.enableBatchVersion2();
-                group.sent().spreadGroupsOver(4);
+                group.sendLog().setFifoQueueCount(4);
             }
             client = newClient();
             producer = client.producer().build();
@@ -79,15 +79,15 @@ final class StaleRouteTest {
     }
 
     @AfterEach
-    void noTaskThrew() {
-        assertThat(time.thrown()).isEmpty();
+    void assertNoTaskThrew() {
+        assertThat(time.taskFailures()).isEmpty();
     }
 
     private void moveTopic() {
-        before.deleteTopics();
-        time.after(NAME_SERVER_LAG.toNanos(), () -> {
-            cluster.remove(before);
-            cluster.add(after);
+        oldGroup.deleteTopics();
+        time.schedule(NAME_SERVER_LAG.toNanos(), () -> {
+            cluster.remove(oldGroup);
+            cluster.add(newGroup);
         });
     }
 
@@ -109,7 +109,7 @@ final class StaleRouteTest {
 
     @ParameterizedTest
     @EnumSource(SendPath.class)
-    void sendsFollowTheTopic(SendPath path) {
+    void sendsAreReroutedWhenTheTopicMoves(SendPath path) {
         connect(path);
         assertThat(time.await(send(path, 0)).queue().group()).isEqualTo("g1");
 
@@ -134,7 +134,7 @@ final class StaleRouteTest {
         time.await(send(path, 0));
 
         moveTopic();
-        time.after(NAME_SERVER_LAG.toNanos() + 1, () -> client.link().refreshRoute("t"));
+        time.schedule(NAME_SERVER_LAG.toNanos() + 1, () -> client.link().refreshRoute("t"));
         List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
             sends.add(send(path, i));
@@ -150,10 +150,10 @@ final class StaleRouteTest {
             }
         }
         List<String> stored = path == SendPath.PARTITION_KEY
-                ? after.log().queue("t", sends.get(299).join().queue().queueId()).stream()
+                ? newGroup.log().queue("t", sends.get(299).join().queue().queueId()).stream()
                         .map(Stored::body)
                         .toList()
-                : after.sent().stored().stream()
+                : newGroup.sendLog().storedMessages().stream()
                         .map(message -> message.getBody().toStringUtf8())
                         .toList();
         assertThat(stored).map(Integer::valueOf).isEqualTo(confirmed);
@@ -165,18 +165,18 @@ final class StaleRouteTest {
     void possiblyStoredSendIsNotRerouted(SendPath path) {
         connect(path);
         time.await(send(path, 0));
-        cluster.remove(before);
-        cluster.add(after);
+        cluster.remove(oldGroup);
+        cluster.add(newGroup);
 
-        before.answerSendsWith(Code.PROXY_TIMEOUT, Code.TOPIC_NOT_FOUND);
+        oldGroup.answerSendsWith(Code.PROXY_TIMEOUT, Code.TOPIC_NOT_FOUND);
 
         assertThatThrownBy(() -> time.await(send(path, 1))).hasCauseInstanceOf(ArgosyException.UnknownOutcome.class);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void sendsFailIfTheTopicIsFoundNowhere(boolean nameServersKnow) {
-        before.deleteTopics();
+    void sendsFailIfNoBrokerGroupHostsTheTopic(boolean nameServersKnow) {
+        oldGroup.deleteTopics();
         if (nameServersKnow) {
             cluster.deleteTopic("t");
         }
@@ -191,7 +191,7 @@ final class StaleRouteTest {
     }
 
     @Test
-    void consumersFollowTheTopic() {
+    void consumersAreReroutedWhenTheTopicMoves() {
         List<QueueRef> pushed = new ArrayList<>();
         client.pushConsumer("push")
                 .subscribe("t")

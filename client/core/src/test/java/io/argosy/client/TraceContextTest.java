@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Test;
 /** A program that uses OpenTelemetry, without anything that collects its spans. */
 class TraceContextTest {
 
-    private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
-    private static final String SPAN = "b7ad6b7169203331";
+    private static final String TRACE_ID = "0af7651916cd43dd8448eb211c80319c";
+    private static final String SPAN_ID = "b7ad6b7169203331";
 
-    private static final SpanContext SENDING =
-            SpanContext.create(TRACE, SPAN, TraceFlags.getSampled(), TraceState.getDefault());
+    private static final SpanContext SEND_SPAN =
+            SpanContext.create(TRACE_ID, SPAN_ID, TraceFlags.getSampled(), TraceState.getDefault());
 
-    private static Message inSpan(Message message) {
-        Scope scope = Span.wrap(SENDING).makeCurrent();
+    private static Message withSendSpan(Message message) {
+        Scope scope = Span.wrap(SEND_SPAN).makeCurrent();
         try {
             return message.withTraceContext();
         } finally {
@@ -32,17 +32,17 @@ class TraceContextTest {
 
     @Test
     void messageProcessingBelongsToTheTraceOfTheSend() throws Exception {
-        Message sent = inSpan(Message.builder("orders", new byte[] {1})
+        Message sent = withSendSpan(Message.builder("orders", new byte[] {1})
                 .property("region", "eu")
                 .build());
 
         assertThat(sent.properties())
-                .containsEntry("traceparent", "00-" + TRACE + "-" + SPAN + "-01")
+                .containsEntry("traceparent", "00-" + TRACE_ID + "-" + SPAN_ID + "-01")
                 .containsEntry("region", "eu");
-        SpanContext working = TracePropagator.INSTANCE.runIn(
+        SpanContext working = TracePropagator.INSTANCE.runInContext(
                 sent::properties, () -> Span.current().getSpanContext());
-        assertThat(working.getTraceId()).isEqualTo(TRACE);
-        assertThat(working.getSpanId()).isEqualTo(SPAN);
+        assertThat(working.getTraceId()).isEqualTo(TRACE_ID);
+        assertThat(working.getSpanId()).isEqualTo(SPAN_ID);
     }
 
     @Test
@@ -50,15 +50,15 @@ class TraceContextTest {
         ReceivedMessage received = new DeliveredMessage(
                 io.argosy.proto.v2.Message.newBuilder()
                         .setSystemProperties(
-                                SystemProperties.newBuilder().setTraceContext("00-" + TRACE + "-" + SPAN + "-01"))
+                                SystemProperties.newBuilder().setTraceContext("00-" + TRACE_ID + "-" + SPAN_ID + "-01"))
                         .build(),
                 "g1");
 
-        SpanContext working = TracePropagator.INSTANCE.runIn(
-                received::trace, () -> Span.current().getSpanContext());
+        SpanContext working = TracePropagator.INSTANCE.runInContext(
+                received::traceHeaders, () -> Span.current().getSpanContext());
 
-        assertThat(working.getTraceId()).isEqualTo(TRACE);
-        assertThat(working.getSpanId()).isEqualTo(SPAN);
+        assertThat(working.getTraceId()).isEqualTo(TRACE_ID);
+        assertThat(working.getSpanId()).isEqualTo(SPAN_ID);
     }
 
     @Test
@@ -66,7 +66,7 @@ class TraceContextTest {
         Message own = Message.builder("orders", new byte[] {1})
                 .property("traceparent", "00-1-2-00")
                 .build();
-        assertThat(inSpan(own).properties()).containsEntry("traceparent", "00-1-2-00");
+        assertThat(withSendSpan(own).properties()).containsEntry("traceparent", "00-1-2-00");
         assertThat(Message.of("orders", new byte[] {1}).withTraceContext().properties())
                 .isEmpty();
     }
@@ -81,7 +81,7 @@ class TraceContextTest {
                 .property("large", "x".repeat(MessageAttributeRules.BYTES_MAX - 20))
                 .build();
 
-        assertThat(inSpan(many.build()).properties()).hasSize(MessageAttributeRules.PROPERTIES_MAX);
-        assertThat(inSpan(large).properties()).containsOnlyKeys("large");
+        assertThat(withSendSpan(many.build()).properties()).hasSize(MessageAttributeRules.PROPERTIES_MAX);
+        assertThat(withSendSpan(large).properties()).containsOnlyKeys("large");
     }
 }

@@ -26,21 +26,21 @@ final class TransactionsTest extends FakeClusterFixture {
     void start() throws Exception {
         cluster = new FakeCluster(1);
         cluster.topic("payments", 2);
-        client = FakeCluster.patientClient(cluster.endpoints());
+        client = FakeCluster.longTimeoutClient(cluster.endpoints());
     }
 
     @Test
-    void nobodySeesAMessageBeforeItsTransactionIsCommitted() {
+    void halfMessageIsInvisibleUntilCommit() {
         try (Producer producer = client.producer().build()) {
             Transaction kept = producer.sendInTransaction(payment("kept"));
             Transaction dropped = producer.sendInTransaction(payment("dropped"));
-            assertThat(cluster.stored("payments")).isEmpty();
+            assertThat(cluster.storedMessages("payments")).isEmpty();
 
             kept.commit();
             kept.commit();
             dropped.rollback();
 
-            assertThat(cluster.stored("payments"))
+            assertThat(cluster.storedMessages("payments"))
                     .singleElement()
                     .satisfies(
                             message -> assertThat(message.getSystemProperties().getMessageId())
@@ -53,7 +53,7 @@ final class TransactionsTest extends FakeClusterFixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void manyTransactionsAreInFlightAtOnceAndShareRequests(boolean old) {
-        cluster.old = old;
+        cluster.legacyServer = old;
         List<CompletableFuture<Void>> ends = new ArrayList<>();
         try (Producer producer = client.producer().build()) {
             for (int i = 0; i < 1_000; i++) {
@@ -62,9 +62,9 @@ final class TransactionsTest extends FakeClusterFixture {
             ends.forEach(CompletableFuture::join);
         }
 
-        assertThat(cluster.stored("payments")).hasSize(1_000);
+        assertThat(cluster.storedMessages("payments")).hasSize(1_000);
         assertThat(cluster.arrivals.size()).isLessThan(500);
-        assertThat(cluster.ends).hasSizeGreaterThanOrEqualTo(1_000);
+        assertThat(cluster.endRequests).hasSizeGreaterThanOrEqualTo(1_000);
         int together =
                 cluster.requestsOfEnds.stream().mapToInt(Integer::intValue).sum();
         assertThat(together).isBetween(old ? 0 : 500, old ? 0 : 1_000);
@@ -92,11 +92,11 @@ final class TransactionsTest extends FakeClusterFixture {
                 cluster.sessions.get(0).onNext(checkCommand(id));
             }
 
-            await().until(() -> cluster.ends.size() == 2);
+            await().until(() -> cluster.endRequests.size() == 2);
             assertThat(producer.bufferedBytes()).isZero();
         }
 
-        assertThat(cluster.ends).allSatisfy(end -> {
+        assertThat(cluster.endRequests).allSatisfy(end -> {
             assertThat(end.getSource()).isEqualTo(TransactionSource.SOURCE_SERVER_CHECK);
             assertThat(end.getTopic().getName()).isEqualTo("payments");
             assertThat(end.getTransactionId()).isEqualTo("transaction-" + end.getMessageId());

@@ -37,9 +37,9 @@ final class WithoutZstdTest {
 
     @Test
     void otherCompressionCodecsStillWork() throws Exception {
-        run(Sending.class);
+        run(ProducerProgram.class);
 
-        assertThat(cluster.stored("t")).hasSize(2);
+        assertThat(cluster.storedMessages("t")).hasSize(2);
     }
 
     @Test
@@ -56,13 +56,13 @@ final class WithoutZstdTest {
                         .build();
         cluster.publish("t", BODY);
 
-        run(Reading.class);
+        run(ConsumerProgram.class);
     }
 
-    public static final class Sending implements Consumer<String> {
+    public static final class ProducerProgram implements Consumer<String> {
         @Override
         public void accept(String endpoints) {
-            try (ArgosyClient client = FakeCluster.patientClient(endpoints)) {
+            try (ArgosyClient client = FakeCluster.longTimeoutClient(endpoints)) {
                 send(client, Compression.NONE);
                 assertThatThrownBy(() -> send(client, Compression.ZSTD))
                         .isInstanceOf(ArgosyException.Refused.class)
@@ -78,11 +78,11 @@ final class WithoutZstdTest {
         }
     }
 
-    public static final class Reading implements Consumer<String> {
+    public static final class ConsumerProgram implements Consumer<String> {
         @Override
         public void accept(String endpoints) {
             QueueRef queue = new QueueRef("t", "g1", 0);
-            try (ArgosyClient client = FakeCluster.patientClient(endpoints);
+            try (ArgosyClient client = FakeCluster.longTimeoutClient(endpoints);
                     PullConsumer consumer = client.pullConsumer("g").build()) {
                 consumer.assign(queue, 0);
 

@@ -45,9 +45,9 @@ public final class ArgosyCluster implements AutoCloseable {
     /** Completes with the first fatal failure of a server. */
     private final CompletableFuture<Throwable> failure;
 
-    private final Thread atExit = new Thread(this::end, "argosy-test-exit");
+    private final Thread shutdownHook = new Thread(this::shutDown, "argosy-test-exit");
     private volatile boolean failureReported;
-    private boolean ended;
+    private boolean stopped;
 
     private ArgosyCluster(Path directory, DevCluster servers, CompletableFuture<Throwable> failure) {
         this.directory = directory;
@@ -89,7 +89,7 @@ public final class ArgosyCluster implements AutoCloseable {
                 DevCluster.startOnFreePorts(directory, ports, (exitCode, cause) -> failure.complete(cause));
         try {
             ArgosyCluster cluster = new ArgosyCluster(directory, servers, failure);
-            Runtime.getRuntime().addShutdownHook(cluster.atExit);
+            Runtime.getRuntime().addShutdownHook(cluster.shutdownHook);
             return cluster;
         } catch (RuntimeException | Error e) {
             servers.close();
@@ -121,7 +121,7 @@ public final class ArgosyCluster implements AutoCloseable {
      */
     public List<String> bodies(String topic) {
         try (ArgosyClient client = newClient()) {
-            return TopicBodyReader.of(topic, client);
+            return TopicBodyReader.readBodies(topic, client);
         }
     }
 
@@ -251,9 +251,9 @@ public final class ArgosyCluster implements AutoCloseable {
     @Override
     public void close() {
         boolean untold = failure.isDone() && !failureReported;
-        end();
+        shutDown();
         try {
-            Runtime.getRuntime().removeShutdownHook(atExit);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
         } catch (IllegalStateException exiting) {
             // The JVM is already exiting. The shutdown hook may still run, but the cluster is already stopped.
         }
@@ -262,9 +262,9 @@ public final class ArgosyCluster implements AutoCloseable {
         }
     }
 
-    private synchronized void end() {
-        if (!ended) {
-            ended = true;
+    private synchronized void shutDown() {
+        if (!stopped) {
+            stopped = true;
             servers.close();
             delete(directory);
         }

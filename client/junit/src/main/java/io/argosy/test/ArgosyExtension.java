@@ -41,7 +41,7 @@ final class ArgosyExtension
      * that it can be closed with the test instance. By default, JUnit would tie it to the test class, so that all tests
      * would share one client and its consumers.
      */
-    private static final ThreadLocal<@Nullable ArgosyClient> CONSTRUCTING = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable ArgosyClient> CONSTRUCTOR_CLIENT = new ThreadLocal<>();
 
     private final Map<Object, ArgosyClient> clientsOfInstances = Collections.synchronizedMap(new IdentityHashMap<>());
 
@@ -51,15 +51,15 @@ final class ArgosyExtension
      */
     @Override
     public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context) {
-        CONSTRUCTING.remove(); // Clear a client that an earlier, failed constructor left behind.
+        CONSTRUCTOR_CLIENT.remove(); // Clear a client that an earlier, failed constructor left behind.
         cluster(context);
     }
 
     @Override
     public void postProcessTestInstance(Object instance, ExtensionContext context) {
-        ArgosyClient client = CONSTRUCTING.get();
+        ArgosyClient client = CONSTRUCTOR_CLIENT.get();
         if (client != null) {
-            CONSTRUCTING.remove();
+            CONSTRUCTOR_CLIENT.remove();
             clientsOfInstances.put(instance, client);
         }
     }
@@ -103,12 +103,12 @@ final class ArgosyExtension
     }
 
     private static ArgosyClient clientOfConstructor(ArgosyCluster cluster, ExtensionContext context) {
-        ArgosyClient known = CONSTRUCTING.get();
+        ArgosyClient known = CONSTRUCTOR_CLIENT.get();
         if (known != null) {
             return known;
         }
         ArgosyClient client = cluster.client().build();
-        CONSTRUCTING.set(client);
+        CONSTRUCTOR_CLIENT.set(client);
         // Also close the client with the JUnit context, because a failed constructor leaves no test instance whose
         // cleanup would close it. Closing a client twice is harmless.
         context.getStore(NAMESPACE).put(client, new CloseableValue(client, client::close));
@@ -197,11 +197,11 @@ final class ArgosyExtension
      * 5.12 closes only a {@code CloseableResource}, and later versions close an {@code AutoCloseable}.
      */
     @SuppressWarnings("deprecation")
-    private record CloseableValue(Object value, Runnable end)
+    private record CloseableValue(Object value, Runnable cleanup)
             implements ExtensionContext.Store.CloseableResource, AutoCloseable {
         @Override
         public void close() {
-            end.run();
+            cleanup.run();
         }
     }
 }

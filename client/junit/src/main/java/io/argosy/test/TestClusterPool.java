@@ -12,14 +12,14 @@ final class TestClusterPool {
      * The system property in which the test cluster's address is published. Spring also reads it as a configuration
      * property.
      */
-    static final String ENDPOINTS = "argosy.endpoints";
+    static final String ENDPOINTS_PROPERTY = "argosy.endpoints";
 
-    private final Optional<String> endpointsBefore = Optional.ofNullable(System.getProperty(ENDPOINTS));
+    private final Optional<String> originalEndpoints = Optional.ofNullable(System.getProperty(ENDPOINTS_PROPERTY));
 
     /** The clusters in use, with one entry per running class, newest last. */
-    private final List<ArgosyCluster> inUse = new ArrayList<>();
+    private final List<ArgosyCluster> activeClusters = new ArrayList<>();
 
-    private Optional<ArgosyCluster> shared = Optional.empty();
+    private Optional<ArgosyCluster> sharedCluster = Optional.empty();
 
     /**
      * The ports of the cluster that test classes share. They stay reserved even when that cluster is replaced, so that
@@ -31,22 +31,22 @@ final class TestClusterPool {
     /** Returns the cluster for a test class that is starting. */
     synchronized ArgosyCluster acquire(boolean own) {
         ArgosyCluster cluster = own ? ArgosyCluster.start() : shared();
-        inUse.add(cluster);
+        activeClusters.add(cluster);
         publishEndpoints();
         return cluster;
     }
 
     private ArgosyCluster shared() {
-        shared.filter(ArgosyCluster::isDirty).ifPresent(this::retire);
-        if (shared.isEmpty()) {
-            shared = Optional.of(ArgosyCluster.startOn(ports));
+        sharedCluster.filter(ArgosyCluster::isDirty).ifPresent(this::retire);
+        if (sharedCluster.isEmpty()) {
+            sharedCluster = Optional.of(ArgosyCluster.startOn(ports));
         }
-        return shared.orElseThrow();
+        return sharedCluster.orElseThrow();
     }
 
     /** Releases the cluster of a test class that has finished. */
     synchronized void release(ArgosyCluster cluster) {
-        inUse.remove(inUse.lastIndexOf(cluster));
+        activeClusters.remove(activeClusters.lastIndexOf(cluster));
         publishEndpoints();
         if (!isShared(cluster) || cluster.isDirty()) {
             retire(cluster);
@@ -56,28 +56,29 @@ final class TestClusterPool {
     /** Stops assigning the cluster to classes, and closes it unless a class still uses it. */
     private void retire(ArgosyCluster cluster) {
         if (isShared(cluster)) {
-            shared = Optional.empty();
+            sharedCluster = Optional.empty();
         }
-        if (!inUse.contains(cluster)) {
+        if (!activeClusters.contains(cluster)) {
             cluster.close();
         }
     }
 
     private boolean isShared(ArgosyCluster cluster) {
-        return shared.filter(cluster::equals).isPresent();
+        return sharedCluster.filter(cluster::equals).isPresent();
     }
 
     private void publishEndpoints() {
-        Optional<String> endpoints = inUse.isEmpty()
-                ? endpointsBefore
-                : Optional.of(inUse.get(inUse.size() - 1).endpoints());
-        endpoints.ifPresentOrElse(value -> System.setProperty(ENDPOINTS, value), () -> System.clearProperty(ENDPOINTS));
+        Optional<String> endpoints = activeClusters.isEmpty()
+                ? originalEndpoints
+                : Optional.of(activeClusters.get(activeClusters.size() - 1).endpoints());
+        endpoints.ifPresentOrElse(
+                value -> System.setProperty(ENDPOINTS_PROPERTY, value), () -> System.clearProperty(ENDPOINTS_PROPERTY));
     }
 
     /** Closes the shared cluster at the end of the test run. */
     synchronized void close() {
         try (ports) {
-            shared.ifPresent(this::retire);
+            sharedCluster.ifPresent(this::retire);
         }
     }
 }

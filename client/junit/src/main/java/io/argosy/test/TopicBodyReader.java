@@ -21,7 +21,7 @@ final class TopicBodyReader {
 
     private static final String GROUP = "argosy-test";
     private static final int TOPIC_NOT_FOUND = 40402;
-    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
 
     /**
      * The number of consecutive empty polls after which reading the topic fails. It is high enough for a very busy
@@ -33,7 +33,7 @@ final class TopicBodyReader {
 
     private TopicBodyReader() {}
 
-    static List<String> of(String topic, ArgosyClient client) {
+    static List<String> readBodies(String topic, ArgosyClient client) {
         try (PullConsumer consumer = client.pullConsumer(GROUP).build()) {
             Map<QueueRef, Long> ends = new HashMap<>();
             for (QueueRef queue : client.queues(topic)) {
@@ -60,9 +60,9 @@ final class TopicBodyReader {
         // Read until every queue reaches its end offset. After an empty poll, also check the queue's first offset,
         // because retention may have deleted the remaining messages.
         while (emptyPolls == 0
-                ? isShort(ends, consumer::position)
-                : isShort(ends, queue -> Math.max(consumer.position(queue), consumer.beginningOffset(queue)))) {
-            List<ReceivedMessage> messages = consumer.poll(POLL);
+                ? isBeforeEnd(ends, consumer::position)
+                : isBeforeEnd(ends, queue -> Math.max(consumer.position(queue), consumer.beginningOffset(queue)))) {
+            List<ReceivedMessage> messages = consumer.poll(POLL_TIMEOUT);
             emptyPolls = messages.isEmpty() ? emptyPolls + 1 : 0;
             if (emptyPolls == EMPTY_POLLS_MAX) {
                 throw new IllegalStateException("topic '" + topic + "' cannot be read: see the servers' log");
@@ -77,7 +77,7 @@ final class TopicBodyReader {
                 .toList();
     }
 
-    private static boolean isShort(Map<QueueRef, Long> ends, ToLongFunction<QueueRef> reached) {
+    private static boolean isBeforeEnd(Map<QueueRef, Long> ends, ToLongFunction<QueueRef> reached) {
         return ends.entrySet().stream().anyMatch(end -> reached.applyAsLong(end.getKey()) < end.getValue());
     }
 }

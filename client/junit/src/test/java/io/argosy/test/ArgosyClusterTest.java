@@ -135,14 +135,14 @@ final class ArgosyClusterTest {
 
         assertThat(heard.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("next 1");
         done.countDown();
-        eventually().until(() -> pushing().lag() == 0);
+        eventually().until(() -> describePushGroup().lag() == 0);
         eventually()
-                .untilAsserted(
-                        () -> assertThat(pushing().consumers()).hasSize(1).isEqualTo(consumers));
+                .untilAsserted(() ->
+                        assertThat(describePushGroup().consumers()).hasSize(1).isEqualTo(consumers));
         assertThat(heard).isEmpty();
     }
 
-    private GroupDescription pushing() {
+    private GroupDescription describePushGroup() {
         return client.admin().describeGroup("pushing").orElseThrow();
     }
 
@@ -171,7 +171,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void advancingTimeExpiresMessagesAndDelayedOnesAgeFromDelivery() {
+    void advancingTimeExpiresMessagesAndDelayedRetentionStartsAtDelivery() {
         client.admin().createTopic("brief", new TopicOptions().retention(HOUR));
         producer.send(message("brief", "brief"));
         producer.send(message("kept", "old"));
@@ -202,7 +202,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void topicIsCreatedOnceAndWithOneType() {
+    void createTopicIsIdempotentButRejectsAnotherType() {
         cluster.createTopic("steps", TopicOptions.Type.FIFO);
         cluster.createTopic("steps", TopicOptions.Type.FIFO);
         producer.send(Message.builder("steps", "first".getBytes(UTF_8))
@@ -216,7 +216,7 @@ final class ArgosyClusterTest {
     }
 
     @Test
-    void killedAndRestartedTheClusterLosesNoAcceptedMessage() {
+    void killAndRestartLoseNoAcknowledgedMessage() {
         List<String> sent = new ArrayList<>();
         for (int kill = 0; kill < KILLS; kill++) {
             List<CompletableFuture<SendReceipt>> sends = new ArrayList<>();
@@ -240,7 +240,7 @@ final class ArgosyClusterTest {
 
     /** A leader that did not know the group would give its queues to a second reader, too. */
     @Test
-    void groupThatSharesQueuesIsKnownBeforeItCommits() {
+    void subscribedPullGroupExistsBeforeItsFirstCommit() {
         producer.send(message("shared", "one"));
         PullConsumer consumer = client.pullConsumer("sharing").build();
         consumer.subscribe("shared");

@@ -43,12 +43,12 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary;
 final class ArgosyExtensionTest {
 
     private static final Map<String, ArgosyCluster> CLUSTERS = new LinkedHashMap<>();
-    private static final List<Producer> LEFT_OPEN = new ArrayList<>();
+    private static final List<Producer> UNCLOSED_PRODUCERS = new ArrayList<>();
 
     @BeforeEach
     void reset() {
         CLUSTERS.clear();
-        LEFT_OPEN.clear();
+        UNCLOSED_PRODUCERS.clear();
     }
 
     @ArgosyTest
@@ -56,21 +56,21 @@ final class ArgosyExtensionTest {
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
     static final class LeavesItClean {
         /** When Spring would start its context. */
-        private final String endpoints = String.valueOf(System.getProperty(TestClusterPool.ENDPOINTS));
+        private final String endpoints = String.valueOf(System.getProperty(TestClusterPool.ENDPOINTS_PROPERTY));
 
         @Test
         void leavesAProducerOpen(ArgosyCluster cluster, ArgosyClient client) {
             CLUSTERS.put("clean", cluster);
             assertThat(endpoints).isEqualTo(cluster.endpoints());
-            LEFT_OPEN.add(client.producer().build());
+            UNCLOSED_PRODUCERS.add(client.producer().build());
         }
 
         @Nested
         final class Inner {
             @Test
-            void findsTheProducerClosed(ArgosyCluster cluster) {
+            void producerOfTheEarlierTestIsClosed(ArgosyCluster cluster) {
                 CLUSTERS.put("nested", cluster);
-                assertThatThrownBy(() -> LEFT_OPEN.get(0).send(Message.of("closed", new byte[1])))
+                assertThatThrownBy(() -> UNCLOSED_PRODUCERS.get(0).send(Message.of("closed", new byte[1])))
                         .isInstanceOf(ArgosyException.Closed.class);
             }
         }
@@ -87,18 +87,18 @@ final class ArgosyExtensionTest {
 
         @RepeatedTest(2)
         void findsEarlierProducersClosedAndLeavesOneOpen() {
-            assertThat(LEFT_OPEN)
+            assertThat(UNCLOSED_PRODUCERS)
                     .allSatisfy(earlier -> assertThatThrownBy(() -> earlier.send(Message.of("closed", new byte[1])))
                             .isInstanceOf(ArgosyException.Closed.class));
             Producer producer = client.producer().build();
             producer.send(Message.of("open", new byte[1]));
-            LEFT_OPEN.add(producer);
+            UNCLOSED_PRODUCERS.add(producer);
         }
 
         @Nested
         final class Inner {
             @RepeatedTest(2)
-            void findsTheSameInTheEnclosingInstance() {
+            void enclosingInstanceAlsoFindsEarlierProducersClosed() {
                 findsEarlierProducersClosedAndLeavesOneOpen();
             }
         }
@@ -108,9 +108,9 @@ final class ArgosyExtensionTest {
     @Order(2)
     static final class WantsItsOwn {
         @Test
-        void findsItsEndpoints(ArgosyCluster cluster) {
+        void endpointsPropertyPointsToTheDedicatedCluster(ArgosyCluster cluster) {
             CLUSTERS.put("own", cluster);
-            assertThat(System.getProperty(TestClusterPool.ENDPOINTS)).isEqualTo(cluster.endpoints());
+            assertThat(System.getProperty(TestClusterPool.ENDPOINTS_PROPERTY)).isEqualTo(cluster.endpoints());
         }
     }
 
@@ -147,7 +147,7 @@ final class ArgosyExtensionTest {
     @Test
     void classesShareAClusterUntilItIsDirtyAndServerFailuresFailTests() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
-        String endpointsBefore = System.getProperty(TestClusterPool.ENDPOINTS);
+        String endpointsBefore = System.getProperty(TestClusterPool.ENDPOINTS_PROPERTY);
 
         TestExecutionSummary summary = run(
                 LeavesItClean.class, GetsItsClientInTheConstructor.class, LetsTimePass.class, MeetsABrokenServer.class);
@@ -161,13 +161,13 @@ final class ArgosyExtensionTest {
                 .isSameAs(CLUSTERS.get("nested"))
                 .isSameAs(CLUSTERS.get("passing"))
                 .isNotSameAs(CLUSTERS.get("broken"));
-        assertThat(System.getProperty(TestClusterPool.ENDPOINTS)).isEqualTo(endpointsBefore);
+        assertThat(System.getProperty(TestClusterPool.ENDPOINTS_PROPERTY)).isEqualTo(endpointsBefore);
         assertNothingIsLeft(before);
     }
 
     @Test
     @LongRun
-    void classCanHaveItsOwnClusterAndAKilledReplicaRetiresTheSharedOne() {
+    void classCanUseADedicatedClusterAndAReplicaKillReplacesTheSharedCluster() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
 
         run(LeavesItClean.class, WantsItsOwn.class, KillsAReplica.class, MeetsABrokenServer.class);
@@ -182,7 +182,7 @@ final class ArgosyExtensionTest {
 
     @Test
     @LongRun
-    void cleanClusterEndsWithTheRun() {
+    void cleanClusterIsClosedAtTheEndOfTheTestRun() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
 
         assertThat(run(LeavesItClean.class).getFailures()).isEmpty();
@@ -206,7 +206,7 @@ final class ArgosyExtensionTest {
     @Test
     @LongRun
     @SuppressWarnings("try") // Both end earlier if all goes well.
-    void clientsOfAUsedClusterContinueWithTheNextOne() throws InterruptedException {
+    void clientsOfADirtyClusterReconnectToItsReplacement() throws InterruptedException {
         PortBlockReservation ports = PortBlockReservation.take(1);
         ArgosyCluster used = ArgosyCluster.startOn(ports);
         BlockingQueue<Integer> sizes = new LinkedBlockingQueue<>();

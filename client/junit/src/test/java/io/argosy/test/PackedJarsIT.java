@@ -76,7 +76,7 @@ final class PackedJarsIT {
     /** TLS and LZ4 find classes by their names, and have lost their native libraries. */
     @ParameterizedTest
     @EnumSource(Compression.class)
-    void eachCompressionGoesThroughTls(Compression how, ArgosyCluster cluster) {
+    void everyCompressionCodecWorksOverTls(Compression how, ArgosyCluster cluster) {
         String body = "again and again ".repeat(100);
         try (ArgosyClient client = cluster.client()
                         .requestTimeout(Duration.ofSeconds(60))
@@ -99,10 +99,10 @@ final class PackedJarsIT {
     @Test
     void sampleProjectHasTheSameTests() throws IOException {
         assertThat(Files.readString(Path.of("src/it/first/src/test/java/shop/OrdersTest.java")))
-                .endsWith(classIn(Path.of("src/test/java/io/argosy/test/OrdersTest.java")));
+                .endsWith(classSource(Path.of("src/test/java/io/argosy/test/OrdersTest.java")));
     }
 
-    private static String classIn(Path source) throws IOException {
+    private static String classSource(Path source) throws IOException {
         String text = Files.readString(source);
         return text.substring(text.indexOf("@ArgosyTest"));
     }

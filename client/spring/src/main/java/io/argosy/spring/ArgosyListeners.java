@@ -23,7 +23,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
     private final ListenerMethodScanner scanner;
 
     // One consumer builder per listener method. Guarded by this object's monitor.
-    private List<PushConsumer.Builder> found = List.of();
+    private List<PushConsumer.Builder> consumerBuilders = List.of();
     private List<PushConsumer> consumers = List.of();
     private boolean running;
 
@@ -31,7 +31,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
     private CompletableFuture<Void> consumersClosed = CompletableFuture.completedFuture(null);
 
     /** Completes when all consumers that have been told to stop are closed, including those of earlier starts. */
-    private CompletableFuture<Void> stopped = consumersClosed;
+    private CompletableFuture<Void> stopFuture = consumersClosed;
 
     ArgosyListeners(ListenerMethodScanner scanner) {
         this.scanner = scanner;
@@ -41,7 +41,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
     public void afterSingletonsInstantiated() {
         List<PushConsumer.Builder> all = scanner.consumers();
         synchronized (this) {
-            found = all;
+            consumerBuilders = all;
         }
     }
 
@@ -51,7 +51,7 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
             return;
         }
         running = true;
-        consumers = found.stream().map(PushConsumer.Builder::build).toList();
+        consumers = consumerBuilders.stream().map(PushConsumer.Builder::build).toList();
         consumersClosed = new CompletableFuture<>();
         if (!consumers.isEmpty()) {
             // Start a non-daemon thread to keep the JVM alive. The client's threads are daemons, so an application that
@@ -94,13 +94,13 @@ public final class ArgosyListeners implements SmartLifecycle, SmartInitializingS
                         end.complete(null);
                     });
             consumers = List.of();
-            stopped = CompletableFuture.allOf(stopped, end);
+            stopFuture = CompletableFuture.allOf(stopFuture, end);
         }
-        return stopped;
+        return stopFuture;
     }
 
     synchronized boolean isStopping() {
-        return !stopped.isDone();
+        return !stopFuture.isDone();
     }
 
     @Override

@@ -47,7 +47,7 @@ public final class ArgosyTemplate {
      * @throws MessageConversionException if the converter cannot convert the payload
      */
     public Message.Builder message(String topic, Object payload) {
-        Object body = payload instanceof byte[] || payload instanceof String ? payload : converted(payload);
+        Object body = payload instanceof byte[] || payload instanceof String ? payload : convertPayload(payload);
         if (body instanceof byte[] bytes) {
             return Message.builder(topic, bytes);
         }
@@ -58,7 +58,7 @@ public final class ArgosyTemplate {
                 "the message converter does not convert " + payload.getClass().getName() + " to a byte[] or String");
     }
 
-    private @Nullable Object converted(Object payload) {
+    private @Nullable Object convertPayload(Object payload) {
         MessageTypes.checkPayload(payload);
         MessageConverter known = converter;
         if (known == null) {

@@ -25,13 +25,13 @@ final class LazyTransactionChecker implements SmartInitializingSingleton {
         this.beans = beans;
     }
 
-    private boolean exists() {
+    private boolean hasCheckerBean() {
         return beans.getBeanNamesForType(TransactionChecker.class).length > 0;
     }
 
     /** Registers the application's transaction checker bean with the producer, if such a bean is declared. */
     void addTo(Producer.Builder producer, List<String> topics) {
-        if (exists()) {
+        if (hasCheckerBean()) {
             producer.transactionChecker(
                     message -> checker.check(message),
                     topics.stream().distinct().toArray(String[]::new));
@@ -44,7 +44,7 @@ final class LazyTransactionChecker implements SmartInitializingSingleton {
 
     @Override
     public void afterSingletonsInstantiated() {
-        if (exists()) {
+        if (hasCheckerBean()) {
             checker = beans.getBean(TransactionChecker.class);
         }
     }

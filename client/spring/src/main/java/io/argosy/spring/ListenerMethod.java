@@ -36,7 +36,7 @@ final class ListenerMethod implements MessageListener {
 
     private final Object bean;
     private final Method method;
-    private final Function<ReceivedMessage, Object> argument;
+    private final Function<ReceivedMessage, Object> argumentResolver;
 
     /**
      * Validates and wraps a listener method.
@@ -47,7 +47,7 @@ final class ListenerMethod implements MessageListener {
      * @throws IllegalArgumentException if the method is not a valid listener
      */
     ListenerMethod(Object bean, Method declared, Class<?> beanClass, Supplier<MessageConverter> converter) {
-        check(declared, beanClass);
+        validateSignature(declared, beanClass);
         this.bean = bean;
         this.method = AopUtils.selectInvocableMethod(declared, bean.getClass());
         if (AopUtils.isCglibProxy(bean)
@@ -58,10 +58,10 @@ final class ListenerMethod implements MessageListener {
                     declared);
         }
         ReflectionUtils.makeAccessible(method);
-        this.argument = argument(new MethodParameter(declared, 0).withContainingClass(beanClass), converter);
+        this.argumentResolver = argument(new MethodParameter(declared, 0).withContainingClass(beanClass), converter);
     }
 
-    private static void check(Method method, Class<?> beanClass) {
+    private static void validateSignature(Method method, Class<?> beanClass) {
         Class<?>[] parameters = method.getParameterTypes();
         if (parameters.length != 1 && !(parameters.length == 2 && parameters[1] == ReceivedMessage.class)) {
             throw new IllegalArgumentException("it must take the message as its parameter: a String, a byte[], a"
@@ -136,7 +136,7 @@ final class ListenerMethod implements MessageListener {
     }
 
     private @Nullable Object call(ReceivedMessage message) throws Exception {
-        Object first = argument.apply(message);
+        Object first = argumentResolver.apply(message);
         try {
             return method.getParameterCount() == 1 ? method.invoke(bean, first) : method.invoke(bean, first, message);
         } catch (InvocationTargetException e) {

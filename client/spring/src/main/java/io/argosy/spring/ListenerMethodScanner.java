@@ -60,7 +60,7 @@ record ListenerMethodScanner(
             Class<?> target = ScopedProxyUtils.isScopedTarget(name) ? null : targetClass(name);
             if (target != null) {
                 Class<?> type = ClassUtils.getUserClass(target);
-                for (Method method : methods(type)) {
+                for (Method method : listenerMethods(type)) {
                     annotations(method)
                             .forEach(listener -> consumers.add(validatedBuilder(name, type, method, listener)));
                 }
@@ -88,7 +88,7 @@ record ListenerMethodScanner(
                 .toList();
     }
 
-    private static Set<Method> methods(Class<?> type) {
+    private static Set<Method> listenerMethods(Class<?> type) {
         if (!AnnotationUtils.isCandidateClass(type, ArgosyListener.class)) {
             return Set.of();
         }
@@ -137,9 +137,9 @@ record ListenerMethodScanner(
             String beanName, Class<?> type, Method method, ArgosyListener listener) {
         Object bean = beans.getBean(beanName);
         try {
-            String concurrency = resolved(listener.concurrency());
-            PushConsumer.Builder consumer = client.pushConsumer(resolved(listener.group()))
-                    .subscribe(resolved(listener.topic()), filter(listener))
+            String concurrency = resolveExpression(listener.concurrency());
+            PushConsumer.Builder consumer = client.pushConsumer(resolveExpression(listener.group()))
+                    .subscribe(resolveExpression(listener.topic()), filter(listener))
                     .concurrency(concurrency.isEmpty() ? defaults.concurrency() : threads(concurrency))
                     .cache(defaults.cacheMessages(), defaults.cacheSize().toBytes())
                     .reportFailures(defaults.reportFailures())
@@ -160,7 +160,7 @@ record ListenerMethodScanner(
         }
     }
 
-    private String resolved(String value) {
+    private String resolveExpression(String value) {
         String text = environment.resolveRequiredPlaceholders(value);
         Object evaluated = Objects.requireNonNullElseGet(
                         beans.getBeanExpressionResolver(), StandardBeanExpressionResolver::new)
@@ -179,8 +179,8 @@ record ListenerMethodScanner(
     }
 
     private Filter filter(ArgosyListener listener) {
-        String tags = resolved(listener.tags());
-        String sql = resolved(listener.sql());
+        String tags = resolveExpression(listener.tags());
+        String sql = resolveExpression(listener.sql());
         if (!tags.isEmpty() && !sql.isEmpty()) {
             throw new IllegalArgumentException("it has both tags and sql: keep one; in sql the tag is called TAGS");
         }

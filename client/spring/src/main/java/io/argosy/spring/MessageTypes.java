@@ -19,7 +19,7 @@ import org.springframework.core.ResolvableType;
  */
 final class MessageTypes {
 
-    private static final Set<String> NAMES = Set.of(
+    private static final Set<String> MESSAGE_CLASS_NAMES = Set.of(
             Message.class.getName(),
             Message.Builder.class.getName(),
             ReceivedMessage.class.getName(),
@@ -40,7 +40,7 @@ final class MessageTypes {
     private static final ClassValue<Boolean> IS_MESSAGE = new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
-            return NAMES.contains(type.getName())
+            return MESSAGE_CLASS_NAMES.contains(type.getName())
                     || Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
                             .anyMatch(this::get);
         }

@@ -44,7 +44,7 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
      * The class names of a JSON library's mapper and Spring message converter. They are strings because the library may
      * not be on the class path.
      */
-    private record JsonLibrary(String mapper, String converter) {}
+    private record JsonLibrary(String mapperClass, String converterClass) {}
 
     private static final List<JsonLibrary> JSON_LIBRARIES = List.of(
             new JsonLibrary(
@@ -64,7 +64,7 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
             return beans.getBean(BEAN_NAME, MessageConverter.class);
         }
         String needs = "type " + type.getSimpleName() + " needs one bean of " + MessageConverter.class.getName();
-        Optional<MessageConverter> own = ownConverter(needs);
+        Optional<MessageConverter> own = applicationConverter(needs);
         own.ifPresent(converter -> log.info(
                 "using the application's message converter type={} converter={}",
                 type.getName(),
@@ -75,7 +75,7 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
                 .orElseThrow(() -> new IllegalArgumentException(needs + jsonAdvice()));
     }
 
-    private Optional<MessageConverter> ownConverter(String needs) {
+    private Optional<MessageConverter> applicationConverter(String needs) {
         List<String> names = names(MessageConverter.class);
         MessageConverter preferred =
                 beans.getBeanProvider(MessageConverter.class).getIfUnique();
@@ -120,8 +120,8 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
     private String jsonAdvice() {
         ClassLoader loader = beans.getBeanClassLoader();
         return JSON_LIBRARIES.stream()
-                .filter(library -> ClassUtils.isPresent(library.mapper, loader))
-                .map(library -> names(ClassUtils.resolveClassName(library.mapper, loader)))
+                .filter(library -> ClassUtils.isPresent(library.mapperClass, loader))
+                .map(library -> names(ClassUtils.resolveClassName(library.mapperClass, loader)))
                 .filter(mappers -> mappers.size() > 1)
                 .findFirst()
                 .map(mappers -> " or one JSON mapper, and there are the mappers " + String.join(", ", mappers)
@@ -131,12 +131,13 @@ record PayloadConverters(ConfigurableListableBeanFactory beans) {
 
     private Optional<MessageConverter> json(JsonLibrary library) {
         ClassLoader loader = beans.getBeanClassLoader();
-        if (!ClassUtils.isPresent(library.mapper, loader) || !ClassUtils.isPresent(library.converter, loader)) {
+        if (!ClassUtils.isPresent(library.mapperClass, loader)
+                || !ClassUtils.isPresent(library.converterClass, loader)) {
             return Optional.empty();
         }
-        Class<?> mapperType = ClassUtils.resolveClassName(library.mapper, loader);
+        Class<?> mapperType = ClassUtils.resolveClassName(library.mapperClass, loader);
         Class<? extends MessageConverter> converterType =
-                ClassUtils.resolveClassName(library.converter, loader).asSubclass(MessageConverter.class);
+                ClassUtils.resolveClassName(library.converterClass, loader).asSubclass(MessageConverter.class);
         Object mapper = beans.getBeanProvider(mapperType).getIfUnique();
         return Optional.ofNullable(ClassUtils.getConstructorIfAvailable(converterType, mapperType))
                 .filter(constructor -> mapper != null)

@@ -40,7 +40,7 @@ final class PropertiesBindHandler extends AbstractBindHandler {
     @Override
     public @Nullable Object onSuccess(
             ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
-        return super.onSuccess(name, target, context, result instanceof Tls tls ? withSwitch(tls, context) : result);
+        return super.onSuccess(name, target, context, result instanceof Tls tls ? applyTlsFlag(tls, context) : result);
     }
 
     @Override
@@ -51,7 +51,7 @@ final class PropertiesBindHandler extends AbstractBindHandler {
                 return new Binder(List.of()).bindOrCreate(name.toString(), target);
             }
             if (name.equals(TLS)) {
-                return withSwitch(new Tls(false, null, false, null, null), context);
+                return applyTlsFlag(new Tls(false, null, false, null, null), context);
             }
         }
         return super.onFailure(name, target, context, error);
@@ -63,7 +63,7 @@ final class PropertiesBindHandler extends AbstractBindHandler {
                 && text.isBlank();
     }
 
-    private static Tls withSwitch(Tls tls, BindContext context) {
+    private static Tls applyTlsFlag(Tls tls, BindContext context) {
         Binder binder = context.getBinder();
         if (tls.ca() != null
                 || tls.insecure()

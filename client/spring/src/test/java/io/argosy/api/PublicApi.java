@@ -26,10 +26,10 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 final class PublicApi {
 
     /** Replaces the name of a type that is not public API, and may therefore be renamed. */
-    static final String INTERNAL = "internal";
+    static final String INTERNAL_PLACEHOLDER = "internal";
 
     /** The prefix of the packages that {@code argosy-test} bundles, including the embedded cluster. */
-    private static final String RELOCATED = "io.argosy.shaded.test.";
+    private static final String RELOCATED_PREFIX = "io.argosy.shaded.test.";
 
     private static final Pattern ARGOSY_TYPE = Pattern.compile("io[./]argosy[./][\\w./$]+");
     private static final String ABSTRACT = "abstract ";
@@ -49,8 +49,9 @@ final class PublicApi {
     }
 
     private static String stableName(String type, Set<String> packages) {
-        String original = type.replace('/', '.').startsWith(RELOCATED) ? type.substring(RELOCATED.length()) : type;
-        return packages.contains(packageOf(original.replace('/', '.'))) ? original : INTERNAL;
+        String original =
+                type.replace('/', '.').startsWith(RELOCATED_PREFIX) ? type.substring(RELOCATED_PREFIX.length()) : type;
+        return packages.contains(packageOf(original.replace('/', '.'))) ? original : INTERNAL_PLACEHOLDER;
     }
 
     static String packageOf(String type) {
@@ -68,7 +69,11 @@ final class PublicApi {
                     .filter(PublicApi::isVisible)
                     .forEach(each -> lines.add(type.getName() + " is a " + each.getName()));
             for (Constructor<?> constructor : type.getDeclaredConstructors()) {
-                add(lines, type, constructor, "<init>" + descriptor(void.class, constructor) + exceptions(constructor));
+                add(
+                        lines,
+                        type,
+                        constructor,
+                        "<init>" + descriptor(void.class, constructor) + throwsClause(constructor));
             }
             for (Class<?> from = type;
                     from != null && from.getName().startsWith(type.getPackageName());
@@ -78,14 +83,14 @@ final class PublicApi {
                             lines,
                             type,
                             method,
-                            method.getName() + descriptor(method.getReturnType(), method) + exceptions(method));
+                            method.getName() + descriptor(method.getReturnType(), method) + throwsClause(method));
                 }
                 for (Field field : from.getDeclaredFields()) {
                     add(
                             lines,
                             type,
                             field,
-                            field.getName() + " " + field.getType().descriptorString() + constant(field));
+                            field.getName() + " " + field.getType().descriptorString() + constantValue(field));
                 }
             }
         }
@@ -131,7 +136,7 @@ final class PublicApi {
         return MethodType.methodType(result, of.getParameterTypes()).toMethodDescriptorString();
     }
 
-    private static String exceptions(Executable of) {
+    private static String throwsClause(Executable of) {
         return of.getExceptionTypes().length == 0
                 ? ""
                 : " throws "
@@ -141,7 +146,7 @@ final class PublicApi {
     }
 
     /** Compilers copy it into programs. */
-    private static String constant(Field field) {
+    private static String constantValue(Field field) {
         boolean copied = Modifier.isStatic(field.getModifiers())
                 && Modifier.isFinal(field.getModifiers())
                 && (field.getType().isPrimitive() || field.getType().equals(String.class));
@@ -155,7 +160,7 @@ final class PublicApi {
     /** Returns the public types of a package, without its subpackages. */
     private static List<Class<?>> types(String packageName) throws IOException {
         List<Class<?>> types = new ArrayList<>();
-        for (String name : List.of(packageName, RELOCATED + packageName)) {
+        for (String name : List.of(packageName, RELOCATED_PREFIX + packageName)) {
             String pattern = "classpath*:" + name.replace('.', '/') + "/*.class";
             for (Resource file : new PathMatchingResourcePatternResolver().getResources(pattern)) {
                 if (!file.getURL().getPath().contains("/test-classes/")) {

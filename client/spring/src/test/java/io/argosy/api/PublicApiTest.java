@@ -18,27 +18,27 @@ import org.junit.jupiter.api.Test;
  */
 final class PublicApiTest {
 
-    private static final Path PAGE = Path.of("../../docs/reference/public-api.md");
-    private static final Path RECORD = Path.of("src/test/resources/io/argosy/api/public-api.txt");
+    private static final Path DOC_PAGE = Path.of("../../docs/reference/public-api.md");
+    private static final Path BASELINE_FILE = Path.of("src/test/resources/io/argosy/api/public-api.txt");
     private static final Pattern TABLE_ROW = Pattern.compile("^\\| *`?(io\\.[\\w.]+)", Pattern.MULTILINE);
 
     private final Set<String> packages;
     private final Set<String> current;
-    private final Set<String> recorded;
+    private final Set<String> baselineLines;
 
     PublicApiTest() throws IOException {
         packages = TABLE_ROW
-                .matcher(Files.readString(PAGE))
+                .matcher(Files.readString(DOC_PAGE))
                 .results()
                 .map(row -> row.group(1))
                 .collect(toSet());
         current = PublicApi.lines(packages);
-        recorded = new TreeSet<>(Files.readAllLines(RECORD));
+        baselineLines = new TreeSet<>(Files.readAllLines(BASELINE_FILE));
     }
 
     @Test
-    void nothingThatProgramsUseIsMissingOrChanged() {
-        assertThat(recorded).filteredOn(line -> !current.contains(line)).isEmpty();
+    void noPublicApiMemberIsRemovedOrChanged() {
+        assertThat(baselineLines).filteredOn(line -> !current.contains(line)).isEmpty();
     }
 
     @Test
@@ -50,18 +50,18 @@ final class PublicApiTest {
     void onlyTheEmbeddedClusterExposesInternalTypes() {
         assertThat(current)
                 .filteredOn(line -> !line.startsWith("io.argosy.embedded."))
-                .noneMatch(line -> line.contains(PublicApi.INTERNAL));
+                .noneMatch(line -> line.contains(PublicApi.INTERNAL_PLACEHOLDER));
     }
 
     @Test
-    void pageListsExactlyTheRecordedPackages() throws IOException {
+    void documentationListsExactlyThePublicApiPackages() throws IOException {
         if ("write".equals(System.getProperty("argosy.golden"))
                 && newRequiredMethods().isEmpty()) {
-            recorded.addAll(current);
-            Files.write(RECORD, recorded);
+            baselineLines.addAll(current);
+            Files.write(BASELINE_FILE, baselineLines);
         }
 
-        assertThat(recorded.stream()
+        assertThat(baselineLines.stream()
                         .map(line -> PublicApi.packageOf(typeOf(line)))
                         .distinct())
                 .containsExactlyInAnyOrderElementsOf(packages);
@@ -69,8 +69,8 @@ final class PublicApiTest {
 
     private Set<String> newRequiredMethods() {
         return current.stream()
-                .filter(line -> PublicApi.isAbstractMethod(line) && !recorded.contains(line))
-                .filter(line -> recorded.contains(typeOf(line) + " can be extended"))
+                .filter(line -> PublicApi.isAbstractMethod(line) && !baselineLines.contains(line))
+                .filter(line -> baselineLines.contains(typeOf(line) + " can be extended"))
                 .collect(toSet());
     }
 

@@ -18,32 +18,32 @@ final class ClusterHealthIndicatorTest {
 
     private static final Group WITH_LEADER = group("g1", Optional.of(1), true);
     private static final Group ELECTING = group("g2", Optional.empty(), true);
-    private static final Group LOST = group("g3", Optional.of(1), false);
+    private static final Group DISCONNECTED_GROUP = group("g3", Optional.of(1), false);
 
     private static Group group(String name, Optional<Integer> leader, boolean connected) {
         return new Group(name, "", 1, leader, List.of(new Replica(1, name + ":10911", "", connected)));
     }
 
-    private static Health of(Group... groups) {
+    private static Health healthOf(Group... groups) {
         return new ClusterHealthIndicator(() -> new ClusterDescription(List.of(groups))).health();
     }
 
     @Test
-    void oneLeaderIsEnoughAndTheDetailsNameTheOthers() {
-        assertThat(of(WITH_LEADER, ELECTING, LOST))
+    void healthIsUpWithOneLeaderAndDetailsListTheOtherGroups() {
+        assertThat(healthOf(WITH_LEADER, ELECTING, DISCONNECTED_GROUP))
                 .isEqualTo(Health.up()
                         .withDetail("leaders", Map.of("g1", "g1:10911", "g2", "none", "g3", "none"))
                         .build());
     }
 
     @Test
-    void withoutALeaderItIsDown() {
-        assertThat(of(ELECTING, LOST).getStatus()).isEqualTo(Status.DOWN);
-        assertThat(of().getStatus()).isEqualTo(Status.DOWN);
+    void healthIsDownWithoutALeader() {
+        assertThat(healthOf(ELECTING, DISCONNECTED_GROUP).getStatus()).isEqualTo(Status.DOWN);
+        assertThat(healthOf().getStatus()).isEqualTo(Status.DOWN);
     }
 
     @Test
-    void withoutAResponseItIsDownAndSaysWhy() throws IOException {
+    void healthIsDownWithAReasonIfTheClusterDoesNotRespond() throws IOException {
         try (UnresponsiveServer server = new UnresponsiveServer();
                 ArgosyClient client = server.client()) {
             Health health = new ClusterHealthIndicator(client::describeCluster).health();

@@ -48,7 +48,7 @@ final class EnvironmentTest {
     }
 
     @Test
-    void secretOfAUserComesFromItsFile(@TempDir Path directory) throws IOException {
+    void userSecretIsReadFromAFile(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("shop.secret"), "secret key  hidden   (shown only now)\n");
 
         withEnvironment(Map.of("ARGOSY_USER", "shop", "ARGOSY_USER_SECRET_FILE", file.toString()))
@@ -59,7 +59,7 @@ final class EnvironmentTest {
     }
 
     @Test
-    void fileWithoutASecretStopsTheStartAndIsReported(@TempDir Path directory) throws IOException {
+    void fileWithoutASecretFailsStartup(@TempDir Path directory) throws IOException {
         for (Path file : new Path[] {directory.resolve("missing"), Files.createFile(directory.resolve("empty"))}) {
             withEnvironment(Map.of("ARGOSY_USER", "shop", "ARGOSY_USER_SECRET_FILE", file.toString()))
                     .run(context ->
@@ -79,7 +79,7 @@ final class EnvironmentTest {
     }
 
     @Test
-    void tlsIsSwitchedOnAloneOrWithItsKeys() {
+    void tlsIsEnabledByItsFlagOrItsNestedProperties() {
         withEnvironment(Map.of("ARGOSY_TLS", "true"))
                 .run(context -> assertThat(
                                 context.getBean(ArgosyProperties.class).tls().enabled())
@@ -91,7 +91,7 @@ final class EnvironmentTest {
     }
 
     @Test
-    void tlsSwitchAppliesBesideKeysThatDoNotEnableTls() {
+    void tlsFlagAppliesIfNoNestedPropertyEnablesTls() {
         withEnvironment(Map.of("ARGOSY_TLS", "true", "ARGOSY_TLS_INSECURE", "false", "ARGOSY_TLS_CA", ""))
                 .run(context -> assertThat(
                                 context.getBean(ArgosyProperties.class).tls())
@@ -99,7 +99,7 @@ final class EnvironmentTest {
     }
 
     @Test
-    void tlsSwitchMustBeABooleanOnlyIfItDecides() {
+    void tlsFlagIsValidatedOnlyIfNoNestedPropertyEnablesTls() {
         withEnvironment(Map.of("ARGOSY_TLS", "required", "ARGOSY_TLS_INSECURE", "true"))
                 .run(context -> assertThat(context).hasNotFailed());
         withEnvironment(Map.of("ARGOSY_TLS", "required"))
@@ -134,7 +134,7 @@ final class EnvironmentTest {
         "argosy.endpoints=, argosy.endpoints is empty",
         "argosy.namespace=${TEAM}, unresolved placeholder ${TEAM}"
     })
-    void missingValueThatIsNeededStopsTheStart(String setting, String error) {
+    void missingRequiredValueFailsStartup(String setting, String error) {
         withEnvironment(Map.of())
                 .withPropertyValues(setting.split(" ", -1))
                 .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining(error));

@@ -152,7 +152,7 @@ final class InvalidListenersTest {
     public static final class Inheriting extends Listening {}
 
     @Test
-    void missingClassStopsTheStartOnlyWhereItHidesAListener() throws Exception {
+    void missingClassFailsStartupOnlyForBeansWithListeners() throws Exception {
         ClassLoader without = new OverridingClassLoader(getClass().getClassLoader()) {
             @Override
             protected boolean isEligibleForOverriding(String name) {
@@ -190,7 +190,7 @@ final class InvalidListenersTest {
     }
 
     @Test
-    void finalMethodOfAProxiedBeanIsAcceptedBecauseItMayUseNoField() throws IOException {
+    void finalListenerMethodOfAProxiedBeanIsAccepted() throws IOException {
         beans.registerSingleton("bean", new ProxyFactory(new TakingText()).getProxy());
 
         assertThat(scan()).hasSize(1);

@@ -57,7 +57,7 @@ final class JsonPayloadsTest {
     }
 
     @Test
-    void bothDirectionsUseTheApplicationsMapper() throws IOException {
+    void serializationAndDeserializationUseTheApplicationsMapper() throws IOException {
         addMapper();
 
         String body = bodyOf(new Order("台灯"));

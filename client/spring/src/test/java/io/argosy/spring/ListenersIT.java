@@ -35,7 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
 @ArgosyTest
 final class ListenersIT {
 
-    private static final Duration WAIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Shop.Notes notes = new Shop.Notes();
     private final ApplicationContextRunner application = new ApplicationContextRunner()
@@ -44,8 +44,8 @@ final class ListenersIT {
             .withBean(JsonMapper.class, JsonMapper::shared)
             .withPropertyValues("argosy.request-timeout=60s");
 
-    private void awaitNotes(Object... expected) {
-        await().atMost(WAIT).untilAsserted(() -> assertThat(notes.all).contains(expected));
+    private void awaitReceived(Object... expected) {
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(notes.received).contains(expected));
     }
 
     private static void send(ApplicationContext context, String topic, Object payload) {
@@ -61,7 +61,7 @@ final class ListenersIT {
 
         @ArgosyListener(topic = "generic", group = "generic")
         void on(T value) {
-            notes.all.add(value);
+            notes.received.add(value);
         }
     }
 
@@ -72,7 +72,7 @@ final class ListenersIT {
                 .run(context -> {
                     send(context, "generic", List.of(new Shop.Item("lamp", 1)));
 
-                    awaitNotes(List.of(new Shop.Item("lamp", 1)));
+                    awaitReceived(List.of(new Shop.Item("lamp", 1)));
                 });
     }
 
@@ -85,7 +85,7 @@ final class ListenersIT {
         @Override
         @ArgosyListener(topic = "${topic}", group = "${topic}")
         public void on(String body) {
-            notes.all.add(body);
+            notes.received.add(body);
         }
     }
 
@@ -98,7 +98,7 @@ final class ListenersIT {
         proxied.withPropertyValues("topic=" + topic).run(context -> {
             send(context, topic, "lamp");
 
-            awaitNotes("lamp");
+            awaitReceived("lamp");
         });
     }
 
@@ -114,7 +114,7 @@ final class ListenersIT {
         @North
         @South
         void on(ReceivedMessage message) {
-            notes.all.add(message.topic());
+            notes.received.add(message.topic());
         }
     }
 
@@ -124,19 +124,19 @@ final class ListenersIT {
             send(context, "north", "lamp");
             send(context, "south", "lamp");
 
-            awaitNotes("north", "south");
+            awaitReceived("north", "south");
         });
     }
 
     record Tagged(Shop.Notes notes) {
         @ArgosyListener(topic = "tagged", group = "tagged", tags = "a")
         void first(String body) {
-            notes.all.add("first " + body);
+            notes.received.add("first " + body);
         }
 
         @ArgosyListener(topic = "tagged", group = "tagged", tags = "b")
         void second(String body) {
-            notes.all.add("second " + body);
+            notes.received.add("second " + body);
         }
     }
 
@@ -149,7 +149,7 @@ final class ListenersIT {
                         .send(template.message("tagged", tag).tag(tag).build());
             }
 
-            awaitNotes("first a", "second b");
+            awaitReceived("first a", "second b");
         });
     }
 
@@ -166,12 +166,12 @@ final class ListenersIT {
     record Endless(Shop.Notes notes) {
         @ArgosyListener(topic = "${topic}", group = "${topic}")
         void on(String body) {
-            notes.all.add(body);
+            notes.received.add(body);
             try {
                 // Shorter than the default close timeout, which therefore cannot cause the interrupt.
-                notes.all.add(new CountDownLatch(1).await(29, TimeUnit.SECONDS));
+                notes.received.add(new CountDownLatch(1).await(29, TimeUnit.SECONDS));
             } catch (InterruptedException e) {
-                notes.all.add("interrupted");
+                notes.received.add("interrupted");
                 throw new IllegalStateException(e);
             }
         }
@@ -179,7 +179,7 @@ final class ListenersIT {
 
     @ParameterizedTest
     @CsvSource({"NORMAL, false", "FIFO, false", "NORMAL, true"})
-    void shutdownInterruptsACallBeforeBeansCloseAndUsesNoAttempt(
+    void shutdownInterruptsAListenerBeforeBeansCloseAndCostsNoDeliveryAttempt(
             TopicOptions.Type type, boolean alreadyStopping, ArgosyClient client) {
         String name = "endless-" + type + "-" + alreadyStopping;
         client.admin().createTopic(name, new TopicOptions().type(type));
@@ -193,17 +193,17 @@ final class ListenersIT {
                     Message.Builder job = context.getBean(ArgosyTemplate.class).message(name, "job");
                     context.getBean(Producer.class)
                             .send((type == TopicOptions.Type.FIFO ? job.messageGroup("key") : job).build());
-                    awaitNotes("job");
+                    awaitReceived("job");
                     if (alreadyStopping) {
                         context.getBean(ArgosyListeners.class).stop(() -> {});
                     }
                     context.stop();
-                    assertThat(notes.all).contains("interrupted");
+                    assertThat(notes.received).contains("interrupted");
                 });
 
         try (SimpleConsumer next = client.simpleConsumer(name).subscribe(name).build()) {
-            ReceivedMessage again = await().atMost(WAIT)
-                    .until(() -> next.receive(1, WAIT), got -> !got.isEmpty())
+            ReceivedMessage again = await().atMost(TIMEOUT)
+                    .until(() -> next.receive(1, TIMEOUT), got -> !got.isEmpty())
                     .get(0);
 
             assertThat(client.admin().deadLetters(name, 1)).isEmpty();

@@ -20,7 +20,7 @@ final class MetadataTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"../../docs/guides/spring-boot.md", "../../docs/zh/guides/spring-boot.md"})
-    void pageHasEachKeyWithItsDefault(Path page) throws IOException {
+    void documentationListsEachPropertyWithItsDefault(Path page) throws IOException {
         Map<String, String> hinted = new TreeMap<>();
         for (JsonNode key : JsonMapper.shared()
                 .readTree(Files.readString(Path.of("target/classes/META-INF/spring-configuration-metadata.json")))

@@ -31,7 +31,7 @@ final class Shop {
 
     /** What the listeners have seen. */
     static final class Notes {
-        final Queue<Object> all = new ConcurrentLinkedQueue<>();
+        final Queue<Object> received = new ConcurrentLinkedQueue<>();
     }
 
     /** Stands in for Spring Boot's JSON starter. */
@@ -46,18 +46,18 @@ final class Shop {
 
         @ArgosyListener(topic = "${shop.topic}", group = "billing", tags = "created || paid")
         void text(String order) {
-            notes.all.add(order);
+            notes.received.add(order);
         }
 
         @ArgosyListener(topic = "carts", group = "packing", sql = "country = 'CN'", concurrency = "1")
         void converted(List<Item> items, ReceivedMessage message) {
-            notes.all.add(items.get(0));
-            notes.all.add(message.keys());
+            notes.received.add(items.get(0));
+            notes.received.add(message.keys());
         }
 
         @ArgosyListener(topic = "#{'gif' + 'ts'}", group = "wrapping")
         void wrap(List<Item> items) {
-            notes.all.add(items);
+            notes.received.add(items);
         }
 
         @ArgosyListener(topic = "parcels", group = "shipping")
@@ -76,7 +76,7 @@ final class Shop {
     Advised advised(Notes notes) {
         ProxyFactory proxy = new ProxyFactory(new Advised(notes));
         proxy.addAdvice((MethodInterceptor) call -> {
-            notes.all.add("advice of " + call.getMethod().getName());
+            notes.received.add("advice of " + call.getMethod().getName());
             return call.proceed();
         });
         return (Advised) proxy.getProxy();
@@ -91,7 +91,7 @@ final class Shop {
 
         @ArgosyListener(topic = "refunds", group = "refunding")
         public void refund(ReceivedMessage message) {
-            notes.all.add(message.topic());
+            notes.received.add(message.topic());
         }
     }
 

@@ -45,17 +45,17 @@ import org.springframework.test.context.MergedContextConfiguration;
 @DirtiesContext
 final class StarterIT {
 
-    private static final ApplicationContextRunner SMALL = new ApplicationContextRunner()
+    private static final ApplicationContextRunner MINIMAL_RUNNER = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(ArgosyAutoConfiguration.class))
             .withPropertyValues("argosy.request-timeout=60s");
 
-    private final ApplicationContext shop;
+    private final ApplicationContext shopContext;
     private final Producer producer;
     private final Shop.Notes notes;
 
     @Autowired
-    StarterIT(ApplicationContext shop, Producer producer, Shop.Notes notes) {
-        this.shop = shop;
+    StarterIT(ApplicationContext shopContext, Producer producer, Shop.Notes notes) {
+        this.shopContext = shopContext;
         this.producer = producer;
         this.notes = notes;
     }
@@ -69,7 +69,7 @@ final class StarterIT {
         return Message.builder(topic, body.getBytes(UTF_8)).queueIndex(0);
     }
 
-    private static void awaitDone(ArgosyAdmin admin, String group) {
+    private static void awaitConsumed(ArgosyAdmin admin, String group) {
         eventually()
                 .until(() -> admin.describeGroup(group)
                         .filter(known -> !known.queues().isEmpty() && known.lag() == 0)
@@ -89,7 +89,7 @@ final class StarterIT {
 
     /** The context of a class without a cluster has the application's own endpoints. */
     @Test
-    void onlyClassesWithAClusterShareItsContext() {
+    void springContextIsSharedOnlyByClassesWithTheSameCluster() {
         assertThat(keyOfContext(WithACluster.class))
                 .isEqualTo(keyOfContext(WithTheSameCluster.class))
                 .isNotEqualTo(keyOfContext(WithoutACluster.class));
@@ -104,9 +104,9 @@ final class StarterIT {
         producer.send(text("orders", "unwanted").tag("seen").build());
         producer.send(text("orders", "订单").tag("paid").build());
 
-        MeterRegistry meters = shop.getBean(MeterRegistry.class);
-        eventually().untilAsserted(() -> assertThat(notes.all).contains("订单"));
-        assertThat(notes.all).doesNotContain("unwanted");
+        MeterRegistry meters = shopContext.getBean(MeterRegistry.class);
+        eventually().untilAsserted(() -> assertThat(notes.received).contains("订单"));
+        assertThat(notes.received).doesNotContain("unwanted");
         assertThat(meters.get("argosy.client.sends")
                         .tag("topic", "orders")
                         .timer()
@@ -129,20 +129,21 @@ final class StarterIT {
         producer.send(
                 text("carts", lamps).keys("4711").property("country", "CN").build());
 
-        eventually().untilAsserted(() -> assertThat(notes.all).contains(new Shop.Item("lamp", 2), List.of("4711")));
-        assertThat(notes.all).doesNotContain(List.of("abroad"));
+        eventually()
+                .untilAsserted(() -> assertThat(notes.received).contains(new Shop.Item("lamp", 2), List.of("4711")));
+        assertThat(notes.received).doesNotContain(List.of("abroad"));
     }
 
     @Test
-    void templateSendsObjectsAndAListListenerExplainsASingleOne(ArgosyClient client) {
-        ArgosyTemplate template = shop.getBean(ArgosyTemplate.class);
+    void templateSendsObjectsAndAListListenerReportsANonListPayload(ArgosyClient client) {
+        ArgosyTemplate template = shopContext.getBean(ArgosyTemplate.class);
         client.admin().createGroup("wrapping", new GroupOptions());
         client.admin().alterGroup("wrapping", new GroupOptions().attempts(1));
 
         template.send("gifts", List.of(new Shop.Item("book", 1)));
         template.send("gifts", new Shop.Item("pen", 1));
 
-        eventually().untilAsserted(() -> assertThat(notes.all).contains(List.of(new Shop.Item("book", 1))));
+        eventually().untilAsserted(() -> assertThat(notes.received).contains(List.of(new Shop.Item("book", 1))));
         eventually()
                 .untilAsserted(() -> assertThat(client.admin().deadLetters("wrapping", 10))
                         .singleElement()
@@ -158,13 +159,13 @@ final class StarterIT {
             admin.alterGroup("shipping", once);
         }
         // Consumers hear of delays when they connect.
-        shop.getBean(ArgosyListeners.class).stop();
-        shop.getBean(ArgosyListeners.class).start();
+        shopContext.getBean(ArgosyListeners.class).stop();
+        shopContext.getBean(ArgosyListeners.class).start();
 
         List.of("exception", "error", "failure", "fine")
                 .forEach(body -> producer.send(text("parcels", body).build()));
 
-        awaitDone(admin, "shipping");
+        awaitConsumed(admin, "shipping");
         assertThat(admin.deadLetters("shipping", 10))
                 .extracting(deadLetter -> new String(deadLetter.body(), UTF_8) + ": "
                         + deadLetter.properties().getOrDefault("DLQ_FAILURE", ""))
@@ -181,12 +182,12 @@ final class StarterIT {
     void listenerIsCalledThroughItsProxy() {
         producer.send(text("refunds", "one").build());
 
-        eventually().untilAsserted(() -> assertThat(notes.all).containsSubsequence("advice of refund", "refunds"));
+        eventually().untilAsserted(() -> assertThat(notes.received).containsSubsequence("advice of refund", "refunds"));
     }
 
     @Test
-    void checkerBeanEndsATransactionThatWasForgotten(ArgosyCluster cluster) {
-        shop.getBean(Shop.Payments.class).beginAndForget("paid");
+    void checkerBeanResolvesAnAbandonedTransaction(ArgosyCluster cluster) {
+        shopContext.getBean(Shop.Payments.class).beginAndForget("paid");
 
         // A question that finds no producer connected yet is repeated later.
         eventually().until(() -> {
@@ -197,7 +198,7 @@ final class StarterIT {
 
     @Test
     void healthAndTheAdminClientFindTheNextLeader(ArgosyCluster cluster, ArgosyClient client) {
-        HealthIndicator health = shop.getBean("argosyHealthIndicator", HealthIndicator.class);
+        HealthIndicator health = shopContext.getBean("argosyHealthIndicator", HealthIndicator.class);
         ArgosyAdmin admin = client.admin().withTimeout(Duration.ofSeconds(90));
         admin.createTopic("before");
 
@@ -231,7 +232,8 @@ final class StarterIT {
         CompletableFuture<Boolean> began = new CompletableFuture<>();
         producer.send(text("slow", "last words").build());
 
-        SMALL.withBean(CompletableFuture.class, () -> began)
+        MINIMAL_RUNNER
+                .withBean(CompletableFuture.class, () -> began)
                 .withBean(Slow.class)
                 .withPropertyValues("argosy.listener.auto-startup=false")
                 .run(context -> {
@@ -256,7 +258,8 @@ final class StarterIT {
 
     @Test
     void connectionDetailsReplaceThePropertiesAndHealthAndMetricsAreOptional(ArgosyCluster cluster) {
-        SMALL.withPropertyValues("argosy.endpoints=")
+        MINIMAL_RUNNER
+                .withPropertyValues("argosy.endpoints=")
                 .withBean(ArgosyConnectionDetails.class, () -> cluster::endpoints)
                 .withClassLoader(new FilteredClassLoader("io.micrometer.core", "org.springframework.boot.health"))
                 .run(context -> {
@@ -270,7 +273,8 @@ final class StarterIT {
 
     @Test
     void userAndTlsComeFromTheProperties() {
-        SMALL.withPropertyValues("argosy.user=nobody", "argosy.user-secret=hidden", "argosy.tls.insecure=true")
+        MINIMAL_RUNNER
+                .withPropertyValues("argosy.user=nobody", "argosy.user-secret=hidden", "argosy.tls.insecure=true")
                 .run(context -> {
                     assertThatThrownBy(() ->
                                     context.getBean(ArgosyClient.class).admin().topics())
@@ -278,18 +282,21 @@ final class StarterIT {
                     assertThat(context.getBean(ArgosyProperties.class).toString())
                             .doesNotContain("hidden");
                 });
-        SMALL.withPropertyValues("argosy.tls.enabled=true")
+        MINIMAL_RUNNER
+                .withPropertyValues("argosy.tls.enabled=true")
                 .run(context -> assertThatThrownBy(
                                 () -> context.getBean(ArgosyClient.class).describeCluster())
                         .hasMessageContaining("is not trusted"));
     }
 
     @Test
-    void settingsThatContradictEachOtherStopTheStart() {
-        SMALL.withPropertyValues("argosy.user=shop")
+    void conflictingSettingsFailStartup() {
+        MINIMAL_RUNNER
+                .withPropertyValues("argosy.user=shop")
                 .run(context ->
                         assertThat(context).getFailure().rootCause().hasMessageContaining("argosy.user-secret"));
-        SMALL.withPropertyValues("argosy.producer.transaction-topics=payments")
+        MINIMAL_RUNNER
+                .withPropertyValues("argosy.producer.transaction-topics=payments")
                 .run(context ->
                         assertThat(context).getFailure().rootCause().hasMessageContaining("TransactionChecker"));
     }

@@ -33,31 +33,32 @@ public final class Archive {
     private final String group;
     private final String directory;
     private final BiConsumer<TimelineOwner, Seal> sealListener;
-    private final boolean salvages;
+    private final boolean salvageMode;
 
     /** Creates a view of a broker group's backup. The caller remains responsible for closing the store. */
     public Archive(ObjectStore store, ArchiveKeys keys, String group) {
         this(new VerifiedStore(store, keys), group, false, (owner, seal) -> {});
     }
 
-    private Archive(VerifiedStore store, String group, boolean salvages, BiConsumer<TimelineOwner, Seal> sealListener) {
+    private Archive(
+            VerifiedStore store, String group, boolean salvageMode, BiConsumer<TimelineOwner, Seal> sealListener) {
         this.store = store;
-        this.salvages = salvages;
+        this.salvageMode = salvageMode;
         this.group = group;
         this.directory = escape(group) + "/";
         this.sealListener = sealListener;
     }
 
     /** Returns a view that calls the listener whenever any of its operations reads a seal, on the reading thread. */
-    public Archive reportingSealsTo(BiConsumer<TimelineOwner, Seal> listener) {
-        return new Archive(store, group, salvages, listener);
+    public Archive withSealListener(BiConsumer<TimelineOwner, Seal> listener) {
+        return new Archive(store, group, salvageMode, listener);
     }
 
     /**
      * Returns a view whose timelines read past damaged objects, and report unreadable entries as
      * {@linkplain ArchivedEntry#isLost lost}. It can overlook a seal, so it must not be used for writing.
      */
-    public Archive salvaging() {
+    public Archive withSalvageMode() {
         return new Archive(store, group, true, sealListener);
     }
 
@@ -153,7 +154,7 @@ public final class Archive {
      *
      * @throws ArchiveException if the timeline belongs to another owner
      */
-    public Optional<JournalWriter> resume(UUID id, TimelineOwner owner) throws IOException {
+    public Optional<JournalWriter> resumeWriter(UUID id, TimelineOwner owner) throws IOException {
         Optional<Timeline> timeline = timeline(id);
         if (timeline.isPresent() && !timeline.get().head().owner().equals(owner)) {
             TimelineOwner actual = timeline.get().head().owner();
@@ -172,7 +173,7 @@ public final class Archive {
      */
     public JournalWriter openWriter(UUID id, TimelineOwner owner, LogPosition start, long nowMillis)
             throws IOException {
-        Optional<JournalWriter> existing = resume(id, owner);
+        Optional<JournalWriter> existing = resumeWriter(id, owner);
         if (existing.isPresent()) {
             return existing.get();
         }
@@ -195,9 +196,9 @@ public final class Archive {
      * @throws ArchiveException if the parent is not restorable at that index, or is still open for writes. The writer
      *     of an open parent would delete the shared objects when they expire.
      */
-    public JournalWriter fork(UUID id, TimelineOwner owner, UUID parentId, long forkIndex, long nowMillis)
+    public JournalWriter forkTimeline(UUID id, TimelineOwner owner, UUID parentId, long forkIndex, long nowMillis)
             throws IOException {
-        Optional<JournalWriter> existing = resume(id, owner);
+        Optional<JournalWriter> existing = resumeWriter(id, owner);
         if (existing.isPresent()) {
             return existing.get();
         }
@@ -208,7 +209,8 @@ public final class Archive {
                     + (head.seal().isEmpty() ? "sealed." : "restorable at entry " + forkIndex + "."));
         }
         JournalSection section = head.sectionOf(forkIndex);
-        JournalRecord lastRecord = parent.journal().of(section).search(section, last -> last.index() >= forkIndex);
+        JournalRecord lastRecord =
+                parent.journal().forSection(section).search(section, last -> last.index() >= forkIndex);
         List<JournalSection> ancestors =
                 new ArrayList<>(head.sections().subList(0, head.sections().indexOf(section)));
         ancestors.add(new JournalSection(section.timeline(), section.firstRecord(), lastRecord.number(), forkIndex));
@@ -276,7 +278,7 @@ public final class Archive {
      * @return the newest state of the timeline; if it is sealed, the withdrawal has failed
      */
     public JournalHead withdrawHandOverMark(UUID id, long nowMillis) throws IOException {
-        return append(id, writer -> writer.commitWithdrawal(nowMillis));
+        return append(id, writer -> writer.commitMarkWithdrawal(nowMillis));
     }
 
     private interface Commit {
@@ -288,7 +290,7 @@ public final class Archive {
         JournalWriter writer = new JournalWriter(requireTimeline(id));
         // First check that the store refuses to overwrite objects. Otherwise the timeline's current writer could
         // replace the new record.
-        requireRejected(journal(id).create(writer.head().record()));
+        requireOverwriteRejected(journal(id).create(writer.head().record()));
         for (int attempt = 0; attempt < APPEND_ATTEMPTS_MAX; attempt++) {
             if (commit.run(writer) != CommitResult.CONFLICT) {
                 journal(id).moveMarkerTo(writer.head().number());
@@ -361,7 +363,7 @@ public final class Archive {
      */
     public void writeProbe(UUID id) throws IOException {
         store.create(probeKey(id), ByteBuffer.allocate(0));
-        requireRejected(store.create(probeKey(id), ByteBuffer.allocate(0)));
+        requireOverwriteRejected(store.create(probeKey(id), ByteBuffer.allocate(0)));
     }
 
     /**
@@ -382,15 +384,15 @@ public final class Archive {
         journal.writeHeadMarker(0);
         journal.create(first);
         // Another writer may have created the first journal record before this one, so read back what is stored.
-        JournalWriter writer = resume(id, owner)
+        JournalWriter writer = resumeWriter(id, owner)
                 .orElseThrow(() -> new IOException("the store does not return the new backup timeline " + id));
-        requireRejected(journal.create(writer.head().record()));
+        requireOverwriteRejected(journal.create(writer.head().record()));
         journal.moveMarkerTo(writer.head().number());
         return writer;
     }
 
     /** Throws if the object store accepted a second write to an existing key, which it must reject. */
-    private static void requireRejected(boolean created) throws ArchiveException {
+    private static void requireOverwriteRejected(boolean created) throws ArchiveException {
         if (created) {
             throw new ArchiveException("The backup store overwrote an existing object instead of rejecting the write,"
                     + " so two writers could corrupt the backup. Set backup.s3.createOnlyHeader to the header that"
@@ -405,7 +407,7 @@ public final class Archive {
     }
 
     private Optional<Timeline> open(Journal journal) throws IOException {
-        return Timeline.open(journal, salvages);
+        return Timeline.open(journal, salvageMode);
     }
 
     private List<Journal> journals() throws IOException {

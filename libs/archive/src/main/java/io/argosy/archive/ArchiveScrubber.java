@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 public final class ArchiveScrubber {
 
     /** The time between the starts of two passes, unless a pass takes longer. */
-    private static final long PASS_MILLIS = Duration.ofDays(1).toMillis();
+    private static final long PASS_INTERVAL_MILLIS = Duration.ofDays(1).toMillis();
 
     private static final int REPAIR_ATTEMPTS = 3;
 
@@ -42,7 +42,7 @@ public final class ArchiveScrubber {
 
     /** An object to check, the test whether it has not expired, and the source of its content. */
     private record Target(
-            ObjectRef object, Predicate<JournalHead> isLive, Supplier<Optional<List<ByteBuffer>>> original) {}
+            ObjectRef object, Predicate<JournalHead> isLive, Supplier<Optional<List<ByteBuffer>>> originalContent) {}
 
     private final Timeline timeline;
     private final Journal journal;
@@ -62,7 +62,7 @@ public final class ArchiveScrubber {
 
     /** Returns whether a pass is unfinished, or the next one is due. Does not block. */
     public boolean isDue(long nowMillis) {
-        return position.record() > 0 || Math.abs(nowMillis - position.startedMillis()) >= PASS_MILLIS;
+        return position.record() > 0 || Math.abs(nowMillis - position.startedMillis()) >= PASS_INTERVAL_MILLIS;
     }
 
     public void savePosition() throws IOException {
@@ -71,7 +71,7 @@ public final class ArchiveScrubber {
     }
 
     /** Checks the next object. If no pass is running, begins one with the user table. */
-    public Step step(long nowMillis) throws IOException {
+    public Step scrubNext(long nowMillis) throws IOException {
         JournalHead head = timeline.head();
         Step step = new Step(0, Optional.empty(), false);
         if (position.record() == 0) {
@@ -85,13 +85,13 @@ public final class ArchiveScrubber {
             position = new ScrubPosition(nowMillis, head.timeline(), head.number(), 0);
             return step;
         }
-        Optional<JournalSection> section = sectionIn(head);
+        Optional<JournalSection> section = currentSection(head);
         if (targets.isEmpty()) {
             try {
                 targets = Optional.of(section.isEmpty() ? List.of() : targetsOf(head, section.get()));
             } catch (DamagedObjectException e) {
                 requireJournal();
-                step = new Step(0, sectionIn(storedHead()).map(live -> e), false);
+                step = new Step(0, currentSection(storedHead()).map(live -> e), false);
                 targets = Optional.of(List.of());
             }
         } else {
@@ -100,13 +100,14 @@ public final class ArchiveScrubber {
         }
         if (position.checkedObjects() >= targets.orElseThrow().size()) {
             targets = Optional.empty();
-            position = section.map(current -> precedingRecord(head, current)).orElse(position.at(head.timeline(), 0));
+            position = section.map(current -> precedingRecord(head, current))
+                    .orElse(position.withRecord(head.timeline(), 0));
         }
         return step;
     }
 
     /** Returns the section of the current record; empty if that record has expired, and so have all older ones. */
-    private Optional<JournalSection> sectionIn(JournalHead head) {
+    private Optional<JournalSection> currentSection(JournalHead head) {
         return head.sections().stream()
                 .filter(section ->
                         section.timeline().equals(position.timeline()) && section.firstRecord() <= position.record())
@@ -115,19 +116,19 @@ public final class ArchiveScrubber {
 
     private ScrubPosition precedingRecord(JournalHead head, JournalSection section) {
         if (position.record() > section.firstRecord()) {
-            return position.at(section.timeline(), position.record() - 1);
+            return position.withRecord(section.timeline(), position.record() - 1);
         }
         int place = head.sections().indexOf(section);
         if (place == 0) {
-            return position.at(head.timeline(), 0);
+            return position.withRecord(head.timeline(), 0);
         }
         JournalSection parent = head.sections().get(place - 1);
-        return position.at(parent.timeline(), parent.lastRecord());
+        return position.withRecord(parent.timeline(), parent.lastRecord());
     }
 
     /** Returns the chunks of the current record, and the objects of the checkpoints at their entries. */
     private List<Target> targetsOf(JournalHead head, JournalSection section) throws IOException {
-        JournalRecord record = journal.of(section).read(position.record());
+        JournalRecord record = journal.forSection(section).read(position.record());
         List<Target> found = new ArrayList<>();
         for (ChunkRef chunk : record.chunks()) {
             if (chunk.previous().index() < section.lastIndex()) {
@@ -181,7 +182,7 @@ public final class ArchiveScrubber {
 
     private Step repair(Target target, DamagedObjectException damage) {
         long bytes = target.object.storedBytes();
-        Optional<List<ByteBuffer>> content = target.original.get();
+        Optional<List<ByteBuffer>> content = target.originalContent.get();
         String problem = damage.problem();
         // A replacement first deletes the object, so a failed one is retried at once. After that the pass continues,
         // because a store that forbids deletions must not keep the other objects from being checked.
@@ -204,7 +205,7 @@ public final class ArchiveScrubber {
     /** Keeps an emptied or unmounted store from being reported as damaged and written to. */
     private void requireJournal() throws IOException {
         long number = timeline.head().number();
-        if (!journal.has(number)) {
+        if (!journal.hasRecord(number)) {
             throw new LostJournalException(journal.layout().record(number));
         }
     }

@@ -22,7 +22,7 @@ final class ArchiveVerifier {
     private final boolean readContents;
 
     /** If present, the pieces of the newest checkpoint and the objects with these keys are always downloaded. */
-    private final Optional<Predicate<String>> suspects;
+    private final Optional<Predicate<String>> suspectKeys;
 
     private final VerificationProgress progress;
 
@@ -31,9 +31,9 @@ final class ArchiveVerifier {
 
     private long unlistedProblems;
 
-    ArchiveVerifier(boolean readContents, Optional<Predicate<String>> suspects, VerificationProgress progress) {
+    ArchiveVerifier(boolean readContents, Optional<Predicate<String>> suspectKeys, VerificationProgress progress) {
         this.readContents = readContents;
-        this.suspects = suspects;
+        this.suspectKeys = suspectKeys;
         this.progress = progress;
     }
 
@@ -81,13 +81,13 @@ final class ArchiveVerifier {
         private final long totalSteps;
 
         /** The ranges of log entries that cannot be restored, because a backup object is damaged or missing. */
-        private final List<Gap> lost = new ArrayList<>();
+        private final List<Gap> lostRanges = new ArrayList<>();
 
         private final Map<String, Long> pieceSizes = new HashMap<>();
         private final Set<String> listedDirectories = new HashSet<>();
         private final Map<String, Optional<DamagedObjectException>> checkedPieces = new HashMap<>();
         private long doneSteps;
-        private long objects;
+        private long objectCount;
 
         TimelineCheck(Timeline timeline) {
             this.timeline = timeline;
@@ -114,33 +114,34 @@ final class ArchiveVerifier {
                 progress.onProgress(timeline.id(), ++doneSteps, totalSteps);
             }
             try {
-                objects += timeline.newestUsers().isPresent() ? 1 : 0;
+                objectCount += timeline.newestUsers().isPresent() ? 1 : 0;
             } catch (DamagedObjectException e) {
                 report(e, "the newest user table");
             }
-            lost.addAll(head.gaps());
-            List<RestorablePeriod> periods = head.periods(intact, lost).stream()
+            lostRanges.addAll(head.gaps());
+            List<RestorablePeriod> periods = head.restorablePeriods(intact, lostRanges).stream()
                     .filter(period -> period.from().timeMillis() <= period.to().timeMillis())
                     .toList();
-            return new VerificationReport.VerifiedTimeline(head, periods, objects);
+            return new VerificationReport.VerifiedTimeline(head, periods, objectCount);
         }
 
         private void checkHeadMarkers() throws IOException {
             Journal journal = timeline.journal();
             String affects = "no data, but a loss of the newest journal records would go unnoticed";
-            List<Long> markers = journal.markers();
+            List<Long> markers = journal.headMarkerNumbers();
             // A head marker is an empty object that names the newest journal record. List the markers a second time
             // before reporting that there is none. The writer creates a new marker and then deletes the old one, and a
             // concurrent directory listing can miss both.
             if (markers.isEmpty()
-                    && journal.markers().isEmpty()
+                    && journal.headMarkerNumbers().isEmpty()
                     && timeline.refresh().number() == head.number()) {
                 String key = journal.layout().headMarker(head.number());
                 report(new DamagedObjectException(key, DamagedObjectException.MISSING), affects);
             }
             for (long number : markers) {
                 try {
-                    objects += store.find(journal.layout().headMarker(number)).isPresent() ? 1 : 0;
+                    objectCount +=
+                            store.find(journal.layout().headMarker(number)).isPresent() ? 1 : 0;
                 } catch (DamagedObjectException e) {
                     report(e, affects);
                 }
@@ -152,7 +153,7 @@ final class ArchiveVerifier {
          * position that an intact record covers.
          */
         private LogPosition checkSection(JournalSection section, LogPosition start) throws IOException {
-            Journal journal = timeline.journal().of(section);
+            Journal journal = timeline.journal().forSection(section);
             VerifiedStore.Listing chunks = store.list(journal.layout().directory(TimelineLayout.LOG));
             LogPosition position = start;
             Optional<JournalRecord> previous = Optional.empty();
@@ -162,7 +163,7 @@ final class ArchiveVerifier {
                 try {
                     JournalRecord read = journal.read(number);
                     if (previous.isPresent()) {
-                        journal.checkChain(previous.get(), read);
+                        journal.checkHashChain(previous.get(), read);
                     }
                     record = Optional.of(read);
                 } catch (DamagedObjectException e) {
@@ -173,20 +174,20 @@ final class ArchiveVerifier {
                     }
                 }
                 if (record.isPresent()) {
-                    reportRecords(
+                    reportCorruptRecords(
                             damagedRecords, section, position, record.get().start());
                     for (ChunkRef chunk : record.get().chunks()) {
                         if (chunk.previous().index() < section.lastIndex()) {
                             checkChunk(chunk, chunks, section);
                         }
                     }
-                    position = clip(record.get().last(), section);
+                    position = clampToSection(record.get().last(), section);
                 }
                 previous = record;
-                objects++;
+                objectCount++;
                 progress.onProgress(timeline.id(), ++doneSteps, totalSteps);
             }
-            reportRecords(damagedRecords, section, position, head.last());
+            reportCorruptRecords(damagedRecords, section, position, head.last());
             return position;
         }
 
@@ -194,17 +195,17 @@ final class ArchiveVerifier {
          * Reports consecutive damaged journal records. The affected log entries lie between {@code before} and
          * {@code after}, two positions that are taken from the neighboring intact records.
          */
-        private void reportRecords(
+        private void reportCorruptRecords(
                 List<DamagedObjectException> damaged, JournalSection section, LogPosition before, LogPosition after)
                 throws IOException {
             if (damaged.isEmpty()) {
                 return;
             }
             timeline.refresh();
-            LogPosition last = clip(after, section);
+            LogPosition last = clampToSection(after, section);
             // A restore cannot read across a damaged journal record, even if that record lists no log entries. It can
             // still start from a checkpoint after the record.
-            recordLost(before, last);
+            recordLostRange(before, last);
             for (DamagedObjectException damage : damaged) {
                 if (isLive(section, TimelineLayout.numberOf(damage.key()).orElseThrow())) {
                     report(
@@ -224,11 +225,11 @@ final class ArchiveVerifier {
 
         private void checkChunk(ChunkRef chunk, VerifiedStore.Listing listing, JournalSection section)
                 throws IOException {
-            objects++;
+            objectCount++;
             String key = chunk.object().key();
             try {
                 if (readContents
-                        || suspects.filter(suspect -> suspect.test(key)).isPresent()) {
+                        || suspectKeys.filter(suspect -> suspect.test(key)).isPresent()) {
                     timeline.readChunk(chunk);
                     return;
                 }
@@ -242,7 +243,7 @@ final class ArchiveVerifier {
                         chunk.object(),
                         listing.peek().filter(next -> next.key().equals(key)).map(ObjectStore.ListedObject::sizeBytes));
             } catch (DamagedObjectException e) {
-                recordLost(chunk.previous(), clip(chunk.last(), section));
+                recordLostRange(chunk.previous(), clampToSection(chunk.last(), section));
                 if (chunk.last().index() > timeline.head().start().index()
                         && chunk.last().index() > timeline.refresh().start().index()) {
                     report(e, describe(chunk.previous(), chunk.last()));
@@ -252,7 +253,7 @@ final class ArchiveVerifier {
 
         /** Selects, by key, the checkpoint pieces whose hash is checked, and not only their size. */
         private Predicate<String> piecesToDownload() throws IOException {
-            if (suspects.isEmpty() || head.checkpoints().isEmpty()) {
+            if (suspectKeys.isEmpty() || head.checkpoints().isEmpty()) {
                 return key -> readContents;
             }
             Checkpoint newest = head.checkpoints().get(head.checkpoints().size() - 1);
@@ -261,14 +262,14 @@ final class ArchiveVerifier {
                 CheckpointManifest.read(store, newest).pieces().forEach(piece -> reusable.add(piece.key()));
             } catch (DamagedObjectException e) {
                 // The check of that checkpoint reads the manifest again, and reports the damage.
-                return suspects.get();
+                return suspectKeys.get();
             }
-            return suspects.get().or(reusable::contains);
+            return suspectKeys.get().or(reusable::contains);
         }
 
         private boolean checkCheckpoint(Checkpoint checkpoint, Predicate<String> download) throws IOException {
             List<DamagedObjectException> damaged = new ArrayList<>();
-            objects++;
+            objectCount++;
             try {
                 for (ObjectRef piece :
                         CheckpointManifest.read(store, checkpoint).pieces()) {
@@ -290,7 +291,7 @@ final class ArchiveVerifier {
             if (damage != null) {
                 return damage;
             }
-            objects++;
+            objectCount++;
             try {
                 if (download) {
                     store.read(piece);
@@ -321,7 +322,7 @@ final class ArchiveVerifier {
                 throw new DamagedObjectException(object.key(), DamagedObjectException.MISSING);
             }
             if (listedBytes.get() != object.storedBytes()) {
-                throw Envelope.wrongSize(object.key(), listedBytes.get(), object.storedBytes());
+                throw Envelope.sizeMismatch(object.key(), listedBytes.get(), object.storedBytes());
             }
         }
 
@@ -329,23 +330,23 @@ final class ArchiveVerifier {
          * Records that a range of log entries is unreadable. Adjacent ranges are merged. To bound memory, only a
          * limited number of ranges is kept; after that, each new range extends the last one.
          */
-        private void recordLost(LogPosition previous, LogPosition last) {
-            int newest = lost.size() - 1;
+        private void recordLostRange(LogPosition previous, LogPosition last) {
+            int newest = lostRanges.size() - 1;
             if (newest >= 0
-                    && (lost.get(newest).resumeAfter().index() >= previous.index()
+                    && (lostRanges.get(newest).resumeAfter().index() >= previous.index()
                             || newest >= VerificationReport.PROBLEMS_MAX)) {
-                lost.set(newest, new Gap(lost.get(newest).last(), last));
+                lostRanges.set(newest, new Gap(lostRanges.get(newest).last(), last));
             } else {
                 // End the restorable period 1 ms before the last readable entry. A restore to exactly that entry's time
                 // would need the next entry, which may have the same time but is unreadable.
                 LogPosition end = new LogPosition(
                         previous.index(), previous.term(), previous.timeMillis() - 1, previous.payloadCrc());
-                lost.add(new Gap(end, last));
+                lostRanges.add(new Gap(end, last));
             }
         }
 
         /** Returns the given log position, capped at the last log index that this range of journal records covers. */
-        private LogPosition clip(LogPosition position, JournalSection section) {
+        private LogPosition clampToSection(LogPosition position, JournalSection section) {
             return position.index() <= section.lastIndex()
                     ? position
                     : new LogPosition(section.lastIndex(), position.term(), position.timeMillis(), 0);

@@ -11,19 +11,19 @@ import java.nio.ByteBuffer;
  */
 public record ArchivedEntry(long index, long term, byte type, long timeMillis, int payloadCrc, ByteBuffer payload) {
 
-    private static final byte LOST = -1;
+    private static final byte LOST_TYPE = -1;
 
     /** Returns a stand-in for an unreadable entry, with the term and the time of the given position. */
-    static ArchivedEntry lost(long index, LogPosition known) {
-        return new ArchivedEntry(index, known.term(), LOST, known.timeMillis(), 0, ByteBuffer.allocate(0));
+    static ArchivedEntry lostPlaceholder(long index, LogPosition known) {
+        return new ArchivedEntry(index, known.term(), LOST_TYPE, known.timeMillis(), 0, ByteBuffer.allocate(0));
     }
 
     /**
-     * Returns whether a {@linkplain Archive#salvaging salvage} could not read this entry. It then has no payload, and its
+     * Returns whether a {@linkplain Archive#withSalvageMode salvage} could not read this entry. It then has no payload, and its
      * term and time may be those of a later entry.
      */
     public boolean isLost() {
-        return type == LOST;
+        return type == LOST_TYPE;
     }
 
     /** Returns a view of the payload with an independent position. */

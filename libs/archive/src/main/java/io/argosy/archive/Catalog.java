@@ -40,11 +40,11 @@ record Catalog(
     record UserTable(long index, ObjectRef object) {}
 
     Catalog withGap(Gap gap) {
-        return new Catalog(origin, retained, plus(gaps, gap), checkpoints, users, seal, handOverIndex);
+        return new Catalog(origin, retained, append(gaps, gap), checkpoints, users, seal, handOverIndex);
     }
 
     Catalog withCheckpoint(Checkpoint checkpoint) {
-        return new Catalog(origin, retained, gaps, plus(checkpoints, checkpoint), users, seal, handOverIndex);
+        return new Catalog(origin, retained, gaps, append(checkpoints, checkpoint), users, seal, handOverIndex);
     }
 
     Catalog withUsers(UserTable table) {
@@ -101,7 +101,7 @@ record Catalog(
                 in.hasRemaining() ? OptionalLong.of(in.getLong()) : OptionalLong.empty());
     }
 
-    private static <T> List<T> plus(List<T> list, T element) {
+    private static <T> List<T> append(List<T> list, T element) {
         return Stream.concat(list.stream(), Stream.of(element)).toList();
     }
 }

@@ -27,7 +27,7 @@ public final class CheckpointUpload {
     private final String manifestPrefix;
     private final long index;
     private final long neededFromIndex;
-    private final Optional<Checkpoint> base;
+    private final Optional<Checkpoint> baseCheckpoint;
     private final Deque<Path> remainingFiles = new ArrayDeque<>();
     private final long totalBytes;
 
@@ -40,7 +40,7 @@ public final class CheckpointUpload {
     private long uploadedBytes;
     private Optional<ObjectRef> manifest = Optional.empty();
 
-    /** @param base an earlier checkpoint; file pieces that it has already stored are not uploaded again */
+    /** @param baseCheckpoint an earlier checkpoint; file pieces that it has already stored are not uploaded again */
     CheckpointUpload(
             VerifiedStore store,
             TimelineLayout layout,
@@ -48,14 +48,14 @@ public final class CheckpointUpload {
             long writerTerm,
             long neededFromIndex,
             Path directory,
-            Optional<Checkpoint> base)
+            Optional<Checkpoint> baseCheckpoint)
             throws IOException {
         this.store = store;
         this.piecePrefix = layout.prefix(TimelineLayout.STATE, index) + writerTerm + "-";
         this.manifestPrefix = layout.prefix(TimelineLayout.MANIFEST, index) + writerTerm + "-";
         this.index = index;
         this.neededFromIndex = neededFromIndex;
-        this.base = base;
+        this.baseCheckpoint = baseCheckpoint;
         try (Stream<Path> files = Files.list(directory)) {
             files.sorted().forEach(remainingFiles::add);
         }
@@ -64,8 +64,9 @@ public final class CheckpointUpload {
             bytes += Files.size(file);
         }
         totalBytes = bytes;
-        if (base.isPresent()) {
-            for (ObjectRef piece : CheckpointManifest.read(store, base.get()).pieces()) {
+        if (baseCheckpoint.isPresent()) {
+            for (ObjectRef piece :
+                    CheckpointManifest.read(store, baseCheckpoint.get()).pieces()) {
                 // Reuse a stored file piece only if the newest encryption key encrypted it. Other pieces are uploaded
                 // again, so that older keys can be retired.
                 if (piece.key().endsWith(store.fingerprint(piece.hash()))) {
@@ -125,8 +126,8 @@ public final class CheckpointUpload {
         return neededFromIndex;
     }
 
-    Optional<Checkpoint> base() {
-        return base;
+    Optional<Checkpoint> baseCheckpoint() {
+        return baseCheckpoint;
     }
 
     Checkpoint toCheckpoint(LogPosition position) {

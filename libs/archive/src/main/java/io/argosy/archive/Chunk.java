@@ -29,7 +29,7 @@ record Chunk(LogPosition previous, List<ArchivedEntry> entries) {
     }
 
     /** Returns the entries from {@code fromIndex} up to {@code toIndex}, or up to the end of the chunk if that is earlier. */
-    EntryReader.Entries between(long fromIndex, long toIndex) {
+    EntryReader.Entries entriesBetween(long fromIndex, long toIndex) {
         return new EntryReader.Entries(
                 positionAt(fromIndex - 1), entries.subList((int) (fromIndex - 1 - previous.index()), (int)
                         Math.min(entries.size(), toIndex - previous.index())));

@@ -21,7 +21,7 @@ final class ChunkCursor {
 
     /** Positions the cursor at the journal record that covers the given log index. */
     ChunkCursor(Journal journal, JournalSection section, long index, Executor executor) throws IOException {
-        this.journal = journal.of(section);
+        this.journal = journal.forSection(section);
         this.executor = executor;
         this.record = this.journal.search(section, last -> last.index() >= index);
     }
@@ -44,7 +44,7 @@ final class ChunkCursor {
                 downloads.add(new Download<>(executor, () -> journal.read(number)));
             }
             JournalRecord next = downloads.removeFirst().await();
-            journal.checkChain(record, next);
+            journal.checkHashChain(record, next);
             record = next;
         }
         for (ChunkRef chunk : record.chunks()) {

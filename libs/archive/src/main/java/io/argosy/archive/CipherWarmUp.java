@@ -21,7 +21,7 @@ final class CipherWarmUp {
      */
     private static final int OBJECT_BYTES_MIN = 1 << 20;
 
-    private static final int CALLS = 20_000;
+    private static final int ITERATIONS = 20_000;
     private static final int CALL_BYTES = 64;
 
     /** Static, because compiled code belongs to the whole process. */
@@ -30,14 +30,14 @@ final class CipherWarmUp {
     private CipherWarmUp() {}
 
     /** Runs the warm-up if this is the first large object of the process. */
-    static void before(long objectBytes) throws GeneralSecurityException {
+    static void warmUpIfNeeded(long objectBytes) throws GeneralSecurityException {
         if (objectBytes < OBJECT_BYTES_MIN || started.getAndSet(true)) {
             return;
         }
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         SecretKeySpec throwawayKey = new SecretKeySpec(new byte[32], "AES");
         byte[] zeros = new byte[CALL_BYTES];
-        for (int call = 0; call < CALLS; call++) {
+        for (int call = 0; call < ITERATIONS; call++) {
             byte[] nonce = ByteBuffer.allocate(12).putInt(call).array();
             cipher.init(Cipher.ENCRYPT_MODE, throwawayKey, new GCMParameterSpec(128, nonce));
             cipher.updateAAD(zeros);

@@ -31,7 +31,7 @@ public record ClampedPeriod(Instant after, Instant until) {
             if (section.lastIndex() <= end.index()) {
                 continue;
             }
-            Journal journal = timeline.journal().of(section);
+            Journal journal = timeline.journal().forSection(section);
             JournalRecord first = journal.search(section, last -> last.index() > end.index());
             nextMillis = OptionalLong.of(nextMillis.orElse(first.last().timeMillis()));
             long jumpMillis = nextMillis.getAsLong() - end.timeMillis();
@@ -39,7 +39,7 @@ public record ClampedPeriod(Instant after, Instant until) {
             while (previous < section.lastRecord()) {
                 long number =
                         Math.min(section.lastRecord(), previous + 1 + (previous - first.number()) / STRIDE_DIVISOR);
-                Optional<JournalRecord> found = firstClamped(journal, previous + 1, number, toleranceMillis);
+                Optional<JournalRecord> found = firstClampedRecord(journal, previous + 1, number, toleranceMillis);
                 previous = number;
                 if (found.isEmpty()) {
                     continue;
@@ -59,13 +59,13 @@ public record ClampedPeriod(Instant after, Instant until) {
     }
 
     /** If record {@code to} is clamped, returns the first record from {@code from} on that is clamped too. */
-    private static Optional<JournalRecord> firstClamped(Journal journal, long from, long to, long toleranceMillis)
+    private static Optional<JournalRecord> firstClampedRecord(Journal journal, long from, long to, long toleranceMillis)
             throws IOException {
-        Optional<JournalRecord> found = clamped(journal, to, toleranceMillis);
+        Optional<JournalRecord> found = readIfClamped(journal, to, toleranceMillis);
         long low = from;
         while (found.isPresent() && low < found.get().number()) {
             long middle = (low + found.get().number()) >>> 1;
-            Optional<JournalRecord> earlier = clamped(journal, middle, toleranceMillis);
+            Optional<JournalRecord> earlier = readIfClamped(journal, middle, toleranceMillis);
             if (earlier.isPresent()) {
                 found = earlier;
             } else {
@@ -75,7 +75,7 @@ public record ClampedPeriod(Instant after, Instant until) {
         return found;
     }
 
-    private static Optional<JournalRecord> clamped(Journal journal, long number, long toleranceMillis)
+    private static Optional<JournalRecord> readIfClamped(Journal journal, long number, long toleranceMillis)
             throws IOException {
         try {
             // A seal is dated by another broker group's clock, which has stamped no entry of this timeline.

@@ -30,15 +30,15 @@ import java.util.regex.Pattern;
  */
 public final class DirectoryStore implements ObjectStore {
 
-    private static final String INCOMING = ".incoming";
+    private static final String TEMP_DIRECTORY = ".incoming";
     /** The age at which a temporary file is taken to be left over from a crash. */
-    private static final Duration ABANDONED_AFTER = Duration.ofDays(1);
+    private static final Duration TEMP_FILE_AGE_MAX = Duration.ofDays(1);
 
     /**
      * The valid object keys. No path segment may start with a dot, so a key cannot leave the root directory or name a
      * temporary file.
      */
-    private static final Pattern KEY = Pattern.compile("([^./\\\\][^/\\\\]*(/|$))*");
+    private static final Pattern VALID_KEY = Pattern.compile("([^./\\\\][^/\\\\]*(/|$))*");
 
     /** Opens a file or directory for reading. */
     interface Opener {
@@ -48,7 +48,7 @@ public final class DirectoryStore implements ObjectStore {
     private final Path root;
     private final Opener opener;
     private final ObjectFileWriter writer = new ObjectFileWriter();
-    private final AtomicBoolean incomingCleaned = new AtomicBoolean();
+    private final AtomicBoolean tempFilesCleaned = new AtomicBoolean();
 
     /** Creates a store in a directory. The first write creates the directory if necessary. */
     public DirectoryStore(Path root) {
@@ -64,7 +64,7 @@ public final class DirectoryStore implements ObjectStore {
     public boolean create(String key, ObjectContent content) throws IOException {
         Path file = pathOf(key);
         Path directory = pathOf(key.substring(0, key.lastIndexOf('/') + 1));
-        Path incoming = root.resolve(INCOMING);
+        Path incoming = root.resolve(TEMP_DIRECTORY);
         // The name only has to differ between processes. It never becomes visible through this interface.
         Path temporary = incoming.resolve(UUID.randomUUID().toString());
         try {
@@ -72,10 +72,10 @@ public final class DirectoryStore implements ObjectStore {
             createDirectory(directory);
             try {
                 writer.create(temporary, content);
-                if (!incomingCleaned.getAndSet(true)) {
-                    deleteAbandoned(incoming, Files.getLastModifiedTime(temporary));
+                if (!tempFilesCleaned.getAndSet(true)) {
+                    deleteStaleTempFiles(incoming, Files.getLastModifiedTime(temporary));
                 }
-                boolean created = link(file, temporary);
+                boolean created = tryHardLink(file, temporary);
                 // Sync even if the file already existed: the process that created it may have crashed before syncing.
                 LocalFiles.syncDirectory(directory);
                 return created;
@@ -159,7 +159,7 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     private Path pathOf(String key) {
-        if (!KEY.matcher(key).matches()) {
+        if (!VALID_KEY.matcher(key).matches()) {
             throw new IllegalArgumentException("invalid object key '" + key + "'");
         }
         return root.resolve(key);
@@ -188,7 +188,7 @@ public final class DirectoryStore implements ObjectStore {
         return keys;
     }
 
-    private static boolean link(Path file, Path temporary) throws IOException {
+    private static boolean tryHardLink(Path file, Path temporary) throws IOException {
         try {
             Files.createLink(file, temporary);
             return true;
@@ -214,8 +214,8 @@ public final class DirectoryStore implements ObjectStore {
         LocalFiles.syncDirectory(parent);
     }
 
-    private static void deleteAbandoned(Path incoming, FileTime now) throws IOException {
-        Instant cutoff = now.toInstant().minus(ABANDONED_AFTER);
+    private static void deleteStaleTempFiles(Path incoming, FileTime now) throws IOException {
+        Instant cutoff = now.toInstant().minus(TEMP_FILE_AGE_MAX);
         try (DirectoryStream<Path> files = Files.newDirectoryStream(incoming)) {
             for (Path file : files) {
                 if (attributesOf(file)

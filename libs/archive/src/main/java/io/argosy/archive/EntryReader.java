@@ -46,11 +46,11 @@ public final class EntryReader {
     private final Deque<Pending> pending = new ArrayDeque<>();
     private @Nullable ChunkCursor cursor;
     /** The index of the first log entry whose download has not been started. */
-    private long requestIndex;
+    private long nextDownloadIndex;
 
     EntryReader(Timeline timeline, long fromIndex, long toIndex, Executor executor) {
         this.timeline = timeline;
-        this.requestIndex = fromIndex;
+        this.nextDownloadIndex = fromIndex;
         this.toIndex = toIndex;
         this.executor = executor;
     }
@@ -65,14 +65,14 @@ public final class EntryReader {
         } catch (DamagedObjectException e) {
             rewind();
             JournalHead head = timeline.refresh();
-            if (requestIndex <= head.start().index()) {
-                return new Unavailable(requestIndex);
+            if (nextDownloadIndex <= head.start().index()) {
+                return new Unavailable(nextDownloadIndex);
             }
-            if (!head.containsRange(requestIndex, requestIndex, head.gaps())) {
+            if (!head.containsRange(nextDownloadIndex, nextDownloadIndex, head.gaps())) {
                 throw e;
             }
-            Entries salvaged = timeline.salvage(e).read(requestIndex, toIndex);
-            requestIndex += salvaged.entries().size();
+            Entries salvaged = timeline.salvage(e).read(nextDownloadIndex, toIndex);
+            nextDownloadIndex += salvaged.entries().size();
             return salvaged;
         } catch (IOException e) {
             rewind();
@@ -84,8 +84,8 @@ public final class EntryReader {
         JournalHead head = timeline.head();
         requestChunks(head);
         if (pending.isEmpty()
-                && requestIndex <= toIndex
-                && requestIndex > head.last().index()) {
+                && nextDownloadIndex <= toIndex
+                && nextDownloadIndex > head.last().index()) {
             head = timeline.refresh();
             requestChunks(head);
         }
@@ -93,29 +93,29 @@ public final class EntryReader {
         if (first != null) {
             Chunk chunk = first.download().await();
             pending.removeFirst();
-            return chunk.between(first.fromIndex(), first.toIndex());
+            return chunk.entriesBetween(first.fromIndex(), first.toIndex());
         }
-        if (requestIndex > toIndex) {
+        if (nextDownloadIndex > toIndex) {
             return new Finished();
         }
-        if (requestIndex <= head.last().index()) {
-            return new Unavailable(requestIndex);
+        if (nextDownloadIndex <= head.last().index()) {
+            return new Unavailable(nextDownloadIndex);
         }
         return head.seal().<Result>map(Sealed::new).orElseGet(UpToDate::new);
     }
 
     private void requestChunks(JournalHead head) throws IOException {
-        while (requestIndex <= toIndex
-                && head.containsRange(requestIndex, requestIndex, head.gaps())
+        while (nextDownloadIndex <= toIndex
+                && head.containsRange(nextDownloadIndex, nextDownloadIndex, head.gaps())
                 && pending.size() < READ_AHEAD_CHUNKS
                 && pending.stream().mapToLong(Pending::sizeBytes).sum() < READ_AHEAD_BYTES) {
-            JournalSection section = head.sectionOf(requestIndex);
+            JournalSection section = head.sectionOf(nextDownloadIndex);
             ChunkRef chunk;
             try {
                 if (cursor == null || !cursor.timeline().equals(section.timeline())) {
-                    cursor = new ChunkCursor(timeline.journal(), section, requestIndex, executor);
+                    cursor = new ChunkCursor(timeline.journal(), section, nextDownloadIndex, executor);
                 }
-                chunk = cursor.chunkOf(requestIndex, section);
+                chunk = cursor.chunkOf(nextDownloadIndex, section);
             } catch (IOException e) {
                 if (pending.isEmpty()) {
                     throw e;
@@ -127,14 +127,14 @@ public final class EntryReader {
             }
             long lastIndex = Math.min(chunk.last().index(), Math.min(section.lastIndex(), toIndex));
             Download<Chunk> download = new Download<>(executor, () -> timeline.readChunk(chunk));
-            pending.add(new Pending(requestIndex, lastIndex, chunk.object().contentBytes(), download));
-            requestIndex = lastIndex + 1;
+            pending.add(new Pending(nextDownloadIndex, lastIndex, chunk.object().contentBytes(), download));
+            nextDownloadIndex = lastIndex + 1;
         }
     }
 
     private void rewind() {
         if (!pending.isEmpty()) {
-            requestIndex = pending.getFirst().fromIndex();
+            nextDownloadIndex = pending.getFirst().fromIndex();
         }
         pending.forEach(chunk -> chunk.download().cancel());
         pending.clear();

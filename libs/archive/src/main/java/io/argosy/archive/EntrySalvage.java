@@ -16,7 +16,7 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
     /** Returns at least the first entry of the inclusive range. The timeline must cover that entry. */
     EntryReader.Entries read(long fromIndex, long toIndex) throws IOException {
         JournalSection section = head.sectionOf(fromIndex);
-        return chunkOf(fromIndex, section).between(fromIndex, Math.min(toIndex, section.lastIndex()));
+        return chunkOf(fromIndex, section).entriesBetween(fromIndex, Math.min(toIndex, section.lastIndex()));
     }
 
     /** Returns the last entry at or before a restorable time; empty if an entry since the preceding checkpoint is lost. */
@@ -42,12 +42,12 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
     }
 
     private Chunk chunkOf(long index, JournalSection section) throws IOException {
-        LogPosition known = head.endOfRun(index, head.gaps());
+        LogPosition known = head.contiguousEnd(index, head.gaps());
         Optional<JournalRecord> record = firstRecord(index);
         if (record.isPresent()) {
             for (ChunkRef ref : record.get().chunks()) {
                 if (ref.previous().index() < index && index <= ref.last().index()) {
-                    return intactPart(ref).orElseGet(() -> lost(ref.previous(), ref.last()));
+                    return intactPart(ref).orElseGet(() -> placeholderChunk(ref.previous(), ref.last()));
                 }
             }
             known = record.get().start().index() < known.index() ? record.get().start() : known;
@@ -60,7 +60,7 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
             return unlisted.get();
         }
         LogPosition last = unlisted.map(Chunk::previous).orElse(known);
-        return lost(ArchivedEntry.lost(index - 1, last).position(), last);
+        return placeholderChunk(ArchivedEntry.lostPlaceholder(index - 1, last).position(), last);
     }
 
     private Optional<JournalRecord> firstRecord(long index) throws IOException {
@@ -84,7 +84,7 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
         long position = Chunk.HEADER_BYTES
                 + Chunk.ENTRY_HEADER_BYTES
                         * (ref.last().index() - ref.previous().index());
-        boolean exchanged = blocks.damaged().isEmpty()
+        boolean exchanged = blocks.corruptBlocks().isEmpty()
                 && !Sha256.of(List.of(blocks.content())).equals(ref.object().hash());
         if (exchanged || !blocks.isIntact(0, position)) {
             return Optional.empty();
@@ -94,22 +94,24 @@ record EntrySalvage(Timeline timeline, JournalHead head) {
                 .entries()) {
             int length = entry.payload().remaining();
             entries.add(
-                    blocks.isIntact(position, length) ? entry : ArchivedEntry.lost(entry.index(), entry.position()));
+                    blocks.isIntact(position, length)
+                            ? entry
+                            : ArchivedEntry.lostPlaceholder(entry.index(), entry.position()));
             position += length;
         }
         return Optional.of(new Chunk(ref.previous(), entries));
     }
 
-    private static Chunk lost(LogPosition previous, LogPosition last) {
+    private static Chunk placeholderChunk(LogPosition previous, LogPosition last) {
         return new Chunk(
                 previous,
                 LongStream.rangeClosed(previous.index() + 1, last.index())
                         .limit(ChunkBuilder.ENTRIES_MAX)
-                        .mapToObj(index -> ArchivedEntry.lost(index, last))
+                        .mapToObj(index -> ArchivedEntry.lostPlaceholder(index, last))
                         .toList());
     }
 
     private JournalSalvage journal(JournalSection section) {
-        return new JournalSalvage(timeline.journal().of(section));
+        return new JournalSalvage(timeline.journal().forSection(section));
     }
 }

@@ -39,7 +39,7 @@ final class Envelope {
      * block. Empty content counts as one block.
      */
     static long storedBytes(long contentBytes) {
-        return HEADER_BYTES + contentBytes + TAG_BYTES * blocks(contentBytes);
+        return HEADER_BYTES + contentBytes + TAG_BYTES * blockCount(contentBytes);
     }
 
     /**
@@ -72,20 +72,20 @@ final class Envelope {
      */
     static ByteBuffer unwrap(String key, byte[] stored, ArchiveKeys keys) throws ArchiveException {
         Blocks blocks = unwrapBlocks(key, stored, keys);
-        if (!blocks.damaged.isEmpty()) {
+        if (!blocks.corruptBlocks.isEmpty()) {
             throw new DamagedObjectException(
                     key,
-                    "fails its integrity check in block " + blocks.damaged.nextSetBit(0)
+                    "fails its integrity check in block " + blocks.corruptBlocks.nextSetBit(0)
                             + ": it was altered, or copied from another name");
         }
         return blocks.content;
     }
 
     /** The content of an object, whose bytes are undefined in the damaged blocks. */
-    record Blocks(ByteBuffer content, BitSet damaged) {
+    record Blocks(ByteBuffer content, BitSet corruptBlocks) {
 
         boolean isIntact(long position, long length) {
-            int next = damaged.nextSetBit((int) (position / BLOCK_BYTES));
+            int next = corruptBlocks.nextSetBit((int) (position / BLOCK_BYTES));
             return length == 0 || next < 0 || (long) next * BLOCK_BYTES >= position + length;
         }
     }
@@ -109,13 +109,13 @@ final class Envelope {
         }
         int contentBytes = header.getInt();
         if (contentBytes < 0 || storedBytes(contentBytes) != stored.length) {
-            throw wrongSize(key, stored.length, storedBytes(contentBytes));
+            throw sizeMismatch(key, stored.length, storedBytes(contentBytes));
         }
 
         BlockCipher cipher = new BlockCipher(key, stored, contentBytes, keys.find(header.getLong(), key));
         byte[] block = new byte[Math.min(BLOCK_BYTES, contentBytes)];
         BitSet damaged = new BitSet();
-        for (int number = 0; number < blocks(contentBytes); number++) {
+        for (int number = 0; number < blockCount(contentBytes); number++) {
             int length = lengthOf(number, contentBytes);
             damaged.set(number, !cipher.decrypt(number, stored, length, block));
             System.arraycopy(block, 0, stored, number * BLOCK_BYTES, length);
@@ -123,11 +123,11 @@ final class Envelope {
         return new Blocks(ByteBuffer.wrap(stored).slice(0, contentBytes), damaged);
     }
 
-    static DamagedObjectException wrongSize(String key, long actualBytes, long expectedBytes) {
+    static DamagedObjectException sizeMismatch(String key, long actualBytes, long expectedBytes) {
         return new DamagedObjectException(key, "has " + actualBytes + " bytes instead of " + expectedBytes);
     }
 
-    private static long blocks(long contentBytes) {
+    private static long blockCount(long contentBytes) {
         return Math.max(1, (contentBytes + BLOCK_BYTES - 1) / BLOCK_BYTES);
     }
 
@@ -154,10 +154,10 @@ final class Envelope {
         private final long contentBytes;
         private final BlockCipher cipher;
         private final byte[] block;
-        private final byte[] encrypted;
+        private final byte[] ciphertext;
 
         private ByteBuffer part = ByteBuffer.allocate(0);
-        private ByteBuffer unread;
+        private ByteBuffer unreadBytes;
         private int nextBlock;
 
         EncryptingStream(byte[] header, List<ByteBuffer> content, long contentBytes, BlockCipher cipher) {
@@ -165,29 +165,29 @@ final class Envelope {
             this.contentBytes = contentBytes;
             this.cipher = cipher;
             this.block = new byte[lengthOf(0, contentBytes)];
-            this.encrypted = new byte[block.length + TAG_BYTES];
-            this.unread = ByteBuffer.wrap(header);
+            this.ciphertext = new byte[block.length + TAG_BYTES];
+            this.unreadBytes = ByteBuffer.wrap(header);
         }
 
         @Override
         public int read() {
-            return fill() ? Byte.toUnsignedInt(unread.get()) : -1;
+            return fillBuffer() ? Byte.toUnsignedInt(unreadBytes.get()) : -1;
         }
 
         @Override
         public int read(byte[] target, int offset, int length) {
-            if (length > 0 && !fill()) {
+            if (length > 0 && !fillBuffer()) {
                 return -1;
             }
-            int count = Math.min(length, unread.remaining());
-            unread.get(target, offset, count);
+            int count = Math.min(length, unreadBytes.remaining());
+            unreadBytes.get(target, offset, count);
             return count;
         }
 
         /** Encrypts the next block if the previous one has been read. Returns false at the end of the object. */
-        private boolean fill() {
-            if (unread.hasRemaining() || nextBlock == blocks(contentBytes)) {
-                return unread.hasRemaining();
+        private boolean fillBuffer() {
+            if (unreadBytes.hasRemaining() || nextBlock == blockCount(contentBytes)) {
+                return unreadBytes.hasRemaining();
             }
             int length = lengthOf(nextBlock, contentBytes);
             for (int filled = 0; filled < length; ) {
@@ -198,8 +198,8 @@ final class Envelope {
                 part.get(block, filled, count);
                 filled += count;
             }
-            cipher.encrypt(nextBlock++, block, length, encrypted);
-            unread = ByteBuffer.wrap(encrypted, 0, length + TAG_BYTES);
+            cipher.encrypt(nextBlock++, block, length, ciphertext);
+            unreadBytes = ByteBuffer.wrap(ciphertext, 0, length + TAG_BYTES);
             return true;
         }
     }
@@ -223,7 +223,7 @@ final class Envelope {
             try {
                 aes = master.encrypts() ? Cipher.getInstance("AES/GCM/NoPadding") : null;
                 if (aes != null) {
-                    CipherWarmUp.before(contentBytes);
+                    CipherWarmUp.warmUpIfNeeded(contentBytes);
                 }
             } catch (GeneralSecurityException e) {
                 throw new IllegalStateException("this JVM lacks AES-GCM", e);

@@ -23,7 +23,7 @@ final class Expiry {
      * Returns the catalog without its expired parts. It keeps the newest checkpoint at or before the cutoff, all later
      * checkpoints, and the log entries that they need.
      */
-    static Catalog plan(Journal journal, JournalHead head, long cutoffMillis) throws IOException {
+    static Catalog retainedCatalog(Journal journal, JournalHead head, long cutoffMillis) throws IOException {
         List<Checkpoint> kept = head.checkpoints();
         while (kept.size() > 1 && kept.get(1).position().timeMillis() <= cutoffMillis) {
             kept = kept.subList(1, kept.size());
@@ -38,7 +38,7 @@ final class Expiry {
             return head.catalog().withRetained(head.catalog().retained(), List.copyOf(kept));
         }
         JournalSection section = head.sectionOf(keepIndex);
-        JournalRecord first = journal.of(section).search(section, last -> last.index() >= keepIndex);
+        JournalRecord first = journal.forSection(section).search(section, last -> last.index() >= keepIndex);
         List<JournalSection> sections = new ArrayList<>(head.sections());
         sections.subList(0, sections.indexOf(section)).clear();
         sections.set(

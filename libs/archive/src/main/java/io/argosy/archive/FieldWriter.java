@@ -13,17 +13,17 @@ final class FieldWriter {
     private ByteBuffer buffer = ByteBuffer.allocate(512);
 
     FieldWriter putByte(int value) {
-        reserve(1).put((byte) value);
+        ensureCapacity(1).put((byte) value);
         return this;
     }
 
     FieldWriter putInt(int value) {
-        reserve(4).putInt(value);
+        ensureCapacity(4).putInt(value);
         return this;
     }
 
     FieldWriter putLong(long value) {
-        reserve(8).putLong(value);
+        ensureCapacity(8).putLong(value);
         return this;
     }
 
@@ -32,13 +32,13 @@ final class FieldWriter {
     }
 
     FieldWriter putHash(Sha256 value) {
-        reserve(Sha256.BYTES).put(value.bytes());
+        ensureCapacity(Sha256.BYTES).put(value.bytes());
         return this;
     }
 
     FieldWriter putString(String value) {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
-        putInt(bytes.length).reserve(bytes.length).put(bytes);
+        putInt(bytes.length).ensureCapacity(bytes.length).put(bytes);
         return this;
     }
 
@@ -57,7 +57,7 @@ final class FieldWriter {
         return buffer.slice(0, buffer.position());
     }
 
-    private ByteBuffer reserve(int bytes) {
+    private ByteBuffer ensureCapacity(int bytes) {
         if (buffer.remaining() < bytes) {
             buffer = ByteBuffer.allocate(2 * buffer.capacity() + bytes).put(buffer.flip());
         }

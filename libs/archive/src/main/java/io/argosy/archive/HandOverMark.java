@@ -13,12 +13,12 @@ import java.util.regex.Pattern;
  */
 public record HandOverMark(String group, UUID timeline, long index) {
 
-    private static final Pattern TEXT = Pattern.compile(
+    private static final Pattern TEXT_FORMAT = Pattern.compile(
             "(?<group>" + Archive.GROUP_DIRECTORY + "):(?<timeline>" + Archive.TIMELINE_ID + "):(?<index>[0-9]{1,18})");
 
     /** @throws IllegalArgumentException unless the text has the form of {@link #toString()} */
     public static HandOverMark parse(String text) {
-        Matcher parts = TEXT.matcher(text);
+        Matcher parts = TEXT_FORMAT.matcher(text);
         if (!parts.matches()) {
             throw new IllegalArgumentException("'" + text + "' is not a hand-over mark of the form"
                     + " BROKER_GROUP:TIMELINE:INDEX. Copy it from the output of 'argosy backup hand-over'");

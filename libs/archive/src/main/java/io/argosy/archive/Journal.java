@@ -42,8 +42,8 @@ final class Journal {
         return layout;
     }
 
-    Journal of(JournalSection section) {
-        return new Journal(store, layout.sibling(section.timeline()), sealListener);
+    Journal forSection(JournalSection section) {
+        return new Journal(store, layout.forTimeline(section.timeline()), sealListener);
     }
 
     /** Creates a record, or returns false if its number is taken. */
@@ -64,7 +64,7 @@ final class Journal {
      * Deletes the markers with lower numbers.
      */
     void moveMarkerTo(long number) throws IOException {
-        List<Long> markers = markers();
+        List<Long> markers = headMarkerNumbers();
         if (markers.stream().noneMatch(marker -> marker >= number)) {
             writeHeadMarker(number);
         }
@@ -79,18 +79,18 @@ final class Journal {
      * Returns, in ascending order, the record numbers of the head markers. A head marker is an empty object that points
      * readers to the newest journal record.
      */
-    List<Long> markers() throws IOException {
-        return numbers(TimelineLayout.HEAD);
+    List<Long> headMarkerNumbers() throws IOException {
+        return objectNumbers(TimelineLayout.HEAD);
     }
 
     /** Returns, in ascending order, the numbers of the objects of one kind. */
-    List<Long> numbers(String kind) throws IOException {
+    List<Long> objectNumbers(String kind) throws IOException {
         List<Long> numbers = new ArrayList<>();
         forEachNumber(kind, numbers::add);
         return numbers;
     }
 
-    boolean has(long number) throws IOException {
+    boolean hasRecord(long number) throws IOException {
         return store.exists(layout.record(number));
     }
 
@@ -128,7 +128,7 @@ final class Journal {
      * Throws unless {@code next} contains the hash of {@code previous}, which proves that it was written as its
      * successor.
      */
-    void checkChain(JournalRecord previous, JournalRecord next) throws DamagedObjectException {
+    void checkHashChain(JournalRecord previous, JournalRecord next) throws DamagedObjectException {
         if (!next.previousHash().equals(previous.hash())) {
             throw chainBroken(previous.number(), next.number());
         }
@@ -173,7 +173,7 @@ final class Journal {
         long high = section.lastRecord();
         while (low < high) {
             long middle = (low + high) >>> 1;
-            Optional<JournalRecord> probe = firstIntact(middle, high);
+            Optional<JournalRecord> probe = firstIntactRecord(middle, high);
             if (probe.isEmpty() || condition.test(probe.get().last())) {
                 high = middle;
             } else {
@@ -183,13 +183,13 @@ final class Journal {
         try {
             return read(low);
         } catch (DamagedObjectException e) {
-            return firstIntact(low + 1, section.lastRecord())
+            return firstIntactRecord(low + 1, section.lastRecord())
                     .filter(record -> !condition.test(record.start()))
                     .orElseThrow(() -> e);
         }
     }
 
-    private Optional<JournalRecord> firstIntact(long from, long to) throws IOException {
+    private Optional<JournalRecord> firstIntactRecord(long from, long to) throws IOException {
         for (long number = from; number <= to; number++) {
             try {
                 return Optional.of(read(number));
@@ -219,8 +219,8 @@ final class Journal {
             if (next.isEmpty()) {
                 return Optional.of(head);
             }
-            checkChain(head.record(), next.get());
-            head = head.after(next.get());
+            checkHashChain(head.record(), next.get());
+            head = head.withRecord(next.get());
         }
     }
 
@@ -240,7 +240,7 @@ final class Journal {
      * record number in a directory listing. Returns 0 if there are no records either.
      */
     private long newestNumberHint() throws IOException {
-        List<Long> markers = markers();
+        List<Long> markers = headMarkerNumbers();
         if (!markers.isEmpty()) {
             return markers.get(markers.size() - 1);
         }

@@ -95,13 +95,13 @@ public final class JournalHead {
     }
 
     /** Returns the restorable periods, oldest first. */
-    public List<RestorablePeriod> periods() {
-        return periods(checkpoints(), gaps());
+    public List<RestorablePeriod> restorablePeriods() {
+        return restorablePeriods(checkpoints(), gaps());
     }
 
     /** Returns whether a restore can end at this index. */
     public boolean isRestorable(long index) {
-        return periods().stream()
+        return restorablePeriods().stream()
                 .anyMatch(period ->
                         period.from().index() <= index && index <= period.to().index());
     }
@@ -129,13 +129,13 @@ public final class JournalHead {
      * Returns the periods that can be restored from the given checkpoints, if the log entries in the given gaps are
      * missing.
      */
-    List<RestorablePeriod> periods(List<Checkpoint> checkpoints, List<Gap> gaps) {
+    List<RestorablePeriod> restorablePeriods(List<Checkpoint> checkpoints, List<Gap> gaps) {
         List<RestorablePeriod> periods = new ArrayList<>();
         long coveredIndex = -1;
         for (Checkpoint checkpoint : checkpoints) {
             if (checkpoint.index() > coveredIndex
                     && containsRange(checkpoint.neededFromIndex(), checkpoint.index(), gaps)) {
-                LogPosition end = endOfRun(checkpoint.index(), gaps);
+                LogPosition end = contiguousEnd(checkpoint.index(), gaps);
                 periods.add(new RestorablePeriod(checkpoint.position(), end));
                 coveredIndex = end.index();
             }
@@ -153,7 +153,7 @@ public final class JournalHead {
     }
 
     /** Returns the last log entry that can be read from the given index onward without crossing a gap. */
-    LogPosition endOfRun(long index, List<Gap> gaps) {
+    LogPosition contiguousEnd(long index, List<Gap> gaps) {
         return gaps.stream()
                 .map(Gap::last)
                 .filter(end -> end.index() >= index)
@@ -179,7 +179,7 @@ public final class JournalHead {
                 .orElseThrow();
     }
 
-    JournalHead after(JournalRecord next) {
+    JournalHead withRecord(JournalRecord next) {
         return new JournalHead(timeline, next, next.catalog().orElse(catalog));
     }
 

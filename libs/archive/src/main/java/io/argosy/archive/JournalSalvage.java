@@ -15,24 +15,27 @@ record JournalSalvage(Journal journal) {
     }
 
     /** Rebuilds the end of the journal from its newest intact catalog; empty if there is none. */
-    Optional<JournalHead> head() throws IOException {
-        List<Long> numbers = journal.numbers(TimelineLayout.JOURNAL);
+    Optional<JournalHead> rebuildHead() throws IOException {
+        List<Long> numbers = journal.objectNumbers(TimelineLayout.JOURNAL);
         Optional<JournalRecord> newest = Optional.empty();
         for (int i = numbers.size() - 1; i >= 0; i--) {
             Optional<JournalRecord> record = find(numbers.get(i));
             newest = newest.or(() -> record);
             Optional<Catalog> catalog = record.flatMap(JournalRecord::catalog);
             if (catalog.isPresent()) {
-                long lastNumber = journal.markers().stream().reduce(numbers.get(numbers.size() - 1), Math::max);
+                long lastNumber =
+                        journal.headMarkerNumbers().stream().reduce(numbers.get(numbers.size() - 1), Math::max);
                 return Optional.of(new JournalHead(
-                        journal.layout().timeline(), extend(newest.orElseThrow(), lastNumber), catalog.get()));
+                        journal.layout().timeline(),
+                        reconstructRecord(newest.orElseThrow(), lastNumber),
+                        catalog.get()));
             }
         }
         return Optional.empty();
     }
 
     /** Returns a stand-in for the record {@code number}, which ends with the last chunk that follows an intact record. */
-    private JournalRecord extend(JournalRecord intact, long number) throws IOException {
+    private JournalRecord reconstructRecord(JournalRecord intact, long number) throws IOException {
         if (intact.number() == number) {
             return intact;
         }
@@ -64,7 +67,7 @@ record JournalSalvage(Journal journal) {
             long middle = (low + high) >>> 1;
             Optional<JournalRecord> probe = Optional.empty();
             for (long number = middle; number <= high && probe.isEmpty(); number++) {
-                probe = findChained(number);
+                probe = findHashVerified(number);
             }
             if (probe.isPresent() && probe.get().last().index() < index) {
                 low = probe.get().number() + 1;
@@ -98,9 +101,9 @@ record JournalSalvage(Journal journal) {
             } else if (chunk.isPresent()) {
                 long from = chunk.get().previous().index() + 1;
                 if (!chunk.get()
-                        .between(from, limit)
+                        .entriesBetween(from, limit)
                         .equals(first.orElseThrow()
-                                .between(from, chunk.get().last().index()))) {
+                                .entriesBetween(from, chunk.get().last().index()))) {
                     throw new ArchiveException(
                             "The backup object " + key + " contradicts another one with the same entries,"
                                     + " and their journal record is damaged. Move the object that a clone of the broker group"
@@ -112,7 +115,7 @@ record JournalSalvage(Journal journal) {
     }
 
     /** Like {@link #find}, but also distrusts a record that its successor does not continue. */
-    private Optional<JournalRecord> findChained(long number) throws IOException {
+    private Optional<JournalRecord> findHashVerified(long number) throws IOException {
         Optional<Sha256> expected = find(number + 1).map(JournalRecord::previousHash);
         return find(number).filter(record -> expected.map(record.hash()::equals).orElse(true));
     }

@@ -39,7 +39,7 @@ public final class JournalWriter {
     /**
      * The record number in the head marker (the pointer to the newest record) that this writer created last; 0 if none.
      */
-    private long markedNumber;
+    private long headMarkerNumber;
 
     JournalWriter(Timeline timeline) {
         this.timeline = timeline;
@@ -161,7 +161,9 @@ public final class JournalWriter {
             }
             if (upload.index() < newestIndex
                     || !head.containsRange(upload.neededFromIndex(), upload.index(), head.gaps())
-                    || !upload.base().map(head.checkpoints()::contains).orElse(true)) {
+                    || !upload.baseCheckpoint()
+                            .map(head.checkpoints()::contains)
+                            .orElse(true)) {
                 return CommitResult.REJECTED;
             }
             Checkpoint checkpoint = upload.toCheckpoint(timeline.positionAt(upload.index()));
@@ -197,7 +199,7 @@ public final class JournalWriter {
      */
     public synchronized CommitResult commitExpiry(long cutoffMillis, long nowMillis) throws IOException {
         return commit(nowMillis, head -> {
-            Catalog expired = Expiry.plan(journal, head, cutoffMillis);
+            Catalog expired = Expiry.retainedCatalog(journal, head, cutoffMillis);
             return expired.equals(head.catalog()) ? CommitResult.COMMITTED : append(head, expired, nowMillis);
         });
     }
@@ -216,10 +218,10 @@ public final class JournalWriter {
      * Returns the key of the oldest unexpired journal record if the store has lost it, but still has the newest record.
      * The loss of the newest record fails the next commit instead. Takes one small request if nothing is lost.
      */
-    public Optional<String> findLostStart() throws IOException {
+    public Optional<String> findMissingFirstRecord() throws IOException {
         JournalHead head = head();
         long first = head.catalog().retained().firstRecord();
-        if (journal.has(first) || !journal.has(head.number())) {
+        if (journal.hasRecord(first) || !journal.hasRecord(head.number())) {
             return Optional.empty();
         }
         // The record may have expired in the meantime. An expiry is committed before its objects are deleted.
@@ -237,7 +239,7 @@ public final class JournalWriter {
     }
 
     /** Appends a record without a {@link HandOverMark}. */
-    public synchronized CommitResult commitWithdrawal(long nowMillis) throws IOException {
+    public synchronized CommitResult commitMarkWithdrawal(long nowMillis) throws IOException {
         return commit(
                 nowMillis, head -> append(head, head.catalog().withHandOverIndex(OptionalLong.empty()), nowMillis));
     }
@@ -278,14 +280,14 @@ public final class JournalWriter {
         }
         boolean created = journal.create(record);
         if (created) {
-            if (markedNumber == head.number()) {
+            if (headMarkerNumber == head.number()) {
                 journal.writeHeadMarker(record.number());
                 store.delete(layout.headMarker(head.number()));
             } else {
                 journal.moveMarkerTo(record.number());
             }
-            markedNumber = record.number();
-            timeline.advance(head.after(record));
+            headMarkerNumber = record.number();
+            timeline.advanceHead(head.withRecord(record));
         } else if (refresh().number() == head.number()) {
             throw new IOException(
                     "the store reports that " + layout.record(record.number()) + " exists, but does not return it");

@@ -24,7 +24,7 @@ final class ObjectFileWriter {
     private static final Logger log = LoggerFactory.getLogger(ObjectFileWriter.class);
 
     /** The size of one direct write, and of the smallest object that is written directly. */
-    static final int DIRECT_BYTES = 1 << 20;
+    static final int DIRECT_WRITE_BYTES = 1 << 20;
 
     /** Direct writes must be aligned to the file system's blocks. This value suits all block sizes up to 64 KiB. */
     static final int ALIGNMENT_BYTES = 64 << 10;
@@ -36,7 +36,7 @@ final class ObjectFileWriter {
 
     private final DirectOpener opener;
 
-    private final AtomicBoolean directWorks = new AtomicBoolean(true);
+    private final AtomicBoolean directIoSupported = new AtomicBoolean(true);
 
     /** Holds as many buffers as there have been concurrent writes. */
     private final Queue<ByteBuffer> idleBuffers = new ConcurrentLinkedQueue<>();
@@ -60,7 +60,7 @@ final class ObjectFileWriter {
     /** Creates the file, writes the content and fsyncs it. */
     void create(Path file, ObjectContent content) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            if (content.sizeBytes() < DIRECT_BYTES || !directWorks.get()) {
+            if (content.sizeBytes() < DIRECT_WRITE_BYTES || !directIoSupported.get()) {
                 LocalFiles.write(channel, content);
             } else {
                 writeDirectOrBuffered(file, channel, content);
@@ -75,7 +75,7 @@ final class ObjectFileWriter {
         } catch (IOException | OutOfMemoryError e) {
             // A cause that is not specific to direct I/O, such as a full disk, also fails this write.
             LocalFiles.write(buffered, content);
-            if (directWorks.getAndSet(false)) {
+            if (directIoSupported.getAndSet(false)) {
                 log.info(
                         "the backup is written through the page cache, because direct I/O failed cause={}",
                         e.toString());
@@ -87,9 +87,9 @@ final class ObjectFileWriter {
 
     private void writeDirect(Path file, ObjectContent content) throws IOException {
         ByteBuffer buffer = Optional.ofNullable(idleBuffers.poll())
-                .orElseGet(() -> ByteBuffer.allocateDirect(DIRECT_BYTES + ALIGNMENT_BYTES)
+                .orElseGet(() -> ByteBuffer.allocateDirect(DIRECT_WRITE_BYTES + ALIGNMENT_BYTES)
                         .alignedSlice(ALIGNMENT_BYTES)
-                        .slice(0, DIRECT_BYTES));
+                        .slice(0, DIRECT_WRITE_BYTES));
         try (FileChannel direct = opener.open(file)) {
             InputStream stream = content.open();
             byte[] block = new byte[ALIGNMENT_BYTES];

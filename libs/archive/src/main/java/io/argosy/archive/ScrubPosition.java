@@ -15,7 +15,7 @@ import java.util.UUID;
  */
 record ScrubPosition(long startedMillis, UUID timeline, long record, int checkedObjects) {
 
-    ScrubPosition at(UUID newTimeline, long newRecord) {
+    ScrubPosition withRecord(UUID newTimeline, long newRecord) {
         return new ScrubPosition(startedMillis, newTimeline, newRecord, 0);
     }
 
@@ -25,7 +25,7 @@ record ScrubPosition(long startedMillis, UUID timeline, long record, int checked
 
     /** Returns the newest stored position; empty if there is none, or if it is unreadable, which only repeats a pass. */
     static Optional<ScrubPosition> load(Journal journal) throws IOException {
-        String key = journal.layout().scrubPosition(newest(journal.numbers(TimelineLayout.SCRUB)));
+        String key = journal.layout().scrubPosition(highestNumber(journal.objectNumbers(TimelineLayout.SCRUB)));
         try {
             return Optional.of(FieldReader.decode(
                     key,
@@ -38,10 +38,10 @@ record ScrubPosition(long startedMillis, UUID timeline, long record, int checked
 
     /** Stores this position under the next number, and deletes the older ones. */
     void save(Journal journal) throws IOException {
-        List<Long> older = journal.numbers(TimelineLayout.SCRUB);
+        List<Long> older = journal.objectNumbers(TimelineLayout.SCRUB);
         journal.store()
                 .create(
-                        journal.layout().scrubPosition(newest(older) + 1),
+                        journal.layout().scrubPosition(highestNumber(older) + 1),
                         new FieldWriter()
                                 .putLong(startedMillis)
                                 .putUuid(timeline)
@@ -53,7 +53,7 @@ record ScrubPosition(long startedMillis, UUID timeline, long record, int checked
         }
     }
 
-    private static long newest(List<Long> numbers) {
+    private static long highestNumber(List<Long> numbers) {
         return numbers.isEmpty() ? 0 : numbers.get(numbers.size() - 1);
     }
 }

@@ -25,15 +25,15 @@ import java.util.stream.Stream;
 public final class Timeline {
 
     private final Journal journal;
-    private final boolean salvages;
+    private final boolean salvageMode;
     private final AtomicReference<JournalHead> head;
 
     Timeline(Journal journal, JournalHead head) {
         this(journal, head, false);
     }
 
-    private Timeline(Journal journal, JournalHead head, boolean salvages) {
-        this.salvages = salvages;
+    private Timeline(Journal journal, JournalHead head, boolean salvageMode) {
+        this.salvageMode = salvageMode;
         this.journal = journal;
         this.head = new AtomicReference<>(head);
     }
@@ -50,7 +50,7 @@ public final class Timeline {
             if (!salvages) {
                 throw e;
             }
-            return Optional.of(new JournalSalvage(journal).head().orElseThrow(() -> e));
+            return Optional.of(new JournalSalvage(journal).rebuildHead().orElseThrow(() -> e));
         }
     }
 
@@ -64,17 +64,17 @@ public final class Timeline {
 
     /** Reads the newest state from the store. This takes three small requests if nothing has changed. */
     public JournalHead refresh() throws IOException {
-        readHead(journal, Optional.of(head()), salvages).ifPresent(this::advance);
+        readHead(journal, Optional.of(head()), salvageMode).ifPresent(this::advanceHead);
         return head();
     }
 
     /** Plans a restore up to the last entry whose time is not later than the given time. */
-    public RestorePlan planAt(long timeMillis) throws IOException {
+    public RestorePlan planRestoreAt(long timeMillis) throws IOException {
         JournalHead now = head();
         Optional<Instant> before = Optional.empty();
         Optional<Instant> after = Optional.empty();
         Optional<RestorablePeriod> containing = Optional.empty();
-        for (RestorablePeriod period : now.periods()) {
+        for (RestorablePeriod period : now.restorablePeriods()) {
             if (period.to().timeMillis() < timeMillis) {
                 before = Optional.of(period.to().time());
             } else if (period.from().timeMillis() <= timeMillis) {
@@ -93,18 +93,18 @@ public final class Timeline {
         } catch (DamagedObjectException e) {
             end = salvage(e).lastAtOrBefore(timeMillis).orElseThrow(() -> e);
         }
-        return plan(now, end.index(), end).orElseThrow();
+        return planRestore(now, end.index(), end).orElseThrow();
     }
 
     /** Plans a restore from the newest checkpoint to the end of the newest restorable period. */
-    public RestorePlan planNewest() throws IOException {
+    public RestorePlan planLatestRestore() throws IOException {
         JournalHead now = head();
-        List<RestorablePeriod> periods = now.periods();
+        List<RestorablePeriod> periods = now.restorablePeriods();
         if (periods.isEmpty()) {
             throw new NotRestorableException(Optional.empty(), Optional.empty(), Optional.empty());
         }
         LogPosition end = periods.get(periods.size() - 1).to();
-        return plan(now, end.index(), end).orElseThrow();
+        return planRestore(now, end.index(), end).orElseThrow();
     }
 
     /**
@@ -112,7 +112,7 @@ public final class Timeline {
      * Returns empty if no earlier checkpoint can be replayed up to that entry.
      */
     public Optional<RestorePlan> planFromEarlierCheckpoint(RestorePlan plan) throws IOException {
-        return plan(head(), plan.checkpoint().index() - 1, plan.end());
+        return planRestore(head(), plan.checkpoint().index() - 1, plan.end());
     }
 
     /**
@@ -126,7 +126,7 @@ public final class Timeline {
             throw new ArchiveException("The backup timeline " + id() + " does not contain entry " + index + ".");
         }
         if (!now.containsRange(index + 1, index + 1, now.gaps())) {
-            return now.endOfRun(index, now.gaps());
+            return now.contiguousEnd(index, now.gaps());
         }
         // Get the position from the chunk that holds the next entry. A restore needs that chunk anyway, and should not
         // fail because an earlier chunk is damaged.
@@ -216,7 +216,7 @@ public final class Timeline {
 
     /** Returns the reader that works around the damage, or throws the damage if this is not a salvage. */
     EntrySalvage salvage(DamagedObjectException damage) throws DamagedObjectException {
-        if (!salvages) {
+        if (!salvageMode) {
             throw damage;
         }
         return new EntrySalvage(this, head());
@@ -226,7 +226,7 @@ public final class Timeline {
         return journal;
     }
 
-    void advance(JournalHead newer) {
+    void advanceHead(JournalHead newer) {
         head.updateAndGet(current -> newer.number() > current.number() ? newer : current);
     }
 
@@ -234,7 +234,8 @@ public final class Timeline {
         return FieldReader.decode(chunk.object().key(), journal.store().read(chunk.object()), Chunk::decode);
     }
 
-    private Optional<RestorePlan> plan(JournalHead now, long checkpointIndexMax, LogPosition end) throws IOException {
+    private Optional<RestorePlan> planRestore(JournalHead now, long checkpointIndexMax, LogPosition end)
+            throws IOException {
         Optional<Checkpoint> checkpoint = now.checkpoints().stream()
                 .filter(candidate -> candidate.index() <= checkpointIndexMax
                         && now.containsRange(candidate.neededFromIndex(), end.index(), now.gaps()))
@@ -254,7 +255,7 @@ public final class Timeline {
         for (JournalSection section : now.sections()) {
             // A parent timeline may have entries after the branch point. Stop at the section's last index to skip them.
             long lastIndex = Math.min(section.lastIndex(), periodEnd.index());
-            JournalRecord record = journal.of(section)
+            JournalRecord record = journal.forSection(section)
                     .search(section, last -> last.timeMillis() > timeMillis || last.index() >= lastIndex);
             for (ChunkRef ref : record.chunks()) {
                 if (ref.last().timeMillis() > timeMillis && ref.previous().index() < lastIndex) {

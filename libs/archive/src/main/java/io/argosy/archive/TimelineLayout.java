@@ -21,10 +21,10 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
     static final String USERS = "users";
     static final String SCRUB = "scrub";
 
-    private static final Pattern NUMBERS = Pattern.compile("/([0-8]\\d{18})(?:-([0-8]\\d{18}))?(?:-[0-9a-f-]+)?$");
+    private static final Pattern KEY_NUMBERS = Pattern.compile("/([0-8]\\d{18})(?:-([0-8]\\d{18}))?(?:-[0-9a-f-]+)?$");
 
     /** Returns the layout of another timeline of the same broker group. */
-    TimelineLayout sibling(UUID other) {
+    TimelineLayout forTimeline(UUID other) {
         return new TimelineLayout(groupDirectory, other);
     }
 
@@ -37,15 +37,15 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
     }
 
     String record(long number) {
-        return directory(JOURNAL) + digits(number);
+        return directory(JOURNAL) + zeroPad(number);
     }
 
     String headMarker(long number) {
-        return directory(HEAD) + digits(number);
+        return directory(HEAD) + zeroPad(number);
     }
 
     String scrubPosition(long number) {
-        return directory(SCRUB) + digits(number);
+        return directory(SCRUB) + zeroPad(number);
     }
 
     String expiredMarker() {
@@ -53,12 +53,12 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
     }
 
     String chunkPrefix(long firstIndex, long lastIndex, long writerTerm) {
-        return directory(LOG) + digits(firstIndex) + "-" + digits(lastIndex) + "-" + writerTerm + "-";
+        return directory(LOG) + zeroPad(firstIndex) + "-" + zeroPad(lastIndex) + "-" + writerTerm + "-";
     }
 
     /** Returns the key prefix of a checkpoint piece, a manifest or a user table. */
     String prefix(String kind, long index) {
-        return directory(kind) + digits(index) + "-";
+        return directory(kind) + zeroPad(index) + "-";
     }
 
     /**
@@ -67,7 +67,7 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
      * produce.
      */
     static OptionalLong numberOf(String key) {
-        Matcher numbers = NUMBERS.matcher(key);
+        Matcher numbers = KEY_NUMBERS.matcher(key);
         if (!numbers.find()) {
             return OptionalLong.empty();
         }
@@ -76,11 +76,11 @@ record TimelineLayout(String groupDirectory, UUID timeline) {
 
     /** Returns the first log index in the key of a chunk; empty for a key that this class did not produce. */
     static OptionalLong firstIndexOf(String key) {
-        Matcher numbers = NUMBERS.matcher(key);
+        Matcher numbers = KEY_NUMBERS.matcher(key);
         return numbers.find() ? OptionalLong.of(Long.parseLong(numbers.group(1))) : OptionalLong.empty();
     }
 
-    private static String digits(long number) {
+    private static String zeroPad(long number) {
         String digits = Long.toString(number);
         return "0".repeat(19 - digits.length()) + digits;
     }

@@ -28,7 +28,7 @@ final class UploadPacer {
         MessageDigest digest = Sha256.newDigest();
         for (ByteBuffer part : parts) {
             for (int position = part.position(); position < part.limit(); ) {
-                int length = pacer.allow(part.limit() - position);
+                int length = pacer.acquireBytes(part.limit() - position);
                 digest.update(part.slice(position, length));
                 pacer.stepBytes += length;
                 position += length;
@@ -43,7 +43,7 @@ final class UploadPacer {
     }
 
     /** Pauses if the current step is complete, and returns how many of the wanted bytes may be processed next. */
-    private int allow(int wantedBytes) {
+    private int acquireBytes(int wantedBytes) {
         if (stepBytes == STEP_BYTES) {
             stepBytes = 0;
             pause.run();
@@ -65,7 +65,7 @@ final class UploadPacer {
 
         @Override
         public int read(byte[] target, int offset, int length) throws IOException {
-            int count = source.read(target, offset, allow(length));
+            int count = source.read(target, offset, acquireBytes(length));
             stepBytes += Math.max(0, count);
             return count;
         }

@@ -15,7 +15,7 @@ import java.util.Optional;
  */
 final class VerifiedStore {
 
-    static final int LIST_PAGE = 10_000;
+    static final int LIST_PAGE_SIZE = 10_000;
 
     private final ObjectStore store;
     private final ArchiveKeys keys;
@@ -148,8 +148,8 @@ final class VerifiedStore {
 
         Optional<ObjectStore.ListedObject> peek() throws IOException {
             if (page.isEmpty() && !lastPage) {
-                page.addAll(store.list(directory, afterKey, LIST_PAGE));
-                lastPage = page.size() < LIST_PAGE;
+                page.addAll(store.list(directory, afterKey, LIST_PAGE_SIZE));
+                lastPage = page.size() < LIST_PAGE_SIZE;
                 afterKey = page.isEmpty() ? afterKey : page.getLast().key();
             }
             return Optional.ofNullable(page.peekFirst());

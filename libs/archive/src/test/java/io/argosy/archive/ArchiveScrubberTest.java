@@ -39,18 +39,18 @@ final class ArchiveScrubberTest {
     private SampleArchive sample;
 
     @BeforeEach
-    void fill(@TempDir Path scratch) throws IOException {
-        sample = new SampleArchive(store, SampleArchive.keys(), "g1", scratch).fill();
+    void populateArchive(@TempDir Path scratch) throws IOException {
+        sample = new SampleArchive(store, SampleArchive.keys(), "g1", scratch).populate();
     }
 
     private ArchiveScrubber scrubber() throws IOException {
         return new ArchiveScrubber(sample.writer, ORIGINALS);
     }
 
-    private static List<String> finish(ArchiveScrubber scrubber) throws IOException {
+    private static List<String> finishPass(ArchiveScrubber scrubber) throws IOException {
         List<String> found = new ArrayList<>();
         while (scrubber.isDue(NOW)) {
-            ArchiveScrubber.Step step = scrubber.step(NOW);
+            ArchiveScrubber.Step step = scrubber.scrubNext(NOW);
             step.damage().ifPresent(damage -> found.add((step.repaired() ? "repaired " : "") + damage.key()));
         }
         return found;
@@ -69,14 +69,14 @@ final class ArchiveScrubberTest {
     @Test
     void everyDamagedObjectIsRepairedOrReportedOnce() throws IOException {
         Random random = new Random(Long.getLong("argosy.firstSeed", 1));
-        List<String> repairable = keys(SampleArchive.CHILD + "/(log|users)/");
-        for (String key : keys("/(log|state|manifest)/|" + SampleArchive.CHILD + "/(users|journal)/")) {
+        List<String> repairable = keys(SampleArchive.CHILD_TIMELINE + "/(log|users)/");
+        for (String key : keys("/(log|state|manifest)/|" + SampleArchive.CHILD_TIMELINE + "/(users|journal)/")) {
             byte[] intact = bytes(key);
             byte[] damaged = intact.clone();
             damaged[random.nextInt(damaged.length)] ^= 1;
             store.overwrite(key, damaged);
 
-            assertThat(finish(scrubber())).containsExactly(repairable.contains(key) ? "repaired " + key : key);
+            assertThat(finishPass(scrubber())).containsExactly(repairable.contains(key) ? "repaired " + key : key);
 
             assertThat(bytes(key)).isEqualTo(repairable.contains(key) ? intact : damaged);
             store.overwrite(key, intact);
@@ -84,54 +84,54 @@ final class ArchiveScrubberTest {
     }
 
     @Test
-    void objectsThatExpireDuringAPassAreNoDamage() throws IOException {
+    void objectsThatExpireDuringAScrubAreNotReportedAsCorrupt() throws IOException {
         ArchiveScrubber scrubber = scrubber();
         for (int step = 0; step < 5; step++) {
-            scrubber.step(NOW);
+            scrubber.scrubNext(NOW);
         }
-        sample.append(80).checkpoint(80, 78).expire(80);
+        sample.append(80).commitCheckpoint(80, 78).expire(80);
         List<String> kept = store.keys();
 
-        assertThat(finish(scrubber)).isEmpty();
+        assertThat(finishPass(scrubber)).isEmpty();
         assertThat(store.keys()).isEqualTo(kept);
     }
 
     @Test
-    void passContinuesIfTheStoreForbidsTheRepair() throws IOException {
-        List<String> chunks = keys(SampleArchive.CHILD + "/log/");
+    void scrubContinuesIfTheStoreDeniesTheRepair() throws IOException {
+        List<String> chunks = keys(SampleArchive.CHILD_TIMELINE + "/log/");
         chunks.forEach(key -> store.overwrite(key, new byte[1]));
         store.setFaults((operation, key) -> operation == InMemoryStore.Operation.DELETE
                 ? InMemoryStore.Fault.DROP_REQUEST
                 : InMemoryStore.Fault.NONE);
 
-        assertThat(finish(scrubber())).containsExactlyInAnyOrderElementsOf(chunks);
+        assertThat(finishPass(scrubber())).containsExactlyInAnyOrderElementsOf(chunks);
     }
 
     @Test
-    void damagedChunkStaysIfTheStoreIsFullOrSealed() throws IOException {
-        String chunk = keys(SampleArchive.CHILD + "/log/").get(0);
+    void corruptChunkIsKeptIfTheStoreIsFullOrSealed() throws IOException {
+        String chunk = keys(SampleArchive.CHILD_TIMELINE + "/log/").get(0);
         store.overwrite(chunk, new byte[1]);
         store.setFaults((operation, key) -> operation == InMemoryStore.Operation.CREATE
                 ? InMemoryStore.Fault.DROP_REQUEST
                 : InMemoryStore.Fault.NONE);
-        assertThat(finish(scrubber())).containsExactly(chunk);
+        assertThat(finishPass(scrubber())).containsExactly(chunk);
 
         store.setFaults(InMemoryStore.FaultPolicy.NONE);
-        sample.archive.seal(SampleArchive.CHILD, new Seal(Seal.Reason.TAKE_OVER, new UUID(3, 3), NOW));
-        assertThat(finish(scrubber())).isEmpty();
+        sample.archive.seal(SampleArchive.CHILD_TIMELINE, new Seal(Seal.Reason.TAKE_OVER, new UUID(3, 3), NOW));
+        assertThat(finishPass(scrubber())).isEmpty();
 
         assertThat(bytes(chunk)).hasSize(1);
     }
 
     @Test
     void repairWhoseResponseWasLostIsNotRepeated() throws IOException {
-        String chunk = keys(SampleArchive.CHILD + "/log/").get(0);
+        String chunk = keys(SampleArchive.CHILD_TIMELINE + "/log/").get(0);
         store.delete(chunk);
         store.setFaults((operation, key) -> operation == InMemoryStore.Operation.CREATE
                 ? InMemoryStore.Fault.DROP_RESPONSE
                 : InMemoryStore.Fault.NONE);
 
-        assertThat(finish(scrubber())).containsExactly("repaired " + chunk);
+        assertThat(finishPass(scrubber())).containsExactly("repaired " + chunk);
     }
 
     @Test
@@ -140,7 +140,7 @@ final class ArchiveScrubberTest {
             store.delete(key);
         }
 
-        assertThatThrownBy(() -> finish(scrubber())).isInstanceOf(LostJournalException.class);
+        assertThatThrownBy(() -> finishPass(scrubber())).isInstanceOf(LostJournalException.class);
         assertThat(store.keys()).isEmpty();
     }
 }

@@ -30,7 +30,7 @@ class DamageDetectionTest {
     }
 
     @TempDir
-    Path scratch;
+    Path tempDir;
 
     private final InMemoryStore store = new InMemoryStore();
     private final Random random = new Random(1);
@@ -39,14 +39,14 @@ class DamageDetectionTest {
     @ValueSource(booleans = {false, true})
     void everyDamagedObjectIsReportedAndNeverRestored(boolean encrypted) throws IOException {
         ArchiveKeys keys = encrypted ? SampleArchive.keys() : ArchiveKeys.NONE;
-        Archive archive = new SampleArchive(store, keys, "g1", scratch).fill().archive;
+        Archive archive = new SampleArchive(store, keys, "g1", tempDir).populate().archive;
         List<String> objects = store.keys();
         assertThat(archive.verify(true, VerificationProgress.NONE).problems()).isEmpty();
 
         for (String key : objects) {
             byte[] original = bytesOf(key);
             for (Damage damage : Damage.values()) {
-                apply(damage, key, objects);
+                injectDamage(damage, key, objects);
 
                 VerificationReport report = archive.verify(true, VerificationProgress.NONE);
                 assertThat(report.problems())
@@ -87,8 +87,8 @@ class DamageDetectionTest {
     @Test
     void recordFromACloneOfTheArchiveBreaksTheHashChain() throws IOException {
         InMemoryStore clone = new InMemoryStore();
-        new SampleArchive(clone, ArchiveKeys.NONE, "g1", scratch).append(11).append(20);
-        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch);
+        new SampleArchive(clone, ArchiveKeys.NONE, "g1", tempDir).append(11).append(20);
+        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", tempDir);
         sample.append(10).append(20).append(30);
         String key = new TimelineLayout("g1/", SampleArchive.TIMELINE).record(3);
 
@@ -112,9 +112,9 @@ class DamageDetectionTest {
     }
 
     @Test
-    void objectsThatExpireDuringTheVerificationAreNoDamage() throws IOException {
-        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch);
-        sample.append(10).checkpoint(10, 1).append(20).append(30).checkpoint(30, 25);
+    void objectsThatExpireDuringVerificationAreNotReportedAsCorrupt() throws IOException {
+        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", tempDir);
+        sample.append(10).commitCheckpoint(10, 1).append(20).append(30).commitCheckpoint(30, 25);
 
         VerificationReport report = sample.archive.verify(
                 true,
@@ -127,15 +127,15 @@ class DamageDetectionTest {
 
     @Test
     void unknownDirectoryInATimelineIsIgnored() throws IOException {
-        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch);
+        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", tempDir);
         String foreign = new TimelineLayout("g1/", SampleArchive.TIMELINE).prefix("pack", 1) + "0a";
         store.overwrite(foreign, new byte[] {1, 2, 3});
 
         sample.append(10)
-                .checkpoint(10, 1)
+                .commitCheckpoint(10, 1)
                 .append(20)
                 .append(30)
-                .checkpoint(30, 25)
+                .commitCheckpoint(30, 25)
                 .expire(30);
 
         assertThat(sample.archive.verify(true, VerificationProgress.NONE).problems())
@@ -145,16 +145,16 @@ class DamageDetectionTest {
     }
 
     @Test
-    void timelineOpensAtAnEarlierRecordOnceTheDamagedEndAndItsMarkerAreRemoved() throws IOException {
-        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch);
-        sample.append(10).checkpoint(5, 1).append(20).append(30);
+    void timelineOpensAfterItsCorruptLastRecordAndHeadMarkerAreDeleted() throws IOException {
+        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", tempDir);
+        sample.append(10).commitCheckpoint(5, 1).append(20).append(30);
         TimelineLayout layout = new TimelineLayout("g1/", SampleArchive.TIMELINE);
 
         store.delete(layout.record(5));
         assertThatThrownBy(sample::timeline).hasMessageContaining(layout.record(5) + " is missing");
         store.delete(layout.headMarker(5));
 
-        assertThat(sample.timeline().planNewest().end().index()).isEqualTo(20);
+        assertThat(sample.timeline().planLatestRestore().end().index()).isEqualTo(20);
     }
 
     /** Checks that the reported periods can be restored, and that any other restore is right or names the object. */
@@ -179,7 +179,7 @@ class DamageDetectionTest {
     }
 
     private void restore(Timeline timeline, long timeMillis) throws IOException {
-        RestorePlan plan = timeline.planAt(timeMillis);
+        RestorePlan plan = timeline.planRestoreAt(timeMillis);
         while (true) {
             try {
                 for (ObjectRef piece : CheckpointManifest.read(
@@ -200,7 +200,7 @@ class DamageDetectionTest {
         assertThat(SampleArchive.read(timeline, from, plan.end().index())).isEqualTo(expected);
     }
 
-    private void apply(Damage damage, String key, List<String> objects) throws IOException {
+    private void injectDamage(Damage damage, String key, List<String> objects) throws IOException {
         byte[] bytes = bytesOf(key);
         switch (damage) {
             case DELETED -> store.delete(key);

@@ -43,7 +43,7 @@ class DirectoryStoreTest extends ObjectStoreContract {
     }
 
     @Test
-    void readerFollowsAJournalAlthoughItsNfsClientRemembersMissingNames() throws IOException {
+    void readerSeesNewJournalRecordsDespiteNfsNegativeCaching() throws IOException {
         Set<Path> missing = new HashSet<>();
         DirectoryStore nfs = new DirectoryStore(directory, path -> {
             if (Files.notExists(path) || missing.stream().anyMatch(path::startsWith)) {
@@ -65,7 +65,7 @@ class DirectoryStoreTest extends ObjectStoreContract {
 
     @ParameterizedTest
     @ValueSource(strings = {"../a", "g/../../a", "/a", ".incoming/a"})
-    void keyCannotLeaveTheDirectory(String key) {
+    void pathTraversalInAKeyIsRejected(String key) {
         assertThatThrownBy(() -> store().get(key, 0, 1)).isInstanceOf(IllegalArgumentException.class);
     }
 

@@ -24,7 +24,7 @@ class EncryptionTest {
     private static final String NEW_KEY = ArchiveKeys.generate(new Random(1));
 
     @TempDir
-    Path scratch;
+    Path tempDir;
 
     private final InMemoryStore store = new InMemoryStore();
 
@@ -49,7 +49,7 @@ class EncryptionTest {
 
     /** A store reads the content twice, for its checksum and for the upload, and again for a retry. */
     @Test
-    void everyStreamOfALargeObjectHasTheSameBytesWhateverTheSizeOfTheReads() throws IOException {
+    void encryptedBytesAreIndependentOfTheReadSize() throws IOException {
         byte[] bytes = new byte[(1 << 20) + 1];
         new Random(1).nextBytes(bytes);
         List<ByteBuffer> parts = List.of(ByteBuffer.wrap(bytes));
@@ -68,8 +68,8 @@ class EncryptionTest {
     }
 
     @Test
-    void noObjectRevealsMessagesStateOrUsers() throws IOException {
-        new SampleArchive(store, SampleArchive.keys(), "g1", scratch).fill();
+    void storedObjectsContainNoPlaintext() throws IOException {
+        new SampleArchive(store, SampleArchive.keys(), "g1", tempDir).populate();
 
         for (String key : store.keys()) {
             assertThat(new String(store.get(key, 0, 100_000).orElseThrow(), StandardCharsets.ISO_8859_1))
@@ -78,7 +78,7 @@ class EncryptionTest {
     }
 
     @Test
-    void exchangedBlocksAreDetected() throws IOException {
+    void swappedBlocksAreDetected() throws IOException {
         for (ArchiveKeys keys : List.of(ArchiveKeys.NONE, SampleArchive.keys())) {
             VerifiedStore objects = new VerifiedStore(store, keys);
             String key =
@@ -93,12 +93,12 @@ class EncryptionTest {
 
     @Test
     void oldKeyCanBeRemovedOnceItsObjectsHaveExpired() throws IOException {
-        SampleArchive sample = new SampleArchive(store, SampleArchive.keys(), "g1", scratch);
-        sample.append(10).checkpoint(10, 1).users(10, "alice");
+        SampleArchive sample = new SampleArchive(store, SampleArchive.keys(), "g1", tempDir);
+        sample.append(10).commitCheckpoint(10, 1).commitUsers(10, "alice");
         sample.writer = archive(NEW_KEY + "\n" + SampleArchive.KEY)
-                .resume(SampleArchive.TIMELINE, SampleArchive.OWNER)
+                .resumeWriter(SampleArchive.TIMELINE, SampleArchive.OWNER)
                 .orElseThrow();
-        sample.append(20).checkpoint(20, 15).users(20, "alice");
+        sample.append(20).commitCheckpoint(20, 15).commitUsers(20, "alice");
         assertThatThrownBy(() -> archive(NEW_KEY).verify(true, VerificationProgress.NONE))
                 .isInstanceOf(MissingKeyException.class)
                 .hasMessageContaining(SampleArchive.keys().newestKeyId() + ", which is not in the key file");
@@ -110,15 +110,15 @@ class EncryptionTest {
     }
 
     @Test
-    void unencryptedObjectsAreReadOnlyIfTheKeyFileAllowsThem() throws IOException {
-        new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch);
+    void readingUnencryptedObjectsRequiresAKeyFileOptIn() throws IOException {
+        new SampleArchive(store, ArchiveKeys.NONE, "g1", tempDir);
 
         assertThatThrownBy(archive(NEW_KEY)::timelines).hasMessageContaining("add the line 'unencrypted'");
         assertThat(archive(NEW_KEY + "\nunencrypted").timelines()).hasSize(1);
     }
 
     @Test
-    void probeProvesTheSameStoreAndKey() throws IOException {
+    void probeObjectIsFoundOnlyWithTheSameStoreAndKey() throws IOException {
         UUID id = new UUID(5, 5);
         archive(NEW_KEY).writeProbe(id);
 
@@ -133,7 +133,7 @@ class EncryptionTest {
     void keyFileMayUseAnyCommonEncoding() throws IOException {
         String hex =
                 HexFormat.of().withUpperCase().formatHex(Base64.getDecoder().decode(SampleArchive.KEY));
-        Path file = scratch.resolve("backup.key");
+        Path file = tempDir.resolve("backup.key");
 
         for (byte[] bytes : List.of(
                 ("\uFEFF# 密钥\r\n\r\n  " + SampleArchive.KEY + " \r\n").getBytes(StandardCharsets.UTF_8),
@@ -147,10 +147,10 @@ class EncryptionTest {
 
     @Test
     void invalidKeyFileIsRejectedWithoutPrintingItsContent() throws IOException {
-        Path file = scratch.resolve("backup.key");
+        Path file = tempDir.resolve("backup.key");
 
         assertThatThrownBy(() -> ArchiveKeys.load(file)).hasMessageEndingWith("does not exist.");
-        assertThatThrownBy(() -> ArchiveKeys.load(scratch)).hasMessageEndingWith("is a directory.");
+        assertThatThrownBy(() -> ArchiveKeys.load(tempDir)).hasMessageEndingWith("is a directory.");
         Files.writeString(file, "# no key\n");
         assertThatThrownBy(() -> ArchiveKeys.load(file)).hasMessageEndingWith("contains no key.");
         Files.writeString(file, "\nhunter2\n");

@@ -23,23 +23,23 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class GoldenArchiveTest {
 
-    private static final Path GOLDEN = Path.of("src/test/resources/golden/version-1.txt");
-    private static final Path LEVEL_17 = GOLDEN.resolveSibling("level-17.txt");
+    private static final Path GOLDEN_FILE = Path.of("src/test/resources/golden/version-1.txt");
+    private static final Path LEVEL_17_FILE = GOLDEN_FILE.resolveSibling("level-17.txt");
 
     @TempDir
-    Path scratch;
+    Path tempDir;
 
     @ParameterizedTest
     @ValueSource(strings = {"plain", "encrypted"})
     void goldenArchiveIsRestored(String group) throws IOException {
-        Archive archive = new Archive(load(GOLDEN), keysOf(group), group);
+        Archive archive = new Archive(load(GOLDEN_FILE), keysOf(group), group);
 
         Timeline timeline = archive.currentTimeline().orElseThrow();
-        RestorePlan plan = timeline.planAt(SampleArchive.timeOf(58));
-        timeline.downloadCheckpoint(plan.checkpoint(), scratch, done -> {});
+        RestorePlan plan = timeline.planRestoreAt(SampleArchive.timeOf(58));
+        timeline.downloadCheckpoint(plan.checkpoint(), tempDir, done -> {});
 
         assertThat(archive.verify(true, VerificationProgress.NONE).problems()).isEmpty();
-        assertThat(scratch.resolve("CURRENT")).hasContent("state 45");
+        assertThat(tempDir.resolve("CURRENT")).hasContent("state 45");
         assertThat(SampleArchive.read(timeline, 41, 55)).isEqualTo(SampleArchive.entries("a", 41, 55));
         assertThat(SampleArchive.read(timeline, 56, plan.end().index())).isEqualTo(SampleArchive.entries("b", 56, 58));
         assertThat(timeline.newestUsers()).contains(StandardCharsets.UTF_8.encode("alice"));
@@ -49,22 +49,22 @@ class GoldenArchiveTest {
     void writerProducesTheGoldenBytes() throws IOException {
         InMemoryStore store = new InMemoryStore();
         for (String group : List.of("plain", "encrypted")) {
-            new SampleArchive(store, keysOf(group), group, scratch).fill();
+            new SampleArchive(store, keysOf(group), group, tempDir).populate();
         }
 
-        assertHolds(store, GOLDEN);
+        assertMatchesGolden(store, GOLDEN_FILE);
     }
 
     @Test
     void handOverMarkAndScrubPositionKeepTheirLayout() throws IOException {
         InMemoryStore store = new InMemoryStore();
-        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "plain", scratch).append(5);
+        SampleArchive sample = new SampleArchive(store, ArchiveKeys.NONE, "plain", tempDir).append(5);
         ScrubPosition position = new ScrubPosition(sample.now(), SampleArchive.TIMELINE, 2, 1);
         sample.writer.commitHandOverMark(sample.now());
         position.save(sample.timeline().journal());
-        assertHolds(store, LEVEL_17);
+        assertMatchesGolden(store, LEVEL_17_FILE);
 
-        Timeline timeline = new Archive(load(LEVEL_17), ArchiveKeys.NONE, "plain")
+        Timeline timeline = new Archive(load(LEVEL_17_FILE), ArchiveKeys.NONE, "plain")
                 .currentTimeline()
                 .orElseThrow();
 
@@ -73,7 +73,7 @@ class GoldenArchiveTest {
     }
 
     @Test
-    void objectOfALaterVersionAsksForAnUpgradeInsteadOfReportingDamage() throws IOException {
+    void newerFormatVersionIsReportedAsNeedingAnUpgradeNotAsCorruption() throws IOException {
         List<ByteBuffer> content = List.of(ByteBuffer.allocate(1));
         byte[] stored = Envelope.wrap("g1/a", content, Sha256.of(content), ArchiveKeys.NONE.newest())
                 .open()
@@ -96,7 +96,7 @@ class GoldenArchiveTest {
         return store;
     }
 
-    private static void assertHolds(InMemoryStore store, Path golden) throws IOException {
+    private static void assertMatchesGolden(InMemoryStore store, Path golden) throws IOException {
         List<String> lines = new ArrayList<>();
         for (String key : store.keys()) {
             lines.add(key + " "

@@ -21,16 +21,16 @@ class HandOverMarkTest {
     private SampleArchive sample;
 
     @BeforeEach
-    void begin(@TempDir Path scratch) throws IOException {
+    void setUp(@TempDir Path scratch) throws IOException {
         sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch)
                 .append(5)
-                .checkpoint(4, 1);
+                .commitCheckpoint(4, 1);
     }
 
     @Test
     void markSurvivesLaterRecordsAndATakeOverButIsNotInherited() throws IOException {
         sample.writer.commitHandOverMark(sample.now());
-        sample.append(9).checkpoint(9, 8).users(9, "alice").expire(9);
+        sample.append(9).commitCheckpoint(9, 8).commitUsers(9, "alice").expire(9);
 
         assertThat(sample.archive.sealAtMark(MARK, TAKE_OVER).seal()).contains(TAKE_OVER);
 
@@ -39,7 +39,7 @@ class HandOverMarkTest {
     }
 
     @Test
-    void withdrawnMarkCannotBeSealedEvenAfterAnotherHandOver() throws IOException {
+    void sealingAtAWithdrawnMarkFailsEvenAfterAnotherHandOver() throws IOException {
         sample.writer.commitHandOverMark(sample.now());
         assertThat(withdraw().handOverIndex()).isEmpty();
         assertThat(sample.archive.sealAtMark(MARK, TAKE_OVER).seal()).isEmpty();
@@ -51,14 +51,14 @@ class HandOverMarkTest {
     }
 
     @Test
-    void withdrawalDefeatsAMarkThatIsStillInFlight() throws IOException {
+    void withdrawalFencesAnInFlightMarkWrite() throws IOException {
         withdraw();
 
         assertThat(sample.writer.commitHandOverMark(sample.now())).isEqualTo(CommitResult.CONFLICT);
     }
 
     @Test
-    void sealOfAForcedRecoveryEndsTheMark() throws IOException {
+    void forcedRecoverySealInvalidatesTheMark() throws IOException {
         sample.writer.commitHandOverMark(sample.now());
         sample.archive.seal(TIMELINE, new Seal(Seal.Reason.RECOVERY, OWNER.groupUuid(), 0));
 
@@ -66,7 +66,7 @@ class HandOverMarkTest {
     }
 
     @Test
-    void textNeedsNoQuotingAndIsRejectedIfIncomplete() {
+    void markStringIsShellSafeAndRejectedIfIncomplete() {
         HandOverMark mark = new HandOverMark("a|b:c", TIMELINE, 5);
 
         assertThat(mark).hasToString("a=7Cb=3Ac:" + TIMELINE + ":5");

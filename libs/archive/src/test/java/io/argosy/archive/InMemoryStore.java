@@ -45,26 +45,26 @@ public final class InMemoryStore implements ObjectStore {
     }
 
     /**
-     * The stored objects, shared with all views of this store. This map is also the lock that guards {@link #delayed}.
+     * The stored objects, shared with all views of this store. This map is also the lock that guards {@link #delayedRequests}.
      */
     private final NavigableMap<String, byte[]> objects;
 
-    private final Deque<Runnable> delayed;
+    private final Deque<Runnable> delayedRequests;
     private volatile FaultPolicy faults;
 
     public InMemoryStore() {
         this(new TreeMap<>(), new ArrayDeque<>(), FaultPolicy.NONE);
     }
 
-    private InMemoryStore(NavigableMap<String, byte[]> objects, Deque<Runnable> delayed, FaultPolicy faults) {
+    private InMemoryStore(NavigableMap<String, byte[]> objects, Deque<Runnable> delayedRequests, FaultPolicy faults) {
         this.objects = objects;
-        this.delayed = delayed;
+        this.delayedRequests = delayedRequests;
         this.faults = faults;
     }
 
     /** Returns a store that shares its objects with this one, but injects faults by its own policy. */
     public InMemoryStore withFaults(FaultPolicy policy) {
-        return new InMemoryStore(objects, delayed, policy);
+        return new InMemoryStore(objects, delayedRequests, policy);
     }
 
     public void setFaults(FaultPolicy policy) {
@@ -74,8 +74,8 @@ public final class InMemoryStore implements ObjectStore {
     /** Executes the delayed requests of all views, oldest first. */
     public void deliverDelayed() {
         synchronized (objects) {
-            delayed.forEach(Runnable::run);
-            delayed.clear();
+            delayedRequests.forEach(Runnable::run);
+            delayedRequests.clear();
         }
     }
 
@@ -114,7 +114,7 @@ public final class InMemoryStore implements ObjectStore {
         return execute(
                 Operation.LIST,
                 directory,
-                () -> below(directory).entrySet().stream()
+                () -> objectsUnder(directory).entrySet().stream()
                         .filter(object -> object.getKey().compareTo(afterKey) > 0
                                 && object.getKey().indexOf('/', directory.length()) < 0)
                         .limit(limit)
@@ -127,7 +127,7 @@ public final class InMemoryStore implements ObjectStore {
         return execute(
                 Operation.LIST,
                 directory,
-                () -> below(directory).keySet().stream()
+                () -> objectsUnder(directory).keySet().stream()
                         .filter(key -> key.indexOf('/', directory.length()) >= 0)
                         .map(key -> key.substring(directory.length(), key.indexOf('/', directory.length())))
                         .distinct()
@@ -140,7 +140,7 @@ public final class InMemoryStore implements ObjectStore {
         execute(Operation.DELETE, key, () -> objects.remove(key) != null);
     }
 
-    private Map<String, byte[]> below(String directory) {
+    private Map<String, byte[]> objectsUnder(String directory) {
         return objects.subMap(directory, directory + Character.MAX_VALUE);
     }
 
@@ -148,7 +148,7 @@ public final class InMemoryStore implements ObjectStore {
         Fault fault = faults.faultOf(operation, key);
         synchronized (objects) {
             if (fault == Fault.DELAY) {
-                delayed.add(request::run);
+                delayedRequests.add(request::run);
             }
             if (fault == Fault.DROP_RESPONSE || fault == Fault.REPEAT) {
                 request.run();

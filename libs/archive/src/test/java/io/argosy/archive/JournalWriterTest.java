@@ -24,18 +24,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 class JournalWriterTest {
 
     @TempDir
-    Path scratch;
+    Path tempDir;
 
     private final InMemoryStore store = new InMemoryStore();
     private SampleArchive sample;
 
     @BeforeEach
-    void begin() throws IOException {
-        sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch);
+    void setUp() throws IOException {
+        sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", tempDir);
     }
 
     @Test
-    void losingWriterSeesWhetherTheWinnerHasTheSameHistory() throws IOException {
+    void writerDetectsLogDivergenceAfterACommitConflict() throws IOException {
         JournalWriter clone = secondWriter();
         sample.append(5);
         assertThat(commit(clone, "clone", 3, 0)).isEqualTo(CommitResult.CONFLICT);
@@ -63,7 +63,7 @@ class JournalWriterTest {
     }
 
     @Test
-    void writerStopsAtASealThatTookTheNumberOfItsLostRecord() throws IOException {
+    void writerIsFencedByASealAtTheNumberOfItsLostRecord() throws IOException {
         Journal journal = sample.timeline().journal();
         JournalWriter sealer = secondWriter();
         assertThat(commit(sealer, "a", 3, timeOf(3))).isEqualTo(CommitResult.COMMITTED);
@@ -80,7 +80,7 @@ class JournalWriterTest {
 
     @Test
     void timelineWhoseUsersAreMissingCanBeForked() throws IOException {
-        sample.append(5).checkpoint(5, 1).users(5, "alice");
+        sample.append(5).commitCheckpoint(5, 1).commitUsers(5, "alice");
         store.delete(
                 sample.writer.head().catalog().users().orElseThrow().object().key());
 
@@ -89,25 +89,26 @@ class JournalWriterTest {
 
     @Test
     void anotherOwnerCannotWriteAndAnOpenTimelineCannotBeForked() throws IOException {
-        sample.append(5).checkpoint(5, 1);
+        sample.append(5).commitCheckpoint(5, 1);
 
-        assertThatThrownBy(() -> sample.archive.resume(TIMELINE, new TimelineOwner(OWNER.groupUuid(), 1)))
+        assertThatThrownBy(() -> sample.archive.resumeWriter(TIMELINE, new TimelineOwner(OWNER.groupUuid(), 1)))
                 .hasMessageContaining("in recovery epoch 0, not to");
-        assertThatThrownBy(() -> sample.archive.fork(SampleArchive.CHILD, SampleArchive.SUCCESSOR, TIMELINE, 5, 0))
+        assertThatThrownBy(() -> sample.archive.forkTimeline(
+                        SampleArchive.CHILD_TIMELINE, SampleArchive.SUCCESSOR, TIMELINE, 5, 0))
                 .hasMessageContaining("it is not sealed");
         assertThatThrownBy(() -> sample.takeOver(4)).hasMessageContaining("not restorable at entry 4");
     }
 
     @Test
-    void pausedWriterDoesNotRefillAnExpiredRecordNumber() throws IOException {
+    void pausedWriterDoesNotReuseAnExpiredRecordNumber() throws IOException {
         JournalWriter paused = secondWriter();
         commit(paused, "a", 2, timeOf(2));
         sample.writer.refresh();
         sample.append(10)
-                .checkpoint(5, 1)
+                .commitCheckpoint(5, 1)
                 .append(50)
                 .append(100)
-                .checkpoint(100, 90)
+                .commitCheckpoint(100, 90)
                 .expire(100);
         List<String> records = keys("/journal/");
 
@@ -117,64 +118,68 @@ class JournalWriterTest {
     }
 
     @Test
-    void recordsThatAnotherWriterHasExpiredAreNotLost() throws IOException {
+    void recordsExpiredByAnotherWriterAreNotReportedAsLost() throws IOException {
         JournalWriter deposed = secondWriter();
         commit(deposed, "a", 2, timeOf(2));
         sample.writer.refresh();
         sample.append(10)
-                .checkpoint(5, 1)
+                .commitCheckpoint(5, 1)
                 .append(50)
                 .append(100)
-                .checkpoint(100, 90)
+                .commitCheckpoint(100, 90)
                 .expire(100);
 
-        assertThat(deposed.findLostStart()).isEmpty();
+        assertThat(deposed.findMissingFirstRecord()).isEmpty();
         assertThat(commit(deposed, "a", 4, timeOf(3))).isEqualTo(CommitResult.CONFLICT);
     }
 
     @Test
-    void recordThatExpiresDuringTheCheckIsNotLost() throws IOException {
-        sample.append(10).checkpoint(5, 1).append(50).append(100).checkpoint(100, 90);
+    void concurrentlyExpiredRecordIsNotReportedAsLost() throws IOException {
+        sample.append(10).commitCheckpoint(5, 1).append(50).append(100).commitCheckpoint(100, 90);
         JournalWriter checking = secondWriter();
 
         sample.expire(100);
 
-        assertThat(numbers("/journal/"))
+        assertThat(objectNumbers("/journal/"))
                 .doesNotContain(1L)
                 .contains(checking.head().number());
-        assertThat(checking.findLostStart()).isEmpty();
+        assertThat(checking.findMissingFirstRecord()).isEmpty();
     }
 
     @Test
     void checkpointIsRejectedUnlessItIsRestorableAndTheNewest() throws IOException {
-        sample.append(10).gap(20).append(30).checkpoint(25, 21);
+        sample.append(10).commitGap(20).append(30).commitCheckpoint(25, 21);
 
         for (long[] indexAndNeeded : new long[][] {{31, 21}, {28, 20}, {28, 5}, {24, 21}}) {
-            CheckpointUpload upload = sample.upload(sample.writer, indexAndNeeded[0], indexAndNeeded[1]);
+            CheckpointUpload upload = sample.uploadCheckpoint(sample.writer, indexAndNeeded[0], indexAndNeeded[1]);
             assertThat(sample.writer.commitCheckpoint(upload, sample.now())).isEqualTo(CommitResult.REJECTED);
         }
     }
 
     @Test
     void checkpointIsRejectedIfThePiecesThatItReusesMayHaveExpired() throws IOException {
-        sample.append(30).checkpoint(10, 1);
-        CheckpointUpload slow = sample.upload(sample.writer, 30, 1);
+        sample.append(30).commitCheckpoint(10, 1);
+        CheckpointUpload slow = sample.uploadCheckpoint(sample.writer, 30, 1);
 
-        sample.checkpoint(20, 1).expire(20);
+        sample.commitCheckpoint(20, 1).expire(20);
 
         assertThat(slow.uploadedBytes()).isEqualTo("state 30".length());
         assertThat(sample.writer.commitCheckpoint(slow, sample.now())).isEqualTo(CommitResult.REJECTED);
     }
 
     @Test
-    void expiryKeepsExactlyWhatTheWindowNeeds() throws IOException {
-        sample.append(10).checkpoint(10, 1).users(5, "old").append(20).append(30);
+    void expiryKeepsOnlyObjectsNeededForTheRestoreWindow() throws IOException {
+        sample.append(10)
+                .commitCheckpoint(10, 1)
+                .commitUsers(5, "old")
+                .append(20)
+                .append(30);
         sample.writer.upload(SampleArchive.chunk("a", entry("a", 10).position(), 13), 7);
-        sample.upload(sample.writer, 15, 1);
-        sample.checkpoint(30, 25).users(30, "new").append(40).checkpoint(40, 25);
+        sample.uploadCheckpoint(sample.writer, 15, 1);
+        sample.commitCheckpoint(30, 25).commitUsers(30, "new").append(40).commitCheckpoint(40, 25);
         ChunkRef inFlight = sample.writer.upload(
                 SampleArchive.chunk("a", sample.writer.head().last(), 45), 1);
-        CheckpointUpload uploaded = sample.upload(sample.writer, 45, 25);
+        CheckpointUpload uploaded = sample.uploadCheckpoint(sample.writer, 45, 25);
         long sizeBefore = sample.writer.head().sizeBytes();
 
         sample.expire(39);
@@ -183,12 +188,12 @@ class JournalWriterTest {
                 .extracting(Checkpoint::index)
                 .containsExactly(30L, 40L);
         assertThat(sample.writer.head().sizeBytes()).isBetween(1L, sizeBefore - 1);
-        assertThat(numbers("/log/")).containsExactly(30L, 40L, 45L);
-        assertThat(numbers("/manifest/")).containsExactly(30L, 40L, 45L);
-        assertThat(numbers("/state/")).containsExactly(10L, 30L, 40L, 45L);
-        assertThat(numbers("/users/")).containsExactly(30L);
-        assertThat(numbers("/journal/").get(0)).isEqualTo(6);
-        assertThat(numbers("/head/")).containsExactly(sample.writer.head().number());
+        assertThat(objectNumbers("/log/")).containsExactly(30L, 40L, 45L);
+        assertThat(objectNumbers("/manifest/")).containsExactly(30L, 40L, 45L);
+        assertThat(objectNumbers("/state/")).containsExactly(10L, 30L, 40L, 45L);
+        assertThat(objectNumbers("/users/")).containsExactly(30L);
+        assertThat(objectNumbers("/journal/").get(0)).isEqualTo(6);
+        assertThat(objectNumbers("/head/")).containsExactly(sample.writer.head().number());
         assertThat(sample.writer.commitChunks(List.of(inFlight), sample.now())).isEqualTo(CommitResult.COMMITTED);
         assertThat(sample.writer.commitCheckpoint(uploaded, sample.now())).isEqualTo(CommitResult.COMMITTED);
         assertThat(sample.archive.verify(true, VerificationProgress.NONE).problems())
@@ -196,13 +201,13 @@ class JournalWriterTest {
     }
 
     @Test
-    void parentIsDeletedOnlyWhenItsChildNoLongerNeedsItAndThenStillFences() throws IOException {
+    void parentTimelineIsDeletedOnlyWhenUnreferencedAndStillFencesWriters() throws IOException {
         JournalWriter oldSite = sample.writer;
-        sample.fill().expire(70);
+        sample.populate().expire(70);
         assertThat(sample.archive.deleteExpiredTimelines(timeOf(100))).isZero();
         assertThat(SampleArchive.read(sample.timeline(), 52, 55)).isEqualTo(entries("a", 52, 55));
 
-        sample.append(80).checkpoint(80, 72).expire(80);
+        sample.append(80).commitCheckpoint(80, 72).expire(80);
         assertThat(sample.archive.deleteExpiredTimelines(timeOf(59))).isZero();
         assertThat(sample.archive.deleteExpiredTimelines(timeOf(80))).isPositive();
 
@@ -216,7 +221,7 @@ class JournalWriterTest {
     }
 
     @Test
-    void storeThatOverwritesIsRejected() {
+    void storeWithoutCreateOnlyWritesIsRejected() {
         InMemoryStore overwriting = store.withFaults((operation, key) -> {
             if (operation == InMemoryStore.Operation.CREATE) {
                 assertThat(catchThrowable(() -> store.delete(key))).isNull();
@@ -224,7 +229,7 @@ class JournalWriterTest {
             return InMemoryStore.Fault.NONE;
         });
         Archive archive = new Archive(overwriting, ArchiveKeys.NONE, "g1");
-        UUID id = SampleArchive.CHILD;
+        UUID id = SampleArchive.CHILD_TIMELINE;
 
         assertThatThrownBy(() -> archive.writeProbe(id)).hasMessageContaining("overwrote an existing object");
         assertThatThrownBy(() -> archive.openWriter(id, OWNER, new LogPosition(0, 0, 0, 0), 0))
@@ -251,7 +256,7 @@ class JournalWriterTest {
             int slot = random.nextInt(4) == 0 ? random.nextInt(3) : step / 40 % 3;
             try {
                 if (writers[slot] == null) {
-                    writers[slot] = faulty.resume(TIMELINE, OWNER).orElseThrow();
+                    writers[slot] = faulty.resumeWriter(TIMELINE, OWNER).orElseThrow();
                 }
                 takeRandomStep(writers[slot], random, timeOf(step));
                 acknowledged =
@@ -285,7 +290,8 @@ class JournalWriterTest {
         long last = writer.head().last().index();
         switch (random.nextInt(8)) {
             case 0 ->
-                writer.commitCheckpoint(sample.upload(writer, Math.max(1, last), Math.max(1, last - 9)), nowMillis);
+                writer.commitCheckpoint(
+                        sample.uploadCheckpoint(writer, Math.max(1, last), Math.max(1, last - 9)), nowMillis);
             case 1 -> writer.commitExpiry(timeOf(last - 100), nowMillis);
             case 2 -> writer.deleteGarbage(5);
             case 3 -> writer.commitUsers(last, StandardCharsets.UTF_8.encode("users " + last / 20), nowMillis);
@@ -294,7 +300,7 @@ class JournalWriterTest {
     }
 
     private JournalWriter secondWriter() throws IOException {
-        return sample.archive.resume(TIMELINE, OWNER).orElseThrow();
+        return sample.archive.resumeWriter(TIMELINE, OWNER).orElseThrow();
     }
 
     private static CommitResult commit(JournalWriter writer, String history, long last, long nowMillis)
@@ -308,7 +314,7 @@ class JournalWriterTest {
         return store.keys().stream().filter(key -> key.contains(part)).toList();
     }
 
-    private List<Long> numbers(String directory) {
+    private List<Long> objectNumbers(String directory) {
         return keys(directory).stream()
                 .map(key -> TimelineLayout.numberOf(key).orElseThrow())
                 .toList();

@@ -1,7 +1,7 @@
 package io.argosy.archive;
 
 import static io.argosy.archive.ObjectFileWriter.ALIGNMENT_BYTES;
-import static io.argosy.archive.ObjectFileWriter.DIRECT_BYTES;
+import static io.argosy.archive.ObjectFileWriter.DIRECT_WRITE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,45 +26,51 @@ final class ObjectFileWriterTest {
         ObjectFileWriter writer = new ObjectFileWriter();
 
         for (int size : List.of(
-                0, DIRECT_BYTES - 1, DIRECT_BYTES, DIRECT_BYTES + 1, DIRECT_BYTES + ALIGNMENT_BYTES, 3_000_001)) {
+                0,
+                DIRECT_WRITE_BYTES - 1,
+                DIRECT_WRITE_BYTES,
+                DIRECT_WRITE_BYTES + 1,
+                DIRECT_WRITE_BYTES + ALIGNMENT_BYTES,
+                3_000_001)) {
             assertWritten(writer, size);
         }
     }
 
     @Test
-    void onlyALargeObjectIsWrittenDirectlyAndItIsReadOnce() throws IOException {
+    void onlyLargeObjectsUseDirectIoAndTheirContentIsReadOnce() throws IOException {
         List<Path> opened = new ArrayList<>();
         ObjectFileWriter writer = new ObjectFileWriter(file -> {
             opened.add(file);
             return FileChannel.open(file, StandardOpenOption.WRITE);
         });
 
-        assertThat(assertWritten(writer, DIRECT_BYTES - 1)).isEqualTo(1);
-        assertThat(assertWritten(writer, DIRECT_BYTES + 1)).isEqualTo(1);
+        assertThat(assertWritten(writer, DIRECT_WRITE_BYTES - 1)).isEqualTo(1);
+        assertThat(assertWritten(writer, DIRECT_WRITE_BYTES + 1)).isEqualTo(1);
 
-        assertThat(opened).containsExactly(directory.resolve("object-" + (DIRECT_BYTES + 1)));
+        assertThat(opened).containsExactly(directory.resolve("object-" + (DIRECT_WRITE_BYTES + 1)));
     }
 
     @Test
-    void failedDirectWriteIsReplacedCompletelyAndNotTriedAgain() throws IOException {
+    void failedDirectWriteFallsBackToBufferedIoPermanently() throws IOException {
         List<Path> opened = new ArrayList<>();
         ObjectFileWriter writer = new ObjectFileWriter(file -> {
             opened.add(file);
-            Files.write(file, new byte[3 * DIRECT_BYTES]);
+            Files.write(file, new byte[3 * DIRECT_WRITE_BYTES]);
             throw new IOException("Invalid argument");
         });
 
-        assertWritten(writer, 2 * DIRECT_BYTES + 1);
-        assertWritten(writer, DIRECT_BYTES);
+        assertWritten(writer, 2 * DIRECT_WRITE_BYTES + 1);
+        assertWritten(writer, DIRECT_WRITE_BYTES);
 
         assertThat(opened).hasSize(1);
     }
 
     @Test
-    void paddingDoesNotHideContentThatEndsEarly() {
+    void truncatedContentIsDetectedDespitePadding() {
         ObjectFileWriter writer = new ObjectFileWriter(file -> FileChannel.open(file, StandardOpenOption.WRITE));
         ObjectContent content = new ObjectContent(
-                DIRECT_BYTES + 2, ObjectContent.of(new byte[DIRECT_BYTES + 1]).streams());
+                DIRECT_WRITE_BYTES + 2,
+                ObjectContent.of(new byte[DIRECT_WRITE_BYTES + 1]).streams());
 
         assertThatThrownBy(() -> writer.create(directory.resolve("short"), content))
                 .hasMessage("an object has 1048577 bytes instead of 1048578");

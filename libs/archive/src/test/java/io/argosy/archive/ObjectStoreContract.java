@@ -114,9 +114,13 @@ public abstract class ObjectStoreContract {
     @Test
     void encryptedArchiveCanBeWrittenRestoredAndVerified(@TempDir Path scratch) throws IOException {
         SampleArchive sample = new SampleArchive(store(), SampleArchive.keys(), "g1", scratch);
-        sample.append(10).checkpoint(8, 1).append(20).checkpoint(18, 12).expire(19);
+        sample.append(10)
+                .commitCheckpoint(8, 1)
+                .append(20)
+                .commitCheckpoint(18, 12)
+                .expire(19);
 
-        RestorePlan plan = sample.timeline().planAt(SampleArchive.timeOf(19));
+        RestorePlan plan = sample.timeline().planRestoreAt(SampleArchive.timeOf(19));
 
         assertThat(plan.end().index()).isEqualTo(19);
         assertThat(SampleArchive.read(sample.timeline(), 12, 19)).isEqualTo(SampleArchive.entries("a", 12, 19));

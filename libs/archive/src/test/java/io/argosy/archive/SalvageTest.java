@@ -12,21 +12,21 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reads damaged archives through {@link Archive#salvaging}. */
+/** Reads damaged archives through {@link Archive#withSalvageMode}. */
 final class SalvageTest {
 
     @TempDir
-    private Path scratch;
+    private Path tempDir;
 
     private final InMemoryStore store = new InMemoryStore();
 
     private SampleArchive sample() throws IOException {
-        return new SampleArchive(store, SampleArchive.keys(), "g1", scratch);
+        return new SampleArchive(store, SampleArchive.keys(), "g1", tempDir);
     }
 
-    private static Timeline salvaging(SampleArchive sample) throws IOException {
+    private static Timeline salvageTimeline(SampleArchive sample) throws IOException {
         return sample.archive
-                .salvaging()
+                .withSalvageMode()
                 .timeline(sample.writer.head().timeline())
                 .orElseThrow();
     }
@@ -36,15 +36,15 @@ final class SalvageTest {
     }
 
     @Test
-    void anyTwoMissingObjectsCostOnlyTheirOwnEntries() throws IOException {
+    void anyTwoMissingObjectsLoseOnlyTheirOwnEntries() throws IOException {
         SampleArchive sample = sample().append(5)
-                .checkpoint(4, 1)
+                .commitCheckpoint(4, 1)
                 .append(10, 15)
                 .append(20)
                 .takeOver(18)
                 .append(25)
-                .checkpoint(22, 1)
-                .checkpoint(24, 1)
+                .commitCheckpoint(22, 1)
+                .commitCheckpoint(24, 1)
                 .append(30);
         List<ArchivedEntry> original = SampleArchive.read(sample.timeline(), 1, 25);
         List<String> keys = store.keys().stream()
@@ -57,13 +57,14 @@ final class SalvageTest {
                 store.delete(first);
                 store.delete(second);
 
-                List<ArchivedEntry> read = SampleArchive.read(salvaging(sample), 1, 25);
+                List<ArchivedEntry> read = SampleArchive.read(salvageTimeline(sample), 1, 25);
 
                 assertThat(read).hasSize(25).extracting(ArchivedEntry::term).isSorted();
                 assertThat(read.stream().filter(entry -> !entry.isLost()))
                         .as("without %s and %s", first, second)
                         .containsExactlyElementsOf(original.stream()
-                                .filter(entry -> !holds(first, entry.index()) && !holds(second, entry.index()))
+                                .filter(entry ->
+                                        !containsEntry(first, entry.index()) && !containsEntry(second, entry.index()))
                                 .toList());
                 store.overwrite(first, firstBytes);
                 store.overwrite(second, secondBytes);
@@ -71,8 +72,8 @@ final class SalvageTest {
         }
     }
 
-    private static boolean holds(String key, long index) {
-        return key.contains((index <= 18 ? SampleArchive.TIMELINE : SampleArchive.CHILD) + "/log/")
+    private static boolean containsEntry(String key, long index) {
+        return key.contains((index <= 18 ? SampleArchive.TIMELINE : SampleArchive.CHILD_TIMELINE) + "/log/")
                 && TimelineLayout.firstIndexOf(key).orElseThrow() <= index
                 && index <= TimelineLayout.numberOf(key).orElseThrow();
     }
@@ -94,7 +95,7 @@ final class SalvageTest {
         damaged[100_000] ^= 1;
         store.overwrite(ref.object().key(), damaged);
 
-        assertThat(SampleArchive.read(salvaging(sample), 1, 8))
+        assertThat(SampleArchive.read(salvageTimeline(sample), 1, 8))
                 .filteredOn(entry -> !entry.isLost())
                 .isSubsetOf(chunk.build().entries())
                 .extracting(ArchivedEntry::index)
@@ -102,26 +103,31 @@ final class SalvageTest {
     }
 
     @Test
-    void timeIsFoundWithoutItsJournalRecord() throws IOException {
-        SampleArchive sample = sample().append(5).checkpoint(4, 1).append(10).append(15);
+    void restoreTimeIsResolvedDespiteAMissingJournalRecord() throws IOException {
+        SampleArchive sample =
+                sample().append(5).commitCheckpoint(4, 1).append(10).append(15);
         store.delete(sample.timeline().journal().layout().record(4));
 
-        assertThat(salvaging(sample).planAt(SampleArchive.timeOf(8)).end().index())
+        assertThat(salvageTimeline(sample)
+                        .planRestoreAt(SampleArchive.timeOf(8))
+                        .end()
+                        .index())
                 .isEqualTo(8);
     }
 
     @Test
-    void chunkOfACloneIsNotTakenForTheOriginal() throws IOException {
+    void chunkFromAClonedArchiveIsRejected() throws IOException {
         SampleArchive sample = sample().append(5);
         sample.writer.upload(SampleArchive.chunk("clone", sample.writer.head().last(), 8), 1);
         store.delete(sample.append(10).append(15).timeline().journal().layout().record(3));
 
-        assertThatThrownBy(() -> SampleArchive.read(salvaging(sample), 1, 15)).hasMessageContaining("contradicts");
+        assertThatThrownBy(() -> SampleArchive.read(salvageTimeline(sample), 1, 15))
+                .hasMessageContaining("contradicts");
     }
 
     @Test
-    void failingOrUnmountedStoreIsNoLoss() throws IOException {
-        Timeline timeline = salvaging(sample().append(5));
+    void failingOrUnmountedStoreIsNotTreatedAsDataLoss() throws IOException {
+        Timeline timeline = salvageTimeline(sample().append(5));
 
         store.setFaults((operation, key) ->
                 key.contains("/log/") ? InMemoryStore.Fault.DROP_REQUEST : InMemoryStore.Fault.NONE);

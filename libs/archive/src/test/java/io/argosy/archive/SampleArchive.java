@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
 public final class SampleArchive {
 
     public static final UUID TIMELINE = new UUID(1, 1);
-    public static final UUID CHILD = new UUID(1, 2);
+    public static final UUID CHILD_TIMELINE = new UUID(1, 2);
     public static final TimelineOwner OWNER = new TimelineOwner(new UUID(2, 1), 0);
     public static final TimelineOwner SUCCESSOR = new TimelineOwner(new UUID(2, 2), 0);
     public static final long START_MILLIS =
@@ -27,14 +27,14 @@ public final class SampleArchive {
 
     final Archive archive;
     JournalWriter writer;
-    private final Path scratch;
+    private final Path tempDir;
     /** Distinguishes the entries that a child timeline adds from those of its parent. */
-    private String history = "a";
+    private String historyLabel = "a";
 
     /** Begins the timeline {@link #TIMELINE}. */
-    public SampleArchive(ObjectStore store, ArchiveKeys keys, String group, Path scratch) throws IOException {
+    public SampleArchive(ObjectStore store, ArchiveKeys keys, String group, Path tempDir) throws IOException {
         this.archive = new Archive(store, keys, group);
-        this.scratch = scratch;
+        this.tempDir = tempDir;
         this.writer = archive.openWriter(TIMELINE, OWNER, new LogPosition(0, 0, START_MILLIS, 0), START_MILLIS);
     }
 
@@ -88,15 +88,15 @@ public final class SampleArchive {
      * Writes every kind of object and record. The parent has the entries 1 to 30 and 41 to 60, and the child forks at
      * entry 55 and ends at entry 70. The restorable periods begin at the entries 8 and 45.
      */
-    public SampleArchive fill() throws IOException {
+    public SampleArchive populate() throws IOException {
         append(10)
-                .checkpoint(8, 1)
-                .users(9, "alice")
+                .commitCheckpoint(8, 1)
+                .commitUsers(9, "alice")
                 .append(15, 20)
-                .checkpoint(20, 12)
+                .commitCheckpoint(20, 12)
                 .append(30);
-        gap(40).append(50).checkpoint(45, 41).append(60);
-        return takeOver(55).append(65).checkpoint(62, 52).append(70);
+        commitGap(40).append(50).commitCheckpoint(45, 41).append(60);
+        return takeOver(55).append(65).commitCheckpoint(62, 52).append(70);
     }
 
     /** Commits one record with a chunk that ends at each index. */
@@ -104,28 +104,28 @@ public final class SampleArchive {
         List<ChunkRef> chunks = new ArrayList<>();
         LogPosition previous = writer.head().last();
         for (long last : lastIndexes) {
-            ChunkRef chunk = writer.upload(chunk(history, previous, last), 1);
+            ChunkRef chunk = writer.upload(chunk(historyLabel, previous, last), 1);
             chunks.add(chunk);
             previous = chunk.last();
         }
-        return committed(writer.commitChunks(chunks, now()));
+        return assertCommitted(writer.commitChunks(chunks, now()));
     }
 
-    SampleArchive gap(long resumeAfter) throws IOException {
-        return committed(writer.commitGap(entry(history, resumeAfter).position(), now()));
+    SampleArchive commitGap(long resumeAfter) throws IOException {
+        return assertCommitted(writer.commitGap(entry(historyLabel, resumeAfter).position(), now()));
     }
 
-    SampleArchive users(long index, String table) throws IOException {
-        return committed(writer.commitUsers(index, StandardCharsets.UTF_8.encode(table), now()));
+    SampleArchive commitUsers(long index, String table) throws IOException {
+        return assertCommitted(writer.commitUsers(index, StandardCharsets.UTF_8.encode(table), now()));
     }
 
-    public SampleArchive checkpoint(long index, long neededFrom) throws IOException {
-        return committed(writer.commitCheckpoint(upload(writer, index, neededFrom), now()));
+    public SampleArchive commitCheckpoint(long index, long neededFrom) throws IOException {
+        return assertCommitted(writer.commitCheckpoint(uploadCheckpoint(writer, index, neededFrom), now()));
     }
 
     /** Uploads a checkpoint with an empty file, a file that never changes, and a file that holds the index. */
-    CheckpointUpload upload(JournalWriter through, long index, long neededFrom) throws IOException {
-        Path directory = Files.createDirectories(scratch.resolve("snapshot"));
+    CheckpointUpload uploadCheckpoint(JournalWriter through, long index, long neededFrom) throws IOException {
+        Path directory = Files.createDirectories(tempDir.resolve("snapshot"));
         Files.writeString(directory.resolve("LOCK"), "");
         Files.writeString(directory.resolve("000001.sst"), "unchanged");
         Files.writeString(directory.resolve("CURRENT"), "state " + index);
@@ -138,13 +138,13 @@ public final class SampleArchive {
 
     SampleArchive takeOver(long forkIndex) throws IOException {
         archive.seal(TIMELINE, new Seal(Seal.Reason.TAKE_OVER, SUCCESSOR.groupUuid(), now()));
-        writer = archive.fork(CHILD, SUCCESSOR, TIMELINE, forkIndex, now());
-        history = "b";
+        writer = archive.forkTimeline(CHILD_TIMELINE, SUCCESSOR, TIMELINE, forkIndex, now());
+        historyLabel = "b";
         return this;
     }
 
     SampleArchive expire(long cutoffIndex) throws IOException {
-        committed(writer.commitExpiry(timeOf(cutoffIndex), now()));
+        assertCommitted(writer.commitExpiry(timeOf(cutoffIndex), now()));
         writer.deleteGarbage(Integer.MAX_VALUE);
         return this;
     }
@@ -157,7 +157,7 @@ public final class SampleArchive {
         return writer.head().last().timeMillis();
     }
 
-    private SampleArchive committed(CommitResult result) {
+    private SampleArchive assertCommitted(CommitResult result) {
         assertThat(result).isEqualTo(CommitResult.COMMITTED);
         return this;
     }

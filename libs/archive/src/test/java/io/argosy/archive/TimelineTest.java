@@ -26,24 +26,24 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TimelineTest {
 
     @TempDir
-    Path scratch;
+    Path tempDir;
 
     private final InMemoryStore store = new InMemoryStore();
     private SampleArchive sample;
 
     @BeforeEach
-    void begin() throws IOException {
-        sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", scratch);
+    void setUp() throws IOException {
+        sample = new SampleArchive(store, ArchiveKeys.NONE, "g1", tempDir);
     }
 
     @Test
-    void everyTimeRestoresExactlyItsEntriesAcrossAGapAndAFork() throws IOException {
-        Timeline child = sample.fill().archive.currentTimeline().orElseThrow();
+    void pointInTimeRestoreIsExactAcrossAGapAndAFork() throws IOException {
+        Timeline child = sample.populate().archive.currentTimeline().orElseThrow();
 
-        assertThat(child.id()).isEqualTo(SampleArchive.CHILD);
+        assertThat(child.id()).isEqualTo(SampleArchive.CHILD_TIMELINE);
         for (long index = 8; index <= 70; index = index == 30 ? 45 : index + 1) {
             for (long extraMillis : index == 30 || index == 70 ? List.of(0L) : List.of(0L, 999L)) {
-                RestorePlan plan = child.planAt(timeOf(index) + extraMillis);
+                RestorePlan plan = child.planRestoreAt(timeOf(index) + extraMillis);
                 long from = plan.checkpoint().neededFromIndex();
                 List<ArchivedEntry> expected = new ArrayList<>(entries("a", from, Math.min(index, 55)));
                 expected.addAll(entries("b", 56, index));
@@ -61,50 +61,60 @@ class TimelineTest {
 
     @Test
     void parentKeepsItsOwnHistoryAfterTheFork() throws IOException {
-        Timeline parent = sample.fill().archive.timeline(SampleArchive.TIMELINE).orElseThrow();
+        Timeline parent =
+                sample.populate().archive.timeline(SampleArchive.TIMELINE).orElseThrow();
 
-        assertThat(parent.planNewest().end()).isEqualTo(entry("a", 60).position());
+        assertThat(parent.planLatestRestore().end()).isEqualTo(entry("a", 60).position());
         assertThat(SampleArchive.read(parent, 50, 60)).isEqualTo(entries("a", 50, 60));
     }
 
     @Test
-    void timeOutsideThePeriodsIsRejectedWithTheNearestTimes() throws IOException {
+    void unrestorableTimeIsRejectedWithTheNearestRestorableTimes() throws IOException {
         Timeline empty = sample.timeline();
-        Timeline timeline = sample.fill().timeline();
+        Timeline timeline = sample.populate().timeline();
 
-        assertThatThrownBy(empty::planNewest).hasMessage("The backup cannot be restored: it has no checkpoint yet.");
-        assertThatThrownBy(() -> timeline.planAt(timeOf(35)))
+        assertThatThrownBy(empty::planLatestRestore)
+                .hasMessage("The backup cannot be restored: it has no checkpoint yet.");
+        assertThatThrownBy(() -> timeline.planRestoreAt(timeOf(35)))
                 .hasMessage("The backup cannot be restored to 2026-12-25T14:00:35Z: that time is in a gap."
                         + " The nearest earlier restorable time is 2026-12-25T14:00:30Z."
                         + " The nearest later restorable time is 2026-12-25T14:00:45Z.");
-        assertThatThrownBy(() -> timeline.planAt(timeOf(7))).hasMessageContaining("before its oldest checkpoint");
-        assertThatThrownBy(() -> timeline.planAt(timeOf(71))).hasMessageContaining("after its last restorable entry");
+        assertThatThrownBy(() -> timeline.planRestoreAt(timeOf(7)))
+                .hasMessageContaining("before its oldest checkpoint");
+        assertThatThrownBy(() -> timeline.planRestoreAt(timeOf(71)))
+                .hasMessageContaining("after its last restorable entry");
     }
 
     @Test
-    void entriesWithoutATimeOrWithAnEarlierTimeTakeThePrecedingTime() throws IOException {
-        sample.append(2).checkpoint(1, 1);
+    void missingOrDecreasingTimestampsAreClampedToThePreviousEntry() throws IOException {
+        sample.append(2).commitCheckpoint(1, 1);
         ChunkBuilder chunk = new ChunkBuilder(sample.writer.head().last());
         chunk.add(new ArchivedEntry(3, 1, (byte) 1, 0, 0, ByteBuffer.allocate(0)));
         chunk.add(new ArchivedEntry(4, 1, (byte) 3, timeOf(1), 0, ByteBuffer.allocate(0)));
         chunk.add(entry("a", 5));
         sample.writer.commitChunks(List.of(sample.writer.upload(chunk, 1)), sample.now());
 
-        assertThat(sample.timeline().planAt(timeOf(2)).end().index()).isEqualTo(4);
+        assertThat(sample.timeline().planRestoreAt(timeOf(2)).end().index()).isEqualTo(4);
     }
 
     @Test
-    void followerSeesNewEntriesThenAGapThenTheSeal() throws IOException {
+    void tailingReaderSeesNewEntriesThenAGapThenTheSeal() throws IOException {
         Timeline timeline = sample.append(10).timeline();
         EntryReader reader = timeline.read(4, Long.MAX_VALUE, Runnable::run);
         List<ArchivedEntry> read = new ArrayList<>();
 
         assertThat(SampleArchive.drain(reader, read)).isEqualTo(new EntryReader.UpToDate());
-        sample.append(12).checkpoint(11, 1).append(14, 16).gap(20).append(25).checkpoint(22, 21);
+        sample.append(12)
+                .commitCheckpoint(11, 1)
+                .append(14, 16)
+                .commitGap(20)
+                .append(25)
+                .commitCheckpoint(22, 21);
         assertThat(SampleArchive.drain(reader, read)).isEqualTo(new EntryReader.Unavailable(17));
         assertThat(read).isEqualTo(entries("a", 4, 16));
 
-        assertThat(timeline.planNewest().previous()).isEqualTo(entry("a", 20).position());
+        assertThat(timeline.planLatestRestore().previous())
+                .isEqualTo(entry("a", 20).position());
         sample.takeOver(25);
         assertThat(SampleArchive.drain(timeline.read(21, Long.MAX_VALUE, Runnable::run), read))
                 .isInstanceOf(EntryReader.Sealed.class);
@@ -112,10 +122,10 @@ class TimelineTest {
     }
 
     @Test
-    void readerThatFallsBehindExpiryIsToldSoInsteadOfReportingDamage() throws IOException {
-        EntryReader reader = sample.append(10).checkpoint(5, 1).timeline().read(1, 30, Runnable::run);
+    void laggingReaderReportsExpiredEntriesAsUnavailableNotCorrupt() throws IOException {
+        EntryReader reader = sample.append(10).commitCheckpoint(5, 1).timeline().read(1, 30, Runnable::run);
 
-        sample.append(20).append(30).checkpoint(30, 25).expire(30);
+        sample.append(20).append(30).commitCheckpoint(30, 25).expire(30);
 
         assertThat(reader.next()).isEqualTo(new EntryReader.Unavailable(1));
     }
@@ -142,7 +152,7 @@ class TimelineTest {
 
     @Test
     void planningAndReadAheadDoNotGrowWithTheJournal() throws IOException {
-        sample.append(1).checkpoint(1, 1);
+        sample.append(1).commitCheckpoint(1, 1);
         for (int last = 2; last <= 1_000; last++) {
             sample.append(last);
         }
@@ -153,7 +163,7 @@ class TimelineTest {
         });
 
         Timeline timeline = sample.archive.currentTimeline().orElseThrow();
-        assertThat(timeline.planAt(timeOf(700)).end().index()).isEqualTo(700);
+        assertThat(timeline.planRestoreAt(timeOf(700)).end().index()).isEqualTo(700);
         assertThat(requests.getAndSet(0)).isLessThan(40);
         timeline.read(1, 700, Runnable::run).next();
         assertThat(requests.get()).isLessThan(60);
@@ -162,7 +172,7 @@ class TimelineTest {
     @Test
     void checkpointDownloadResumesAndRemovesForeignFiles() throws IOException {
         sample.append(10);
-        Path source = Files.createDirectory(scratch.resolve("source"));
+        Path source = Files.createDirectory(tempDir.resolve("source"));
         byte[] large = new byte[CheckpointUpload.PIECE_BYTES + 5];
         large[large.length - 1] = 7;
         Files.write(source.resolve("large.sst"), large);
@@ -172,7 +182,7 @@ class TimelineTest {
             assertThat(upload.totalBytes()).isEqualTo(large.length);
         }
         sample.writer.commitCheckpoint(upload, sample.now());
-        Path target = Files.createDirectory(scratch.resolve("target"));
+        Path target = Files.createDirectory(tempDir.resolve("target"));
         Files.write(target.resolve("large.sst"), new byte[large.length + 100]);
         Files.writeString(target.resolve("stale.sst"), "from another checkpoint");
         Timeline timeline = sample.timeline();
@@ -194,10 +204,10 @@ class TimelineTest {
 
     @Test
     void earlierCheckpointCanReplaceADamagedOneButNotAcrossAGap() throws IOException {
-        Timeline timeline = sample.fill().timeline();
+        Timeline timeline = sample.populate().timeline();
 
         RestorePlan earlier =
-                timeline.planFromEarlierCheckpoint(timeline.planNewest()).orElseThrow();
+                timeline.planFromEarlierCheckpoint(timeline.planLatestRestore()).orElseThrow();
 
         assertThat(earlier.checkpoint().index()).isEqualTo(45);
         assertThat(earlier.end().index()).isEqualTo(70);
@@ -205,29 +215,31 @@ class TimelineTest {
     }
 
     @Test
-    void newestUsersSurviveAForkAtAnEarlierIndex() throws IOException {
-        sample.append(20).checkpoint(5, 1).users(3, "alice, bob").users(18, "alice");
+    void latestUserTableSurvivesAForkAtAnEarlierIndex() throws IOException {
+        sample.append(20).commitCheckpoint(5, 1).commitUsers(3, "alice, bob").commitUsers(18, "alice");
 
         sample.takeOver(10);
 
         assertThat(sample.timeline().newestUsers()).contains(StandardCharsets.UTF_8.encode("alice"));
-        assertThat(sample.users(11, "carol").timeline().newestUsers()).contains(StandardCharsets.UTF_8.encode("carol"));
+        assertThat(sample.commitUsers(11, "carol").timeline().newestUsers())
+                .contains(StandardCharsets.UTF_8.encode("carol"));
     }
 
     @Test
     void unrelatedOpenTimelinesAreNeverChosenSilently() throws IOException {
-        sample.archive.openWriter(SampleArchive.CHILD, SampleArchive.SUCCESSOR, new LogPosition(0, 0, 0, 0), 0);
+        sample.archive.openWriter(
+                SampleArchive.CHILD_TIMELINE, SampleArchive.SUCCESSOR, new LogPosition(0, 0, 0, 0), 0);
 
         assertThatThrownBy(sample.archive::currentTimeline)
-                .hasMessageContainingAll(SampleArchive.TIMELINE.toString(), SampleArchive.CHILD.toString());
+                .hasMessageContainingAll(SampleArchive.TIMELINE.toString(), SampleArchive.CHILD_TIMELINE.toString());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"..", "a/b", "订单 1", "50%=half+", "broker-a.eu_1"})
     void anyGroupNameHasADirectoryOfItsOwn(String group) throws IOException {
-        DirectoryStore files = new DirectoryStore(scratch.resolve("store"));
+        DirectoryStore files = new DirectoryStore(tempDir.resolve("store"));
 
-        new SampleArchive(files, ArchiveKeys.NONE, group, scratch);
+        new SampleArchive(files, ArchiveKeys.NONE, group, tempDir);
 
         assertThat(Archive.groups(files)).containsExactly(group);
     }

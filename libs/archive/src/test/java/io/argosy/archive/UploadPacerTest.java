@@ -19,7 +19,7 @@ final class UploadPacerTest {
     }
 
     @Test
-    void hashPausesAfterEachStepWhateverTheSizesOfTheParts() {
+    void hashingPausesAfterEachStepRegardlessOfBufferSizes() {
         List<ByteBuffer> parts = List.of(
                 ByteBuffer.wrap(bytes, 0, 10),
                 ByteBuffer.allocate(0),
@@ -33,7 +33,7 @@ final class UploadPacerTest {
     }
 
     @Test
-    void eachStreamHasTheSameBytesAndPausesAfterEachStep() throws IOException {
+    void pacedStreamPreservesContentAndPausesAfterEachStep() throws IOException {
         ObjectContent paced = UploadPacer.pace(ObjectContent.of(bytes), () -> pauses++);
 
         assertThat(paced.open().readAllBytes()).isEqualTo(bytes);

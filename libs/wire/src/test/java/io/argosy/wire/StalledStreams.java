@@ -27,7 +27,7 @@ public final class StalledStreams implements AutoCloseable {
 
     private final Socket socket;
     private final Thread reader = new Thread(this::read, "stalled-streams");
-    private final Set<Integer> ended = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> endedStreams = ConcurrentHashMap.newKeySet();
     private int nextStream = 1;
 
     public StalledStreams(int port) throws IOException {
@@ -48,7 +48,7 @@ public final class StalledStreams implements AutoCloseable {
      * @param method the full name of a gRPC method
      * @param announcedBytes the lengths of the messages to announce; all but the last must be 0
      */
-    public void open(String method, Map<String, String> headers, int... announcedBytes) throws IOException {
+    public void openStalledCall(String method, Map<String, String> headers, int... announcedBytes) throws IOException {
         Map<String, String> all = new LinkedHashMap<>();
         all.put(":method", "POST");
         all.put(":scheme", "http");
@@ -61,8 +61,8 @@ public final class StalledStreams implements AutoCloseable {
         ByteArrayOutputStream block = new ByteArrayOutputStream();
         all.forEach((name, value) -> {
             block.write(0); // A literal field without indexing.
-            literal(block, name);
-            literal(block, value);
+            writeHpackLiteral(block, name);
+            writeHpackLiteral(block, value);
         });
         frame(HEADERS, END_HEADERS, nextStream, block.toByteArray());
         for (int bytes : announcedBytes) {
@@ -76,11 +76,11 @@ public final class StalledStreams implements AutoCloseable {
     }
 
     /** Returns the number of calls that the server has rejected or aborted. */
-    public int ended() {
-        return ended.size();
+    public int endedStreams() {
+        return endedStreams.size();
     }
 
-    private static void literal(ByteArrayOutputStream block, String text) {
+    private static void writeHpackLiteral(ByteArrayOutputStream block, String text) {
         if (text.length() < 127) {
             block.write(text.length());
         } else {
@@ -114,7 +114,7 @@ public final class StalledStreams implements AutoCloseable {
                 in.skipNBytes(lengthAndType >>> 8);
                 int type = lengthAndType & 0xff;
                 if (type == RST_STREAM || (type == HEADERS && (flags & END_STREAM) != 0)) {
-                    ended.add(stream);
+                    endedStreams.add(stream);
                 }
             }
         } catch (IOException e) {

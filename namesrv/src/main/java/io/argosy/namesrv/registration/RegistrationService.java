@@ -45,7 +45,7 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
     public StreamObserver<RegistrationUpdate> register(StreamObserver<RegistrationAck> responses) {
         String principal =
                 Optional.ofNullable(PeerAuthenticator.PRINCIPAL.get()).orElse("unknown");
-        return new RegistrationStream(principal, table.open(), responses);
+        return new RegistrationStream(principal, table.openSession(), responses);
     }
 
     private final class RegistrationStream implements StreamObserver<RegistrationUpdate> {
@@ -92,7 +92,9 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
                     ReplicaRegistration state = RegistrationDecoder.decodeRegistration(update.getFull());
                     RegistrationDecoder.replacedGroup(update.getFull())
                             .ifPresent(replaced -> session.onReplaced(state.token(), replaced));
-                    yield update.getFull().getGone() ? session.gone(state) : session.applyFull(state, nowNanos);
+                    yield update.getFull().getGone()
+                            ? session.onGroupRemoved(state)
+                            : session.applyFull(state, nowNanos);
                 }
                 case DELTA ->
                     session.applyDelta(
@@ -116,14 +118,14 @@ public final class RegistrationService extends RegistrationGrpc.RegistrationImpl
                 // heartbeat.
                 if (!rejected.reason().equals(lastRejection)) {
                     lastRejection = rejected.reason();
-                    if (rejected.notYet()) {
+                    if (rejected.temporary()) {
                         log.info("registration waits from={} reason={}", principal, rejected.reason());
                     } else {
                         log.warn("registration rejected from={} reason={}", principal, rejected.reason());
                     }
                 }
                 return ack.setReason(rejected.reason())
-                        .setNotYet(rejected.notYet())
+                        .setNotYet(rejected.temporary())
                         .build();
             }
             lastRejection = "";

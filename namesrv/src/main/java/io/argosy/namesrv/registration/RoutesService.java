@@ -30,13 +30,13 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
                 .collect(Collectors.toMap(KnownTopics::getGroupName, Function.identity(), (one, other) -> other));
         DescribeRoutesResponse.Builder response = DescribeRoutesResponse.newBuilder();
         String own = request.getOwnGroup();
-        table.groups(group -> !group.name().equals(own) && !isKnown(group, known))
+        table.groups(group -> !group.name().equals(own) && !callerHasCurrentTopics(group, known))
                 .forEach(topics -> response.addGroups(routes(topics)));
         responses.onNext(response.build());
         responses.onCompleted();
     }
 
-    private static boolean isKnown(BrokerGroupRoute group, Map<String, KnownTopics> known) {
+    private static boolean callerHasCurrentTopics(BrokerGroupRoute group, Map<String, KnownTopics> known) {
         KnownTopics topics = known.get(group.name());
         return topics != null
                 && topics.getGroupUuid().equals(DescribeClusterService.bytes(group.groupUuid()))
@@ -55,7 +55,7 @@ public final class RoutesService extends RoutesGrpc.RoutesImplBase {
                 .setTopicsVersion(group.topicsVersion())
                 .setSameTopics(topics.topics().isEmpty())
                 .setLeaving(group.draining())
-                .addAllFormerReaders(group.formerReaders())
+                .addAllFormerReaders(group.formerConsumerGroups())
                 .setNoSettings(group.noSettings());
         group.replicas()
                 .forEach(replica -> routes.addReplicas(RoutedReplica.newBuilder()

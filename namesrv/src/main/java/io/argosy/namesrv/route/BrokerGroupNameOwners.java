@@ -28,7 +28,7 @@ final class BrokerGroupNameOwners {
      * The time after the name server starts during which a broker group name is not given to a new owner, so that its
      * previous owner can reconnect first. Reconnecting normally takes a second or two.
      */
-    static final Duration GRACE = Duration.ofSeconds(3);
+    static final Duration STARTUP_GRACE = Duration.ofSeconds(3);
 
     /**
      * How long after the name server's start a broker group that reconnects late can reclaim its name from another
@@ -55,7 +55,7 @@ final class BrokerGroupNameOwners {
 
     private static final class NameReservation {
         final UUID groupUuid;
-        final long sinceNanos;
+        final long ownedSinceNanos;
         /**
          * How long the broker group had owned its name before this name server process started, as reported by the
          * group's replicas.
@@ -67,12 +67,12 @@ final class BrokerGroupNameOwners {
 
         NameReservation(UUID groupUuid, long nowNanos) {
             this.groupUuid = groupUuid;
-            this.sinceNanos = nowNanos;
+            this.ownedSinceNanos = nowNanos;
             this.lastSeenNanos = nowNanos;
         }
 
-        long heldNanos() {
-            return heldBeforeNanos + lastSeenNanos - sinceNanos;
+        long ownershipNanos() {
+            return heldBeforeNanos + lastSeenNanos - ownedSinceNanos;
         }
     }
 
@@ -88,7 +88,7 @@ final class BrokerGroupNameOwners {
         UUID uuid = newcomer.token().groupUuid();
         NameReservation owner = owners.get(name);
         if (owner == null) {
-            return newcomer.heldNanos() == 0 && startedWithin(GRACE, nowNanos)
+            return newcomer.nameOwnedNanos() == 0 && startedWithin(STARTUP_GRACE, nowNanos)
                     ? Optional.of(new RegistrationResult.Rejected(
                             "this name server has just started, and assigns the name " + name
                                     + " only after its previous owner has had time to connect",
@@ -98,7 +98,7 @@ final class BrokerGroupNameOwners {
         if (owner.groupUuid.equals(uuid)) {
             return Optional.empty();
         }
-        boolean hadItLonger = newcomer.heldNanos() > owner.heldNanos();
+        boolean hadItLonger = newcomer.nameOwnedNanos() > owner.ownershipNanos();
         if (connected) {
             return hadItLonger && startedWithin(RECLAIM_WINDOW, nowNanos)
                     ? Optional.empty()
@@ -106,7 +106,7 @@ final class BrokerGroupNameOwners {
                             + " and connected; yours is " + uuid
                             + ". Give one of the two another name (group) or another name server (namesrv)");
         }
-        return hadItLonger || isFree(owner, nowNanos) || reusesAddressOf(owner, newcomer)
+        return hadItLonger || isReservationExpired(owner, nowNanos) || reusesAddressOf(owner, newcomer)
                 ? Optional.empty()
                 : rejected("the name " + name + " is reserved for another group, " + owner.groupUuid
                         + ", which is not connected now; yours is " + uuid
@@ -127,11 +127,11 @@ final class BrokerGroupNameOwners {
      * same name. The old one then cannot come back at that address, so its name can be reassigned.
      */
     private static boolean reusesAddressOf(NameReservation owner, ReplicaRegistration newcomer) {
-        return places(newcomer.replicas()).stream().anyMatch(owner.endpoints::contains);
+        return clientEndpoints(newcomer.replicas()).stream().anyMatch(owner.endpoints::contains);
     }
 
-    private boolean isFree(NameReservation owner, long nowNanos) {
-        long keptNanos = Math.max(reservationMinNanos, Math.min(owner.heldNanos(), RESERVATION_MAX.toNanos()));
+    private boolean isReservationExpired(NameReservation owner, long nowNanos) {
+        long keptNanos = Math.max(reservationMinNanos, Math.min(owner.ownershipNanos(), RESERVATION_MAX.toNanos()));
         return nowNanos - owner.lastSeenNanos >= keptNanos;
     }
 
@@ -145,10 +145,10 @@ final class BrokerGroupNameOwners {
         }
         // The replica reports the total time for which its broker group has owned the name. Subtract the part that this
         // name server has counted itself.
-        long heldBeforeNanos = state.heldNanos() - (nowNanos - owner.sinceNanos);
+        long heldBeforeNanos = state.nameOwnedNanos() - (nowNanos - owner.ownedSinceNanos);
         owner.heldBeforeNanos = Math.max(owner.heldBeforeNanos, heldBeforeNanos);
         owner.lastSeenNanos = nowNanos;
-        owner.endpoints = places(state.replicas());
+        owner.endpoints = clientEndpoints(state.replicas());
     }
 
     /**
@@ -178,10 +178,10 @@ final class BrokerGroupNameOwners {
     }
 
     void removeExpired(long nowNanos) {
-        owners.values().removeIf(owner -> isFree(owner, nowNanos));
+        owners.values().removeIf(owner -> isReservationExpired(owner, nowNanos));
     }
 
-    private static Set<ClientEndpoint> places(List<ReplicaAddress> replicas) {
+    private static Set<ClientEndpoint> clientEndpoints(List<ReplicaAddress> replicas) {
         return replicas.stream()
                 .map(address -> new ClientEndpoint(address.getClientHost(), address.getClientPort()))
                 .collect(Collectors.toSet());

@@ -26,13 +26,13 @@ final class BrokerGroupRouteState {
      * The time without a heartbeat after which a registered broker process no longer counts as alive, so that another
      * process may register as the same replica. Replicas send one heartbeat per second.
      */
-    private static final long ALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long LIVENESS_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     final String name;
     final UUID groupUuid;
     final long recoveryEpoch;
     final Map<String, TopicRoute> topics = new HashMap<>();
-    private final Map<Integer, ReplicaState> registered = new TreeMap<>();
+    private final Map<Integer, ReplicaState> replicasById = new TreeMap<>();
     private long term;
     private Optional<Integer> leader = Optional.empty();
     private AutoCreate autoCreate = AutoCreate.getDefaultInstance();
@@ -47,7 +47,7 @@ final class BrokerGroupRouteState {
      * The consumer groups that were reading from this broker group when its last replica stopped sending heartbeats.
      * Lists only those that are configured to start at the latest offset. Empty while the broker group is up.
      */
-    private List<GroupRetries> formerReaders = List.of();
+    private List<GroupRetries> formerConsumerGroups = List.of();
 
     /**
      * Whether the broker group is being drained before its removal. If its replicas disagree, the registration with the
@@ -61,7 +61,7 @@ final class BrokerGroupRouteState {
      * The broker group's last known replicas. They are kept so that the group can still be listed after all its
      * replicas have stopped sending heartbeats and expired.
      */
-    private List<ReplicaRoute> last = List.of();
+    private List<ReplicaRoute> lastKnownReplicas = List.of();
 
     BrokerGroupRouteState(RegistrationFencingToken token) {
         this.name = token.groupName();
@@ -92,11 +92,11 @@ final class BrokerGroupRouteState {
     }
 
     boolean anyConnected() {
-        return registered.values().stream().anyMatch(replica -> replica.connected);
+        return replicasById.values().stream().anyMatch(replica -> replica.connected);
     }
 
     boolean isExpired() {
-        return registered.isEmpty();
+        return replicasById.isEmpty();
     }
 
     /**
@@ -104,13 +104,13 @@ final class BrokerGroupRouteState {
      * connection has closed or, if its machine lost power, its heartbeats have stopped.
      */
     boolean hasOtherProcessOf(ReplicaRegistration state, long nowNanos) {
-        ReplicaState replica = registered.get(state.replicaId());
+        ReplicaState replica = replicasById.get(state.replicaId());
         return replica != null
                 && replica.connected
                 && state.incarnation() != 0
                 && replica.incarnation != 0
                 && replica.incarnation != state.incarnation()
-                && nowNanos - replica.lastSeenNanos < ALIVE_NANOS;
+                && nowNanos - replica.lastSeenNanos < LIVENESS_TIMEOUT_NANOS;
     }
 
     /**
@@ -118,7 +118,7 @@ final class BrokerGroupRouteState {
      * so the replica stays connected when the older stream closes.
      */
     void register(long session, ReplicaRegistration state, long nowNanos) {
-        registered.put(state.replicaId(), new ReplicaState(session, state, nowNanos));
+        replicasById.put(state.replicaId(), new ReplicaState(session, state, nowNanos));
         autoCreate = state.autoCreate();
         retries = state.retries();
         updateTerm(state.replicaId(), state.token());
@@ -135,7 +135,7 @@ final class BrokerGroupRouteState {
      * different stream than the given session.
      */
     boolean recordHeartbeat(long session, int replicaId, RegistrationFencingToken token, long nowNanos) {
-        ReplicaState replica = registered.get(replicaId);
+        ReplicaState replica = replicasById.get(replicaId);
         if (replica == null || replica.session != session) {
             return false;
         }
@@ -149,7 +149,7 @@ final class BrokerGroupRouteState {
      * Applies an incremental update to the topic list. Returns false if the update builds on a newer version of the
      * list than this name server has, which means that an earlier update was missed.
      */
-    boolean change(TopicChanges changes) {
+    boolean applyTopicChanges(TopicChanges changes) {
         if (changes.version() <= topicsVersion) {
             return true;
         }
@@ -157,7 +157,7 @@ final class BrokerGroupRouteState {
             return false;
         }
         changes.deleted().forEach(topics::remove);
-        changes.changed().forEach(topic -> topics.put(topic.getName(), topic));
+        changes.changedTopics().forEach(topic -> topics.put(topic.getName(), topic));
         topicsVersion = changes.version();
         return true;
     }
@@ -171,7 +171,7 @@ final class BrokerGroupRouteState {
      * given session is not the replica's current stream.
      */
     boolean markDisconnected(long session, int replicaId) {
-        ReplicaState replica = registered.get(replicaId);
+        ReplicaState replica = replicasById.get(replicaId);
         if (replica == null || replica.session != session) {
             return false;
         }
@@ -189,19 +189,19 @@ final class BrokerGroupRouteState {
      */
     void expireReplicas(long deadlineNanos) {
         List<ReplicaRoute> before = replicas();
-        if (registered.values().removeIf(replica -> replica.lastSeenNanos - deadlineNanos <= 0) && isExpired()) {
-            last = before.stream()
+        if (replicasById.values().removeIf(replica -> replica.lastSeenNanos - deadlineNanos <= 0) && isExpired()) {
+            lastKnownReplicas = before.stream()
                     .map(replica -> new ReplicaRoute(replica.address(), false, replica.incarnation()))
                     .toList();
             topics.values().removeIf(topic -> !topic.getAcceptMessageTypesList().contains(MessageType.FIFO_VALUE));
             topicsVersion = -1;
             autoCreate = AutoCreate.getDefaultInstance();
-            formerReaders = retries.stream()
+            formerConsumerGroups = retries.stream()
                     .filter(group -> group.getBegunTopicsCount() > 0)
                     .toList();
             retries = List.of();
         }
-        if (leader.isPresent() && !registered.containsKey(leader.get())) {
+        if (leader.isPresent() && !replicasById.containsKey(leader.get())) {
             leader = Optional.empty();
         }
     }
@@ -225,7 +225,7 @@ final class BrokerGroupRouteState {
      * own topics and consumer groups.
      */
     Stream<SeparateNamespaces> namespaces() {
-        return registered.values().stream().map(replica -> replica.namespaces);
+        return replicasById.values().stream().map(replica -> replica.namespaces);
     }
 
     /** Returns the consumer group's retry policy, if it has a custom policy in this broker group. */
@@ -248,10 +248,10 @@ final class BrokerGroupRouteState {
                 draining,
                 // Only the leader knows for sure whether its broker group has stored the cluster-wide settings, because
                 // a follower may lag behind.
-                leader.map(registered::get)
+                leader.map(replicasById::get)
                         .filter(leading -> leading.namespaces.getNone())
                         .isPresent(),
-                formerReaders);
+                formerConsumerGroups);
     }
 
     /**
@@ -260,19 +260,19 @@ final class BrokerGroupRouteState {
      */
     private List<ReplicaRoute> replicas() {
         if (isExpired()) {
-            return last;
+            return lastKnownReplicas;
         }
         Map<Integer, ReplicaAddress> addresses = new TreeMap<>();
-        registered.forEach((id, replica) -> {
+        replicasById.forEach((id, replica) -> {
             for (ReplicaAddress address : replica.replicas) {
                 if (address.getReplicaId() == id) {
                     addresses.put(id, address);
-                } else if (!registered.containsKey(address.getReplicaId())) {
+                } else if (!replicasById.containsKey(address.getReplicaId())) {
                     addresses.putIfAbsent(address.getReplicaId(), address);
                 }
             }
         });
-        leader.map(registered::get)
+        leader.map(replicasById::get)
                 .filter(leading -> !leading.replicas.isEmpty())
                 .ifPresent(leading -> addresses
                         .keySet()
@@ -286,12 +286,12 @@ final class BrokerGroupRouteState {
     }
 
     private long incarnation(int replicaId) {
-        ReplicaState replica = registered.get(replicaId);
+        ReplicaState replica = replicasById.get(replicaId);
         return replica == null ? 0 : replica.incarnation;
     }
 
     private boolean connected(int replicaId) {
-        ReplicaState replica = registered.get(replicaId);
+        ReplicaState replica = replicasById.get(replicaId);
         return replica != null && replica.connected;
     }
 }

@@ -15,7 +15,7 @@ public sealed interface RegistrationResult {
      * The result when a registration update is rejected, because it is stale or another broker group owns the group
      * name.
      *
-     * @param notYet whether the rejection is temporary, because this name server has just started
+     * @param temporary whether the rejection is temporary, because this name server has just started
      */
-    record Rejected(String reason, boolean notYet) implements RegistrationResult {}
+    record Rejected(String reason, boolean temporary) implements RegistrationResult {}
 }

@@ -11,7 +11,7 @@ import java.util.List;
  * A full registration: everything that one replica reports to a name server about its broker group.
  *
  * @param replicas all replicas of the group, including the sender
- * @param heldNanos how long the group has owned its name at this name server, including the time before name server
+ * @param nameOwnedNanos how long the group has owned its name at this name server, including the time before name server
  *     restarts, as far as the replica remembers
  * @param incarnation a number that identifies the replica's process and changes on restart; 0 if not reported
  * @param namespaces the client namespaces that have their own topics and consumer groups, as known to the replica
@@ -25,7 +25,7 @@ public record ReplicaRegistration(
         long topicsVersion,
         List<TopicRoute> topics,
         AutoCreate autoCreate,
-        long heldNanos,
+        long nameOwnedNanos,
         long incarnation,
         SeparateNamespaces namespaces,
         List<GroupRetries> retries,
@@ -59,7 +59,7 @@ public record ReplicaRegistration(
                 topicsVersion,
                 List.of(),
                 autoCreate,
-                heldNanos,
+                nameOwnedNanos,
                 incarnation,
                 namespaces,
                 List.of(),

@@ -34,10 +34,10 @@ public final class RouteTable {
 
     private static final Logger log = LoggerFactory.getLogger(RouteTable.class);
 
-    private static final Comparator<SeparateNamespaces> NEWER =
+    private static final Comparator<SeparateNamespaces> NAMESPACES_ORDER =
             Comparator.comparingInt(SeparateNamespaces::getEra).thenComparingLong(SeparateNamespaces::getVersion);
 
-    private static final int REMOVED_MAX = 1000;
+    private static final int REMOVED_GROUPS_MAX = 1000;
 
     private final long expiryNanos;
     private final BrokerGroupNameOwners owners;
@@ -56,9 +56,9 @@ public final class RouteTable {
      */
     private final Map<UUID, UUID> successors = new LinkedHashMap<>();
 
-    private long sessions;
+    private long sessionCounter;
     private volatile Namespaces namespaces = Namespaces.NONE;
-    private volatile boolean accessOn;
+    private volatile boolean accessControlOn;
 
     /**
      * Creates an empty route table.
@@ -80,7 +80,7 @@ public final class RouteTable {
     public final class RegistrationSession {
 
         private final long number;
-        private Optional<RegistrationFencingToken> fence = Optional.empty();
+        private Optional<RegistrationFencingToken> fencingToken = Optional.empty();
         private int replicaId;
         /** The last full registration that the replica sent on this stream, with the topic list omitted. */
         private Optional<ReplicaRegistration> registration = Optional.empty();
@@ -101,7 +101,7 @@ public final class RouteTable {
                     return rejection.get();
                 }
                 dropPreviousRegistration(state);
-                fence = Optional.of(state.token());
+                fencingToken = Optional.of(state.token());
                 replicaId = state.replicaId();
                 BrokerGroupRouteState group = groups.get(state.token().groupName());
                 if (group == null || group.isExpired() || !group.sameIncarnation(state.token())) {
@@ -121,7 +121,7 @@ public final class RouteTable {
                             group.recoveryEpoch);
                 }
                 group.register(number, state, nowNanos);
-                learnNamespaces();
+                updateNamespaces();
                 owners.onAccepted(state, nowNanos);
                 log.info(
                         "replica registered group={} replica={} term={} topics={}",
@@ -137,14 +137,14 @@ public final class RouteTable {
          * Handles a replica's report that its broker group was removed from the cluster. Drops the group's route, and
          * rejects the group's later registrations.
          */
-        public RegistrationResult gone(ReplicaRegistration state) {
+        public RegistrationResult onGroupRemoved(ReplicaRegistration state) {
             synchronized (RouteTable.this) {
                 registration = Optional.of(state.summary(state.token()));
                 RegistrationFencingToken left = state.token();
                 if (!isRemoved(left)) {
                     log.info("group has left the cluster name={} uuid={}", left.groupName(), left.groupUuid());
                     removedGroups.addFirst(left);
-                    if (removedGroups.size() > REMOVED_MAX) {
+                    if (removedGroups.size() > REMOVED_GROUPS_MAX) {
                         removedGroups.removeLast();
                     }
                 }
@@ -152,9 +152,9 @@ public final class RouteTable {
                 if (group != null && group.sameIncarnation(left)) {
                     groups.remove(group.name);
                     owners.release(group.name, group.groupUuid);
-                    learnNamespaces();
+                    updateNamespaces();
                 }
-                return wasRemoved(left);
+                return rejectRemovedGroup(left);
             }
         }
 
@@ -165,14 +165,14 @@ public final class RouteTable {
          */
         public void onReplaced(RegistrationFencingToken successor, UUID replaced) {
             synchronized (RouteTable.this) {
-                if (successors.put(replaced, successor.groupUuid()) == null && successors.size() > REMOVED_MAX) {
+                if (successors.put(replaced, successor.groupUuid()) == null && successors.size() > REMOVED_GROUPS_MAX) {
                     successors.remove(successors.keySet().iterator().next());
                 }
                 owners.release(successor.groupName(), replaced);
             }
         }
 
-        private RegistrationResult wasRemoved(RegistrationFencingToken left) {
+        private RegistrationResult rejectRemovedGroup(RegistrationFencingToken left) {
             rejected.remove(number);
             return new Rejected(
                     "broker group " + left.groupName() + " was removed from the cluster: stop this process", false);
@@ -181,7 +181,7 @@ public final class RouteTable {
         /** Applies an incremental update to the broker group's topic list, and updates the group's term and leader. */
         public RegistrationResult applyDelta(RegistrationFencingToken newer, TopicChanges changes, long nowNanos) {
             synchronized (RouteTable.this) {
-                return update(newer, nowNanos, group -> acceptedIf(group.change(changes)));
+                return update(newer, nowNanos, group -> acceptedIf(group.applyTopicChanges(changes)));
             }
         }
 
@@ -229,7 +229,7 @@ public final class RouteTable {
                     || !group.recordHeartbeat(number, replicaId, newer, nowNanos)) {
                 return new FullStateRequired();
             }
-            fence = Optional.of(newer);
+            fencingToken = Optional.of(newer);
             owners.recordHeartbeat(newer.groupName(), nowNanos);
             return change.apply(group);
         }
@@ -240,10 +240,10 @@ public final class RouteTable {
          */
         private Optional<RegistrationResult> rejection(ReplicaRegistration state, long nowNanos) {
             if (isRemoved(state.token())) {
-                return Optional.of(wasRemoved(state.token()));
+                return Optional.of(rejectRemovedGroup(state.token()));
             }
             Optional<Rejected> rejection = RouteTable.this.rejection(state, nowNanos);
-            if (rejection.filter(r -> !r.notYet()).isPresent()) {
+            if (rejection.filter(r -> !r.temporary()).isPresent()) {
                 rejected.put(
                         number,
                         new RejectedReplica(
@@ -258,22 +258,23 @@ public final class RouteTable {
         }
 
         private void dropPreviousRegistration(ReplicaRegistration state) {
-            boolean moved = fence.isPresent()
-                    && !(fence.get().groupName().equals(state.token().groupName()) && replicaId == state.replicaId());
+            boolean moved = fencingToken.isPresent()
+                    && !(fencingToken.get().groupName().equals(state.token().groupName())
+                            && replicaId == state.replicaId());
             if (moved) {
                 closed();
             }
         }
 
         private Optional<BrokerGroupRouteState> currentGroup() {
-            return fence.flatMap(
+            return fencingToken.flatMap(
                     f -> Optional.ofNullable(groups.get(f.groupName())).filter(group -> group.sameIncarnation(f)));
         }
     }
 
     /** Opens a session for a new registration stream. */
-    public synchronized RegistrationSession open() {
-        return new RegistrationSession(++sessions);
+    public synchronized RegistrationSession openSession() {
+        return new RegistrationSession(++sessionCounter);
     }
 
     /** Returns the connected replicas whose registration is rejected, in the order in which they connected. */
@@ -300,7 +301,7 @@ public final class RouteTable {
         }
         owners.removeExpired(nowNanos);
         groups.values().removeIf(group -> group.isExpired() && !owners.isReserved(group.name));
-        learnNamespaces();
+        updateNamespaces();
     }
 
     /**
@@ -320,25 +321,25 @@ public final class RouteTable {
                         left.groupUuid().equals(token.groupUuid()) && left.recoveryEpoch() == token.recoveryEpoch());
     }
 
-    private void learnNamespaces() {
+    private void updateNamespaces() {
         List<SeparateNamespaces> told = groups.values().stream()
                 .flatMap(BrokerGroupRouteState::namespaces)
                 .toList();
-        Optional<SeparateNamespaces> newest = told.stream().max(NEWER);
+        Optional<SeparateNamespaces> newest = told.stream().max(NAMESPACES_ORDER);
         namespaces = newest.map(known -> Namespaces.of(known.getNamesList())).orElse(Namespaces.NONE);
         // Each replica reports a versioned list of namespaces, and with it whether access control is on. Treat access
         // control as on only if all replicas with the newest list say so. Replicas of older Argosy versions do not
         // report it. They also could not authorize the route queries that the name server forwards while access control
         // is on.
-        accessOn = newest.isPresent()
+        accessControlOn = newest.isPresent()
                 && told.stream()
-                        .filter(namespaces -> NEWER.compare(namespaces, newest.get()) == 0)
+                        .filter(namespaces -> NAMESPACES_ORDER.compare(namespaces, newest.get()) == 0)
                         .allMatch(SeparateNamespaces::getAccessOn);
     }
 
     /** Returns whether access control is enabled, in which case brokers must authorize route queries. */
-    public boolean isAccessOn() {
-        return accessOn;
+    public boolean isAccessControlOn() {
+        return accessControlOn;
     }
 
     /**
@@ -350,7 +351,7 @@ public final class RouteTable {
     }
 
     /** Returns the consumer group's custom retry policy, from the first broker group that has one. */
-    public synchronized Optional<GroupRetries> retries(String consumerGroup) {
+    public synchronized Optional<GroupRetries> retryPolicy(String consumerGroup) {
         return groups.values().stream()
                 .flatMap(group -> group.retries(consumerGroup).stream())
                 .findFirst();

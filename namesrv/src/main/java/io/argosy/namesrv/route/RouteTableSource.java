@@ -29,7 +29,7 @@ public final class RouteTableSource implements RouteSource {
     }
 
     @Override
-    public List<RejectedReplica> rejected() {
+    public List<RejectedReplica> rejectedReplicas() {
         return table.rejected().stream()
                 .map(rejected -> new RejectedReplica(
                         rejected.groupName(),

@@ -7,10 +7,10 @@ import java.util.List;
  * The differences between two versions of a broker group's topic list. A topic that changed several times appears only
  * once, with its latest state.
  */
-public record TopicChanges(long baseVersion, long version, List<TopicRoute> changed, List<String> deleted) {
+public record TopicChanges(long baseVersion, long version, List<TopicRoute> changedTopics, List<String> deleted) {
 
     public TopicChanges {
-        changed = List.copyOf(changed);
+        changedTopics = List.copyOf(changedTopics);
         deleted = List.copyOf(deleted);
         if (version < baseVersion) {
             throw new IllegalArgumentException("topics version " + version + " below its base " + baseVersion);

@@ -43,17 +43,16 @@ import java.util.function.Supplier;
 /** The name server's listener for client connections. */
 public final class NameServerClientListener implements AutoCloseable {
 
-    private static final Duration GRACE = Duration.ofSeconds(2);
+    private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(2);
 
     private final Server server;
     private final TelemetryStreamHandler telemetry;
-    private final BrokerGroupForwarder onwardCalls;
+    private final BrokerGroupForwarder forwarder;
 
-    private NameServerClientListener(
-            Server server, TelemetryStreamHandler telemetry, BrokerGroupForwarder onwardCalls) {
+    private NameServerClientListener(Server server, TelemetryStreamHandler telemetry, BrokerGroupForwarder forwarder) {
         this.server = server;
         this.telemetry = telemetry;
-        this.onwardCalls = onwardCalls;
+        this.forwarder = forwarder;
     }
 
     /**
@@ -94,7 +93,7 @@ public final class NameServerClientListener implements AutoCloseable {
                         nanoClock)
                 .messagingService(
                         call -> {
-                            if (namesTopics(call.method()) && accessOn.getAsBoolean()) {
+                            if (isRouteQuery(call.method()) && accessOn.getAsBoolean()) {
                                 forward(
                                         call,
                                         routes,
@@ -110,7 +109,7 @@ public final class NameServerClientListener implements AutoCloseable {
                                 List.of(messaging),
                                 routes,
                                 namespaces,
-                                RemotingAccessControl.ofBrokers(accessOn),
+                                RemotingAccessControl.forNameServer(accessOn),
                                 clock),
                         Optional.empty()))
                 : Optional.empty();
@@ -128,7 +127,7 @@ public final class NameServerClientListener implements AutoCloseable {
                 own.getDelaysMillisList().stream().map(Duration::ofMillis).toList());
     }
 
-    private static boolean namesTopics(ClientRpcMethod method) {
+    private static boolean isRouteQuery(ClientRpcMethod method) {
         return method == ClientRpcMethod.QUERY_ROUTE || method == ClientRpcMethod.QUERY_ASSIGNMENT;
     }
 
@@ -145,7 +144,7 @@ public final class NameServerClientListener implements AutoCloseable {
 
     private static void forward(IncomingCall call, RouteSource routes, Consumer<RouteSource.BrokerGroup> onward) {
         RequestOwnerGroupResolver.of(call)
-                .in(routes)
+                .resolve(routes)
                 .ifPresentOrElse(
                         onward,
                         () -> BrokerGroupForwarder.reject(
@@ -161,7 +160,7 @@ public final class NameServerClientListener implements AutoCloseable {
     public void close() {
         server.shutdown();
         telemetry.completeAll();
-        GracefulGrpcShutdown.stop(server, GRACE);
-        onwardCalls.close();
+        GracefulGrpcShutdown.stop(server, SHUTDOWN_GRACE);
+        forwarder.close();
     }
 }

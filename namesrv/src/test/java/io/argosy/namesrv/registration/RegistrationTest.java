@@ -57,7 +57,7 @@ final class RegistrationTest {
     void start() throws Exception {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), BYTES_MAX);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secure(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
         server = builder.addService(
                         new RegistrationService(table, System::nanoTime, EncryptionInfo::getDefaultInstance))
                 .build()
@@ -73,7 +73,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void registrationMakesARouteAndTheEndOfTheStreamDisconnectsTheReplica() throws Exception {
+    void registrationCreatesARouteAndStreamCloseDisconnectsTheReplica() throws Exception {
         authenticate(SECRET);
         Responses responses = new Responses();
         StreamObserver<RegistrationUpdate> updates =
@@ -117,7 +117,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void brokenUpdateEndsTheStreamAndStoresNothing() throws Exception {
+    void malformedUpdateClosesTheStreamAndStoresNothing() throws Exception {
         authenticate(SECRET);
         Responses responses = new Responses();
 
@@ -158,7 +158,7 @@ final class RegistrationTest {
 
     private static final class Responses implements StreamObserver<RegistrationAck> {
         private final BlockingQueue<RegistrationAck> acks = new LinkedBlockingQueue<>();
-        private final CompletableFuture<Status> end = new CompletableFuture<>();
+        private final CompletableFuture<Status> finalStatus = new CompletableFuture<>();
 
         @Override
         public void onNext(RegistrationAck ack) {
@@ -167,12 +167,12 @@ final class RegistrationTest {
 
         @Override
         public void onError(Throwable failure) {
-            end.complete(Status.fromThrowable(failure));
+            finalStatus.complete(Status.fromThrowable(failure));
         }
 
         @Override
         public void onCompleted() {
-            end.complete(Status.OK);
+            finalStatus.complete(Status.OK);
         }
 
         RegistrationAck next() throws InterruptedException {
@@ -182,7 +182,7 @@ final class RegistrationTest {
         }
 
         Status end() throws Exception {
-            return end.get(60, TimeUnit.SECONDS);
+            return finalStatus.get(60, TimeUnit.SECONDS);
         }
     }
 }

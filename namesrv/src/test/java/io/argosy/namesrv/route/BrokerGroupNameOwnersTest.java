@@ -20,17 +20,17 @@ final class BrokerGroupNameOwnersTest {
 
     private static final UUID OWNER = new UUID(1, 1);
     private static final UUID OTHER_GROUP = new UUID(2, 2);
-    private static final Duration NEVER = Duration.ZERO;
+    private static final Duration NEVER_OWNED = Duration.ZERO;
 
     private long nowNanos = -Duration.ofDays(1).toNanos();
     private final RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.of(nowNanos));
 
     @Test
     void afterARestartThePreviousOwnerGetsItsNameEvenIfAnotherGroupRegistersFirst() {
-        RegistrationSession stranger = table.open();
-        RegistrationSession owner = table.open();
+        RegistrationSession stranger = table.openSession();
+        RegistrationSession owner = table.openSession();
 
-        assertThat(register(stranger, OTHER_GROUP, NEVER)).isInstanceOf(Rejected.class);
+        assertThat(register(stranger, OTHER_GROUP, NEVER_OWNED)).isInstanceOf(Rejected.class);
         assertThat(table.groups()).isEmpty();
         assertThat(register(owner, OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
 
@@ -43,43 +43,43 @@ final class BrokerGroupNameOwnersTest {
     }
 
     @Test
-    void groupThatTookOverTheBackupGetsTheNameFromTheConnectedOriginal() {
-        advanceTime(BrokerGroupNameOwners.GRACE);
-        RegistrationSession original = table.open();
-        RegistrationSession successor = table.open();
+    void groupPromotedFromBackupTakesTheNameFromTheConnectedOriginal() {
+        advanceTime(BrokerGroupNameOwners.STARTUP_GRACE);
+        RegistrationSession original = table.openSession();
+        RegistrationSession successor = table.openSession();
         register(original, OWNER, Duration.ofHours(1));
         var token = new RegistrationFencingToken("g1", OTHER_GROUP, 0, 1, Optional.empty());
 
         successor.onReplaced(token, new UUID(3, 3));
-        assertThat(register(successor, OTHER_GROUP, NEVER))
+        assertThat(register(successor, OTHER_GROUP, NEVER_OWNED))
                 .as("it replaces a third group")
                 .isInstanceOf(Rejected.class);
         successor.onReplaced(token, OWNER);
 
-        assertThat(register(successor, OTHER_GROUP, NEVER)).isEqualTo(new Accepted());
+        assertThat(register(successor, OTHER_GROUP, NEVER_OWNED)).isEqualTo(new Accepted());
         assertThat(register(original, OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
         assertThat(onlyGroup()).isEqualTo(OTHER_GROUP);
     }
 
     @Test
     void newGroupGetsAFreeNameAfterTheStartupGracePeriod() {
-        RegistrationSession newborn = table.open();
-        assertThat(register(newborn, OWNER, NEVER)).isEqualTo(new Rejected(reason(newborn), true));
+        RegistrationSession newborn = table.openSession();
+        assertThat(register(newborn, OWNER, NEVER_OWNED)).isEqualTo(new Rejected(reason(newborn), true));
         assertThat(table.rejected()).isEmpty();
 
-        advanceTime(BrokerGroupNameOwners.GRACE);
+        advanceTime(BrokerGroupNameOwners.STARTUP_GRACE);
 
-        assertThat(register(newborn, OWNER, NEVER)).isEqualTo(new Accepted());
+        assertThat(register(newborn, OWNER, NEVER_OWNED)).isEqualTo(new Accepted());
     }
 
     @Test
-    void ownerThatNeedsAMinuteToStartTakesItsNameBack() {
-        advanceTime(BrokerGroupNameOwners.GRACE);
-        RegistrationSession stranger = table.open();
-        register(stranger, OTHER_GROUP, NEVER);
+    void slowStartingOwnerReclaimsItsGroupName() {
+        advanceTime(BrokerGroupNameOwners.STARTUP_GRACE);
+        RegistrationSession stranger = table.openSession();
+        register(stranger, OTHER_GROUP, NEVER_OWNED);
         advanceTime(Duration.ofMinutes(1));
 
-        assertThat(register(table.open(), OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
+        assertThat(register(table.openSession(), OWNER, Duration.ofHours(1))).isEqualTo(new Accepted());
 
         assertThat(onlyGroup()).isEqualTo(OWNER);
         assertThat(heartbeat(stranger, OTHER_GROUP)).isInstanceOf(Rejected.class);
@@ -87,40 +87,40 @@ final class BrokerGroupNameOwnersTest {
 
     @Test
     void longRunningGroupIsNotReplacedByADecommissionedGroup() {
-        advanceTime(BrokerGroupNameOwners.GRACE);
-        RegistrationSession successor = table.open();
-        register(successor, OTHER_GROUP, NEVER);
+        advanceTime(BrokerGroupNameOwners.STARTUP_GRACE);
+        RegistrationSession successor = table.openSession();
+        register(successor, OTHER_GROUP, NEVER_OWNED);
         for (int minute = 0; minute < BrokerGroupNameOwners.RECLAIM_WINDOW.toMinutes(); minute++) {
             advanceTime(Duration.ofMinutes(1));
             assertThat(heartbeat(successor, OTHER_GROUP)).isEqualTo(new Accepted());
         }
 
-        assertThat(register(table.open(), OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
+        assertThat(register(table.openSession(), OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
 
         assertThat(onlyGroup()).isEqualTo(OTHER_GROUP);
     }
 
     @Test
     void nameIsReservedDuringARestartForAsLongAsItWasOwned() {
-        RegistrationSession owner = table.open();
+        RegistrationSession owner = table.openSession();
         register(owner, OWNER, Duration.ofHours(1));
         owner.closed();
-        RegistrationSession stranger = table.open();
+        RegistrationSession stranger = table.openSession();
 
         advanceTime(Duration.ofMinutes(59));
-        assertThat(register(stranger, OTHER_GROUP, NEVER)).isInstanceOf(Rejected.class);
+        assertThat(register(stranger, OTHER_GROUP, NEVER_OWNED)).isInstanceOf(Rejected.class);
         advanceTime(Duration.ofMinutes(1));
 
         assertThat(heartbeat(stranger, OTHER_GROUP)).isInstanceOf(RegistrationResult.FullStateRequired.class);
-        assertThat(register(stranger, OTHER_GROUP, NEVER)).isEqualTo(new Accepted());
+        assertThat(register(stranger, OTHER_GROUP, NEVER_OWNED)).isEqualTo(new Accepted());
     }
 
     @Test
-    void groupThatHadTheNameForLongerGetsItOnceTheOtherOneIsStopped() {
+    void longerStandingOwnerReclaimsTheNameAfterTheCurrentOwnerStops() {
         advanceTime(BrokerGroupNameOwners.RECLAIM_WINDOW);
-        RegistrationSession stranger = table.open();
-        register(stranger, OTHER_GROUP, NEVER);
-        RegistrationSession owner = table.open();
+        RegistrationSession stranger = table.openSession();
+        register(stranger, OTHER_GROUP, NEVER_OWNED);
+        RegistrationSession owner = table.openSession();
         assertThat(register(owner, OWNER, Duration.ofHours(1))).isInstanceOf(Rejected.class);
 
         stranger.closed();
@@ -130,8 +130,8 @@ final class BrokerGroupNameOwnersTest {
 
     @Test
     void secondProcessWithTheSameStoreIsRejectedAndReported() {
-        RegistrationSession original = table.open();
-        RegistrationSession copy = table.open();
+        RegistrationSession original = table.openSession();
+        RegistrationSession copy = table.openSession();
         original.applyFull(state(OWNER, Duration.ofHours(1), 10911, 4711), nowNanos);
 
         RegistrationResult verdict = copy.applyFull(state(OWNER, Duration.ofHours(1), 10999, 4712), nowNanos);
@@ -147,8 +147,8 @@ final class BrokerGroupNameOwnersTest {
 
     @Test
     void replicaIsReadmittedAfterPowerLossOnceItsOldConnectionIsIdle() {
-        table.open().applyFull(state(OWNER, Duration.ofHours(1), 10911, 4711), nowNanos);
-        RegistrationSession restarted = table.open();
+        table.openSession().applyFull(state(OWNER, Duration.ofHours(1), 10911, 4711), nowNanos);
+        RegistrationSession restarted = table.openSession();
 
         advanceTime(Duration.ofSeconds(10));
 
@@ -167,7 +167,7 @@ final class BrokerGroupNameOwnersTest {
     }
 
     private String reason(RegistrationSession rejected) {
-        return ((Rejected) register(rejected, OWNER, NEVER)).reason();
+        return ((Rejected) register(rejected, OWNER, NEVER_OWNED)).reason();
     }
 
     /** Each group has a port of its own. */
@@ -176,10 +176,10 @@ final class BrokerGroupNameOwnersTest {
     }
 
     private RegistrationResult heartbeat(RegistrationSession session, UUID group) {
-        return session.heartbeat(fence(group), 1, nowNanos);
+        return session.heartbeat(fencingToken(group), 1, nowNanos);
     }
 
-    private static RegistrationFencingToken fence(UUID group) {
+    private static RegistrationFencingToken fencingToken(UUID group) {
         return new RegistrationFencingToken("g1", group, 0, 1, Optional.of(1));
     }
 
@@ -191,7 +191,7 @@ final class BrokerGroupNameOwnersTest {
                 .build();
         return new ReplicaRegistration(
                 1,
-                fence(group),
+                fencingToken(group),
                 List.of(address),
                 1,
                 List.of(),

@@ -26,14 +26,14 @@ import org.junit.jupiter.api.Test;
 final class RouteTableTest {
 
     private static final UUID GROUP = new UUID(1, 1);
-    private static final UUID RECREATED = new UUID(2, 2);
+    private static final UUID RECREATED_GROUP = new UUID(2, 2);
 
     private final RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.empty());
     private long nowNanos = TimeUnit.DAYS.toNanos(-1); // a monotonic clock may well be negative
 
     @Test
-    void fullStateMakesARoute() {
-        RegistrationSession leader = table.open();
+    void fullRegistrationCreatesARoute() {
+        RegistrationSession leader = table.openSession();
 
         assertThat(leader.applyFull(state(2, leaderToken(7, 2), 3, "orders", "bills"), nowNanos))
                 .isEqualTo(new Accepted());
@@ -41,7 +41,7 @@ final class RouteTableTest {
         BrokerGroupRoute group = onlyGroup();
         assertThat(group.leader()).contains(2);
         assertThat(group.term()).isEqualTo(7);
-        assertThat(connected(group)).containsExactly(false, true, false);
+        assertThat(connectedFlags(group)).containsExactly(false, true, false);
         assertThat(group.replicas())
                 .extracting(r -> r.address().getClientPort())
                 .containsExactly(10911, 10912, 10913);
@@ -52,7 +52,7 @@ final class RouteTableTest {
     @Test
     void laggingReplicaDoesNotClearTheDrainingFlag() {
         ReplicaRegistration plain = state(1, leaderToken(7, 1), 4);
-        table.open()
+        table.openSession()
                 .applyFull(
                         new ReplicaRegistration(
                                 1,
@@ -68,36 +68,38 @@ final class RouteTableTest {
                                 true),
                         nowNanos);
 
-        table.open().applyFull(state(2, followerToken(7), 3), nowNanos);
+        table.openSession().applyFull(state(2, followerToken(7), 3), nowNanos);
         assertThat(onlyGroup().draining()).isTrue();
 
-        table.open().applyFull(state(3, followerToken(7), 5), nowNanos);
+        table.openSession().applyFull(state(3, followerToken(7), 5), nowNanos);
         assertThat(onlyGroup().draining()).isFalse();
     }
 
     @Test
-    void removedGroupIsForgottenImmediatelyDespiteItsOtherReplicasAndItsNameIsFree() {
-        RegistrationSession leader = table.open();
-        RegistrationSession lagging = table.open();
+    void groupRemovalImmediatelyDropsAllItsReplicasAndReleasesItsName() {
+        RegistrationSession leader = table.openSession();
+        RegistrationSession lagging = table.openSession();
         leader.applyFull(state(1, leaderToken(7, 1), 3, "orders"), nowNanos);
         lagging.applyFull(state(2, followerToken(7), 3, "orders"), nowNanos);
 
-        leader.gone(state(1, leaderToken(7, 1), 5));
+        leader.onGroupRemoved(state(1, leaderToken(7, 1), 5));
         lagging.heartbeat(followerToken(7), 3, nowNanos);
         lagging.applyFull(state(2, followerToken(7), 3, "orders"), nowNanos);
 
         assertThat(table.groups()).isEmpty();
         assertThat(table.rejected()).isEmpty();
-        table.open()
-                .applyFull(state(1, new RegistrationFencingToken("g1", RECREATED, 0, 1, Optional.of(1)), 0), nowNanos);
-        leader.gone(state(1, leaderToken(7, 1), 5));
-        assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED);
+        table.openSession()
+                .applyFull(
+                        state(1, new RegistrationFencingToken("g1", RECREATED_GROUP, 0, 1, Optional.of(1)), 0),
+                        nowNanos);
+        leader.onGroupRemoved(state(1, leaderToken(7, 1), 5));
+        assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED_GROUP);
     }
 
     @Test
-    void deposedLeaderNeverTakesTheRouteBack() {
-        RegistrationSession old = table.open();
-        RegistrationSession elected = table.open();
+    void deposedLeaderCannotOverwriteTheCurrentLeader() {
+        RegistrationSession old = table.openSession();
+        RegistrationSession elected = table.openSession();
         old.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
         elected.applyFull(state(2, leaderToken(8, 2), 1), nowNanos);
 
@@ -107,7 +109,7 @@ final class RouteTableTest {
         assertThat(onlyGroup().leader()).contains(2);
         old.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
         assertThat(onlyGroup().leader()).contains(2);
-        RegistrationSession again = table.open();
+        RegistrationSession again = table.openSession();
         again.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
         assertThat(onlyGroup().leader()).contains(2);
@@ -115,17 +117,17 @@ final class RouteTableTest {
     }
 
     @Test
-    void followerOfTheSameTermDoesNotHideTheLeader() {
-        table.open().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+    void followerUpdateInTheSameTermDoesNotClearTheLeader() {
+        table.openSession().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
-        table.open().applyFull(state(2, followerToken(7), 1), nowNanos);
+        table.openSession().applyFull(state(2, followerToken(7), 1), nowNanos);
 
         assertThat(onlyGroup().leader()).contains(1);
     }
 
     @Test
-    void leaderThatStepsDownWithinItsTermLeadsNoMore() {
-        RouteTable.RegistrationSession leader = table.open();
+    void stepDownWithinATermClearsTheLeader() {
+        RouteTable.RegistrationSession leader = table.openSession();
         leader.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
         leader.heartbeat(followerToken(7), 1, nowNanos);
@@ -134,42 +136,42 @@ final class RouteTableTest {
     }
 
     @Test
-    void newTermWithoutALeaderEndsTheOldLeadersClaim() {
-        table.open().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+    void newTermWithoutALeaderClearsTheOldLeader() {
+        table.openSession().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
-        table.open().applyFull(state(2, followerToken(8), 1), nowNanos);
+        table.openSession().applyFull(state(2, followerToken(8), 1), nowNanos);
 
         assertThat(onlyGroup().leader()).isEmpty();
     }
 
     @Test
-    void endOfTheStreamIsNoticedAtOnceAndTheRouteStays() {
-        RegistrationSession leader = table.open();
+    void streamCloseDisconnectsTheReplicaImmediatelyButKeepsTheRoute() {
+        RegistrationSession leader = table.openSession();
         leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
 
         leader.closed();
 
-        assertThat(connected(onlyGroup())).containsExactly(false, false, false);
+        assertThat(connectedFlags(onlyGroup())).containsExactly(false, false, false);
         assertThat(onlyGroup().leader()).isEmpty();
         assertThat(table.placements("orders")).hasSize(1);
     }
 
     @Test
     void closingAnOlderStreamOfTheSameReplicaIsIgnored() {
-        RegistrationSession older = table.open();
-        RegistrationSession newer = table.open();
+        RegistrationSession older = table.openSession();
+        RegistrationSession newer = table.openSession();
         older.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
         newer.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
         older.closed();
 
-        assertThat(connected(onlyGroup())).containsExactly(true, false, false);
+        assertThat(connectedFlags(onlyGroup())).containsExactly(true, false, false);
         assertThat(older.heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
     }
 
     @Test
-    void groupExpiresAfterSilenceAndNotBefore() {
-        RegistrationSession leader = table.open();
+    void groupExpiresOnlyAfterTheHeartbeatTimeout() {
+        RegistrationSession leader = table.openSession();
         leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         leader.closed();
 
@@ -183,7 +185,7 @@ final class RouteTableTest {
 
     @Test
     void deadGroupKeepsItsFifoTopicsWhileItsNameIsReserved() {
-        RegistrationSession leader = table.open();
+        RegistrationSession leader = table.openSession();
         leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         TopicRoute inOrder = topic("steps").toBuilder()
                 .addAcceptMessageTypes(MessageType.FIFO_VALUE)
@@ -194,7 +196,7 @@ final class RouteTableTest {
         table.expire(nowNanos + TimeUnit.MINUTES.toNanos(2));
         table.expire(nowNanos + TimeUnit.MINUTES.toNanos(59));
 
-        assertThat(connected(onlyGroup())).containsExactly(false, false, false);
+        assertThat(connectedFlags(onlyGroup())).containsExactly(false, false, false);
         assertThat(onlyGroup().leader()).isEmpty();
         assertThat(onlyGroup().autoCreate().getEnabled()).isFalse();
         assertThat(table.groupsWithRoutes()).isZero();
@@ -207,7 +209,7 @@ final class RouteTableTest {
 
     @Test
     void deadGroupThatReturnsHasAllItsTopicsAgain() {
-        RegistrationSession leader = table.open();
+        RegistrationSession leader = table.openSession();
         leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         nowNanos += TimeUnit.HOURS.toNanos(1);
         leader.heartbeat(leaderToken(7, 1), 1, nowNanos);
@@ -224,7 +226,7 @@ final class RouteTableTest {
 
     @Test
     void heartbeatsKeepAGroupAlive() {
-        RegistrationSession leader = table.open();
+        RegistrationSession leader = table.openSession();
         leader.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
 
         for (int minute = 0; minute < 10; minute++) {
@@ -238,8 +240,8 @@ final class RouteTableTest {
 
     @Test
     void unresponsiveReplicaExpiresAndMustRegisterAgain() {
-        RegistrationSession silent = table.open();
-        RegistrationSession leader = table.open();
+        RegistrationSession silent = table.openSession();
+        RegistrationSession leader = table.openSession();
         silent.applyFull(state(2, followerToken(7), 1), nowNanos);
         leader.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
@@ -247,23 +249,23 @@ final class RouteTableTest {
         leader.heartbeat(leaderToken(7, 1), 1, nowNanos);
         table.expire(nowNanos);
 
-        assertThat(connected(onlyGroup())).containsExactly(true, false, false);
+        assertThat(connectedFlags(onlyGroup())).containsExactly(true, false, false);
         assertThat(silent.heartbeat(followerToken(7), 1, nowNanos)).isEqualTo(new FullStateRequired());
     }
 
     @Test
     void wipedGroupIsRejectedWhileTheOldOneIsConnectedAndThenReplacesIt() {
-        RegistrationSession old = table.open();
-        RegistrationSession recreated = table.open();
+        RegistrationSession old = table.openSession();
+        RegistrationSession recreated = table.openSession();
         old.applyFull(state(1, leaderToken(70, 1), 9, "orders"), nowNanos);
-        RegistrationFencingToken newborn = new RegistrationFencingToken("g1", RECREATED, 0, 1, Optional.of(1));
+        RegistrationFencingToken newborn = new RegistrationFencingToken("g1", RECREATED_GROUP, 0, 1, Optional.of(1));
 
         assertThat(recreated.applyFull(state(1, newborn, 1, "fresh"), nowNanos)).isInstanceOf(Rejected.class);
         assertThat(onlyGroup().groupUuid()).isEqualTo(GROUP);
         old.closed();
         assertThat(recreated.applyFull(state(1, newborn, 1, "fresh"), nowNanos)).isEqualTo(new Accepted());
 
-        assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED);
+        assertThat(onlyGroup().groupUuid()).isEqualTo(RECREATED_GROUP);
         assertThat(onlyGroup().term()).isEqualTo(1);
         assertThat(table.placements("orders")).isEmpty();
         assertThat(table.placements("fresh")).hasSize(1);
@@ -271,9 +273,9 @@ final class RouteTableTest {
     }
 
     @Test
-    void recoveredGroupReplacesItsFormerSelfWhateverTheTerms() {
-        RegistrationSession former = table.open();
-        RegistrationSession recovered = table.open();
+    void recoveredGroupReplacesItsOldRegistrationRegardlessOfTerm() {
+        RegistrationSession former = table.openSession();
+        RegistrationSession recovered = table.openSession();
         former.applyFull(state(1, leaderToken(70, 1), 9, "lost"), nowNanos);
 
         RegistrationResult verdict = recovered.applyFull(
@@ -287,9 +289,9 @@ final class RouteTableTest {
     }
 
     @Test
-    void changesAreAppliedOnceWhicheverReplicaSaysThemFirst() {
-        RegistrationSession first = table.open();
-        RegistrationSession second = table.open();
+    void topicChangesReportedBySeveralReplicasAreAppliedOnce() {
+        RegistrationSession first = table.openSession();
+        RegistrationSession second = table.openSession();
         first.applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
         second.applyFull(state(2, followerToken(7), 1, "orders"), nowNanos);
         TopicChanges changes = new TopicChanges(1, 3, List.of(topic("bills")), List.of("orders"));
@@ -304,8 +306,8 @@ final class RouteTableTest {
     }
 
     @Test
-    void missingChangesAreAskedFor() {
-        RegistrationSession leader = table.open();
+    void gapInTopicChangesRequestsFullState() {
+        RegistrationSession leader = table.openSession();
         leader.applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
 
         assertThat(leader.applyDelta(
@@ -318,23 +320,24 @@ final class RouteTableTest {
 
     @Test
     void laggingReplicaDoesNotRevertTopics() {
-        table.open().applyFull(state(1, leaderToken(7, 1), 5, "orders", "bills"), nowNanos);
+        table.openSession().applyFull(state(1, leaderToken(7, 1), 5, "orders", "bills"), nowNanos);
 
-        table.open().applyFull(state(2, followerToken(7), 4, "orders"), nowNanos);
+        table.openSession().applyFull(state(2, followerToken(7), 4, "orders"), nowNanos);
 
         assertThat(table.placements("bills")).hasSize(1);
     }
 
     @Test
     void heartbeatOfAnUnknownReplicaRequestsFullState() {
-        assertThat(table.open().heartbeat(leaderToken(7, 1), 1, nowNanos)).isEqualTo(new FullStateRequired());
+        assertThat(table.openSession().heartbeat(leaderToken(7, 1), 1, nowNanos))
+                .isEqualTo(new FullStateRequired());
     }
 
     @Test
     void addressThatAReplicaReportsForItselfTakesPrecedence() {
         ReplicaAddress moved = address(2).toBuilder().setClientPort(4711).build();
-        table.open().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
-        table.open()
+        table.openSession().applyFull(state(1, leaderToken(7, 1), 1), nowNanos);
+        table.openSession()
                 .applyFull(
                         new ReplicaRegistration(
                                 2,
@@ -357,9 +360,9 @@ final class RouteTableTest {
 
     @Test
     void topicInTwoGroupsListsBothSortedByName() {
-        RegistrationFencingToken other = new RegistrationFencingToken("g0", RECREATED, 0, 1, Optional.of(1));
-        table.open().applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
-        table.open().applyFull(state(1, other, 1, "orders"), nowNanos);
+        RegistrationFencingToken other = new RegistrationFencingToken("g0", RECREATED_GROUP, 0, 1, Optional.of(1));
+        table.openSession().applyFull(state(1, leaderToken(7, 1), 1, "orders"), nowNanos);
+        table.openSession().applyFull(state(1, other, 1, "orders"), nowNanos);
 
         assertThat(table.placements("orders"))
                 .extracting(TopicPlacement::group)
@@ -372,7 +375,7 @@ final class RouteTableTest {
         return table.groups().get(0);
     }
 
-    private static List<Boolean> connected(BrokerGroupRoute group) {
+    private static List<Boolean> connectedFlags(BrokerGroupRoute group) {
         return group.replicas().stream().map(ReplicaRoute::connected).toList();
     }
 

@@ -63,10 +63,10 @@ class ForwardedRequestsTest {
             Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER);
 
     private final List<String> callers = new CopyOnWriteArrayList<>();
-    private final List<AutoCloseable> running = new ArrayList<>();
-    private final AtomicInteger heldPolls = new AtomicInteger();
+    private final List<AutoCloseable> resources = new ArrayList<>();
+    private final AtomicInteger pendingPolls = new AtomicInteger();
     private int deadPort;
-    private volatile boolean accessOn;
+    private volatile boolean accessControlOn;
     private volatile boolean brokerHangs;
     private volatile boolean plaintextFlagSeen;
     private final ClientLimits limits = ClientLimits.of(16 << 20, 16 << 20, 100);
@@ -78,7 +78,7 @@ class ForwardedRequestsTest {
     void start() throws Exception {
         // A socket that is bound but does not listen rejects connections, and keeps other processes off its port.
         Socket dead = new Socket();
-        running.add(dead);
+        resources.add(dead);
         dead.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         deadPort = dead.getLocalPort();
         SecureRandom random = new SecureRandom();
@@ -102,7 +102,7 @@ class ForwardedRequestsTest {
                 })
                 .build()
                 .start();
-        running.add(() -> broker.shutdownNow().awaitTermination(60, TimeUnit.SECONDS));
+        resources.add(() -> broker.shutdownNow().awaitTermination(60, TimeUnit.SECONDS));
         RouteSource.BrokerGroup group = new RouteSource.BrokerGroup(
                 "g1",
                 Optional.empty(),
@@ -128,11 +128,11 @@ class ForwardedRequestsTest {
                 },
                 () -> Namespaces.NONE,
                 consumers -> Optional.empty(),
-                () -> accessOn,
+                () -> accessControlOn,
                 true,
                 clock,
                 System::nanoTime);
-        running.add(listener);
+        resources.add(listener);
         client = connect();
     }
 
@@ -140,7 +140,7 @@ class ForwardedRequestsTest {
         ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", listener.port())
                 .usePlaintext()
                 .build();
-        running.add(() -> channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS));
+        resources.add(() -> channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS));
         Metadata headers = new Metadata();
         headers.put(CLIENT_ID, "rust@1");
         return MessagingServiceGrpc.newBlockingStub(channel)
@@ -153,8 +153,8 @@ class ForwardedRequestsTest {
 
     @AfterEach
     void stop() throws Exception {
-        for (int i = running.size() - 1; i >= 0; i--) {
-            running.get(i).close();
+        for (int i = resources.size() - 1; i >= 0; i--) {
+            resources.get(i).close();
         }
     }
 
@@ -163,7 +163,7 @@ class ForwardedRequestsTest {
         @Override
         public void receiveMessage(ReceiveMessageRequest request, StreamObserver<ReceiveMessageResponse> responses) {
             if (request.hasLongPollingTimeout()) {
-                heldPolls.incrementAndGet();
+                pendingPolls.incrementAndGet();
                 return;
             }
             IntStream.range(0, request.getBatchSize())
@@ -202,7 +202,7 @@ class ForwardedRequestsTest {
                 .build();
         assertThat(client.queryRoute(request).getStatus().getCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
 
-        accessOn = true;
+        accessControlOn = true;
 
         assertThat(client.queryRoute(request).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
         assertThat(plaintextFlagSeen)
@@ -213,7 +213,7 @@ class ForwardedRequestsTest {
     /** Else a client without rights would need no more than a short deadline. */
     @Test
     void routeLookupFailsWhileNoBrokerCanAuthorizeIt() {
-        accessOn = true;
+        accessControlOn = true;
         QueryRouteRequest request = QueryRouteRequest.newBuilder()
                 .setTopic(Resource.newBuilder().setName("orders"))
                 .build();
@@ -237,7 +237,7 @@ class ForwardedRequestsTest {
                 .build();
         List<Future<ReceiveMessageResponse>> polls = new ArrayList<>();
         // Add polls until the name server rejects one.
-        while (polls.size() == heldPolls.get()) {
+        while (polls.size() == pendingPolls.get()) {
             for (int i = 0; i < 100; i++) {
                 polls.add(ClientCalls.futureUnaryCall(
                         client.getChannel()
@@ -247,9 +247,9 @@ class ForwardedRequestsTest {
                         poll));
             }
             await().until(() ->
-                    heldPolls.get() + polls.stream().filter(Future::isDone).count() >= polls.size());
+                    pendingPolls.get() + polls.stream().filter(Future::isDone).count() >= polls.size());
         }
-        accessOn = true;
+        accessControlOn = true;
 
         AckMessageRequest ack = AckMessageRequest.getDefaultInstance();
         assertThat(client.ackMessage(ack).getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
@@ -262,7 +262,7 @@ class ForwardedRequestsTest {
     }
 
     @Test
-    void receivesAndAcknowledgementsReachABrokerThatLives() {
+    void receivesAndAcknowledgementsAreForwardedToALiveBroker() {
         List<ReceiveMessageResponse> received = new ArrayList<>();
         client.receiveMessage(ReceiveMessageRequest.newBuilder()
                         .setMessageQueue(MessageQueue.newBuilder()

@@ -70,8 +70,8 @@ final class NameServerClientListenerTest {
                 ClientLimits.ofProcess(1 << 10),
                 new RouteTableSource(table),
                 table::namespaces,
-                table::retries,
-                table::isAccessOn,
+                table::retryPolicy,
+                table::isAccessControlOn,
                 true,
                 clock,
                 System::nanoTime);
@@ -107,7 +107,7 @@ final class NameServerClientListenerTest {
     }
 
     @Test
-    void unknownTopicHasAVirtualRouteWhereTopicsAreCreatedOnTheFly() {
+    void unknownTopicHasAVirtualRouteWithAutoCreate() {
         register(true);
 
         assertThat(route("unknown").getMessageQueuesList()).hasSize(8);
@@ -122,7 +122,7 @@ final class NameServerClientListenerTest {
     }
 
     @Test
-    void withoutABrokerMessagesAreRejectedWithAStatusAndNotWithAnError() {
+    void sendWithoutABrokerReturnsHaNotAvailableInsteadOfAGrpcError() {
         assertThat(MessagingServiceGrpc.newBlockingStub(client)
                         .sendMessage(SendMessageRequest.getDefaultInstance())
                         .getStatus()
@@ -190,7 +190,7 @@ final class NameServerClientListenerTest {
     }
 
     private void register(boolean autoCreate) {
-        table.open()
+        table.openSession()
                 .applyFull(
                         new ReplicaRegistration(
                                 2,

@@ -6,7 +6,7 @@ package io.argosy.raft.core;
  * election timeout of 0.3 s would then depose every leader within seconds.
  *
  * <p>This class takes the third-longest silence of the last minute, because one or two long ones are probably just
- * process pauses. The timeout becomes four times that silence, but at most {@link #STRETCH_MAX} times the configured
+ * process pauses. The timeout becomes four times that silence, but at most {@link #FACTOR_MAX} times the configured
  * value.
  */
 final class AdaptiveElectionTimeout {
@@ -15,10 +15,10 @@ final class AdaptiveElectionTimeout {
      * The maximum factor by which the election timeouts are lengthened on a lossy network. With default timing, they
      * grow from 0.3-0.6 s to at most 1.5-3 s.
      */
-    static final int STRETCH_MAX = 5;
+    static final int FACTOR_MAX = 5;
 
     private static final int MARGIN = 4;
-    private static final long SPAN_NANOS = 30_000_000_000L;
+    private static final long WINDOW_NANOS = 30_000_000_000L;
 
     private final long ordinaryNanos;
     private final long timeoutNanos;
@@ -37,8 +37,8 @@ final class AdaptiveElectionTimeout {
     AdaptiveElectionTimeout(RaftCoreConfig config, long nowNanos) {
         this.ordinaryNanos = 2 * config.heartbeatNanos();
         this.timeoutNanos = config.electionMinNanos();
-        this.timeoutMaxNanos = STRETCH_MAX * timeoutNanos;
-        this.spanEndNanos = nowNanos + SPAN_NANOS;
+        this.timeoutMaxNanos = FACTOR_MAX * timeoutNanos;
+        this.spanEndNanos = nowNanos + WINDOW_NANOS;
     }
 
     /** Records the time between two consecutive messages from a peer that normally sends one per heartbeat interval. */
@@ -56,14 +56,14 @@ final class AdaptiveElectionTimeout {
                 silenceNanos = smaller;
             }
         }
-        factor = stretchNow();
+        factor = computeFactor();
     }
 
     /**
      * Returns the given election timeout, lengthened if peers' messages have recently arrived with long gaps, which
      * indicates packet loss.
      */
-    long adjusted(long configuredNanos, long nowNanos) {
+    long scaleTimeout(long configuredNanos, long nowNanos) {
         rollWindow(nowNanos);
         return factor == 1 ? configuredNanos : (long) (configuredNanos * factor);
     }
@@ -72,13 +72,13 @@ final class AdaptiveElectionTimeout {
         if (nowNanos - spanEndNanos < 0) {
             return;
         }
-        olderGaps = nowNanos - spanEndNanos < SPAN_NANOS ? recentGaps : new long[3];
+        olderGaps = nowNanos - spanEndNanos < WINDOW_NANOS ? recentGaps : new long[3];
         recentGaps = new long[3];
-        spanEndNanos = nowNanos + SPAN_NANOS;
-        factor = stretchNow();
+        spanEndNanos = nowNanos + WINDOW_NANOS;
+        factor = computeFactor();
     }
 
-    private double stretchNow() {
+    private double computeFactor() {
         int a = 0;
         int b = 0;
         long third = 0;

@@ -11,7 +11,7 @@ import io.argosy.raft.LogEntry;
 public final class AppliedEntryHasher {
 
     /** The number of consecutive log entries that one hash covers. */
-    public static final int ENTRIES = 1024;
+    public static final int WINDOW_ENTRIES = 1024;
 
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
 
@@ -26,7 +26,7 @@ public final class AppliedEntryHasher {
     /** Creates a hash whose first input is the entry after {@code appliedIndex}. */
     public AppliedEntryHasher(long appliedIndex) {
         this.nextIndex = appliedIndex + 1;
-        this.windowComplete = appliedIndex % ENTRIES == 0;
+        this.windowComplete = appliedIndex % WINDOW_ENTRIES == 0;
     }
 
     /**
@@ -41,13 +41,13 @@ public final class AppliedEntryHasher {
             throw new InvariantViolation("applied entry " + index + " where " + nextIndex + " was due");
         }
         nextIndex++;
-        if (index % ENTRIES == 1) {
+        if (index % WINDOW_ENTRIES == 1) {
             hash = 0;
             windowComplete = true;
         }
         long content = ((long) entry.type().code() << 32 | (entry.payloadCrc() & 0xFFFFFFFFL)) ^ index * MULTIPLIER;
         hash = Long.rotateLeft((hash ^ content) * MULTIPLIER + entry.term(), 29);
-        return windowComplete && index % ENTRIES == 0;
+        return windowComplete && index % WINDOW_ENTRIES == 0;
     }
 
     public long hash() {

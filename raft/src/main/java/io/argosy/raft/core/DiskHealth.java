@@ -8,7 +8,7 @@ final class DiskHealth {
      * A leader with a full disk waits this long for log trimming to free space. Likewise, a disk that was full counts
      * as healthy only after it has had free space for this long.
      */
-    private static final int SETTLED_TIMEOUTS = 20;
+    private static final int FULL_GRACE_TIMEOUTS = 20;
 
     private final long electionMinNanos;
     private final long electionMaxNanos;
@@ -49,7 +49,7 @@ final class DiskHealth {
             hasSpaceSinceNanos = nowNanos;
         }
         full = fullNow;
-        wasFull = fullNow || (wasFull && nowNanos - hasSpaceSinceNanos < SETTLED_TIMEOUTS * electionMaxNanos);
+        wasFull = fullNow || (wasFull && nowNanos - hasSpaceSinceNanos < FULL_GRACE_TIMEOUTS * electionMaxNanos);
     }
 
     boolean isSlow() {
@@ -62,8 +62,8 @@ final class DiskHealth {
     }
 
     /** Returns whether the disk is still full after there was enough time to trim old entries. */
-    boolean staysFull(long nowNanos) {
-        return full && nowNanos - fullSinceNanos >= SETTLED_TIMEOUTS * electionMaxNanos;
+    boolean isPersistentlyFull(long nowNanos) {
+        return full && nowNanos - fullSinceNanos >= FULL_GRACE_TIMEOUTS * electionMaxNanos;
     }
 
     boolean isSlowOrFull() {

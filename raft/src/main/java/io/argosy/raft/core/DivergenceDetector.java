@@ -12,28 +12,28 @@ final class DivergenceDetector {
     private static final int WINDOWS_MAX = 64;
 
     private final long[] localEndIndexes = new long[WINDOWS_MAX];
-    private final long[] ownHashes = new long[WINDOWS_MAX];
-    private final long[] leaderEnds = new long[WINDOWS_MAX];
+    private final long[] localHashes = new long[WINDOWS_MAX];
+    private final long[] leaderEndIndexes = new long[WINDOWS_MAX];
     private final long[] leaderHashes = new long[WINDOWS_MAX];
-    private long newestEnd;
+    private long newestEndIndex;
 
     /**
      * Returns the last index of the newest block of 1,024 entries that this replica has applied and hashed, or 0 if
      * there is none.
      */
-    long newestEnd() {
-        return newestEnd;
+    long newestEndIndex() {
+        return newestEndIndex;
     }
 
     long newestHash() {
-        return ownHashes[slot(newestEnd)];
+        return localHashes[slot(newestEndIndex)];
     }
 
     void onApplied(long endIndex, long hash) {
         int slot = slot(endIndex);
         localEndIndexes[slot] = endIndex;
-        ownHashes[slot] = hash;
-        newestEnd = endIndex;
+        localHashes[slot] = hash;
+        newestEndIndex = endIndex;
         compare(slot, "a leader");
     }
 
@@ -47,21 +47,22 @@ final class DivergenceDetector {
             return;
         }
         int slot = slot(endIndex);
-        leaderEnds[slot] = endIndex;
+        leaderEndIndexes[slot] = endIndex;
         leaderHashes[slot] = hash;
         compare(slot, leader);
     }
 
     private void compare(int slot, Object leader) {
-        if (localEndIndexes[slot] == leaderEnds[slot] && ownHashes[slot] != leaderHashes[slot]) {
+        if (localEndIndexes[slot] == leaderEndIndexes[slot] && localHashes[slot] != leaderHashes[slot]) {
             throw new InvariantViolation("replicas have diverged: entries "
-                    + (localEndIndexes[slot] - AppliedEntryHasher.ENTRIES + 1)
-                    + " to " + localEndIndexes[slot] + " hash to " + Long.toHexString(ownHashes[slot]) + " here and to "
+                    + (localEndIndexes[slot] - AppliedEntryHasher.WINDOW_ENTRIES + 1)
+                    + " to " + localEndIndexes[slot] + " hash to " + Long.toHexString(localHashes[slot])
+                    + " here and to "
                     + Long.toHexString(leaderHashes[slot]) + " at " + leader);
         }
     }
 
     private static int slot(long endIndex) {
-        return (int) (endIndex / AppliedEntryHasher.ENTRIES) & (WINDOWS_MAX - 1);
+        return (int) (endIndex / AppliedEntryHasher.WINDOW_ENTRIES) & (WINDOWS_MAX - 1);
     }
 }

@@ -14,7 +14,7 @@ public record HardState(long term, Optional<ReplicaId> votedFor, LogEnd highestL
      * Returns a copy that records that this replica may have lost any number of acknowledged entries of the current
      * term. This can happen with asynchronous flush, which acknowledges before fsync (D3).
      */
-    public HardState withUnknownEnd() {
+    public HardState withUnknownLogEnd() {
         return new HardState(term, votedFor, new LogEnd(term, Long.MAX_VALUE));
     }
 

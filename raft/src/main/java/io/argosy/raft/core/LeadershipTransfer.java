@@ -33,7 +33,7 @@ final class LeadershipTransfer {
      * the case once the target has the whole log. After returning true, this method returns false until
      * {@code allowResend} is called.
      */
-    boolean shouldSend(long targetMatchIndex, long lastIndex) {
+    boolean shouldSendTimeoutNow(long targetMatchIndex, long lastIndex) {
         if (timeoutNowSent || targetMatchIndex < lastIndex) {
             return false;
         }

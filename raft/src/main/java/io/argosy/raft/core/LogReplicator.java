@@ -32,7 +32,7 @@ final class LogReplicator {
     private final AdaptiveElectionTimeout timeouts;
     private PeerProgress[] peers = new PeerProgress[0];
     private QuorumIndexCalculator quorum = new QuorumIndexCalculator(1);
-    private boolean selfVotes;
+    private boolean selfIsVoter;
 
     private List<LogRead> logReads = new ArrayList<>();
     private boolean sendDue;
@@ -57,7 +57,7 @@ final class LogReplicator {
 
     /**
      * Applies a new membership. Members that remain keep their replication progress. A leader keeps replicating to
-     * removed members until {@link #dropRemoved}, but they do not count toward a quorum.
+     * removed members until {@link #dropRemovedPeers}, but they do not count toward a quorum.
      *
      * @param sessions for each peer with an open append stream, the number that identifies that stream
      */
@@ -67,12 +67,12 @@ final class LogReplicator {
             if (member.id().equals(config.self())) {
                 continue;
             }
-            int position = find(member.id());
+            int position = peerIndexOf(member.id());
             PeerProgress peer = position >= 0 ? peers[position] : newPeer(member.id(), sessions, nowNanos);
             peer.voter = membership.voter(member.id()).isPresent();
             peer.priority = member.priority();
             peer.removed = false;
-            peer.leavesNanos = Long.MAX_VALUE;
+            peer.removalDeadlineNanos = Long.MAX_VALUE;
             next.put(member.id(), peer);
         }
         for (PeerProgress peer : peers) {
@@ -83,11 +83,11 @@ final class LogReplicator {
             }
         }
         peers = next.values().toArray(PeerProgress[]::new);
-        selfVotes = membership
+        selfIsVoter = membership
                 .voter(config.self())
-                .filter(member -> member.isStore(config.storeUuid()))
+                .filter(member -> member.hasStoreUuid(config.storeUuid()))
                 .isPresent();
-        int voters = selfVotes ? 1 : 0;
+        int voters = selfIsVoter ? 1 : 0;
         for (PeerProgress peer : peers) {
             voters += peer.voter ? 1 : 0;
         }
@@ -100,7 +100,7 @@ final class LogReplicator {
         peer.startTerm(log.lastIndex() + 1, nowNanos);
         Long session = sessions.get(id);
         if (session != null) {
-            streamOpened(peer, session, nowNanos);
+            onStreamOpened(peer, session, nowNanos);
         }
         return peer;
     }
@@ -109,17 +109,17 @@ final class LogReplicator {
      * Sets the time at which the leader stops replicating to peers that were removed from the membership. Called when
      * their removal is committed.
      */
-    void leaveAt(long untilNanos) {
+    void setRemovalDeadline(long untilNanos) {
         for (PeerProgress peer : peers) {
-            if (peer.removed && peer.leavesNanos == Long.MAX_VALUE) {
-                peer.leavesNanos = untilNanos;
+            if (peer.removed && peer.removalDeadlineNanos == Long.MAX_VALUE) {
+                peer.removalDeadlineNanos = untilNanos;
             }
         }
     }
 
-    void dropRemoved(long nowNanos) {
+    void dropRemovedPeers(long nowNanos) {
         for (PeerProgress peer : peers) {
-            if (peer.leavesNanos != Long.MAX_VALUE && nowNanos - peer.leavesNanos >= 0) {
+            if (peer.removalDeadlineNanos != Long.MAX_VALUE && nowNanos - peer.removalDeadlineNanos >= 0) {
                 peers = Stream.of(peers).filter(p -> p != peer).toArray(PeerProgress[]::new);
             }
         }
@@ -131,7 +131,7 @@ final class LogReplicator {
     }
 
     /** Returns the peer's position in {@link #peers()}, or -1 if the ID is not a peer. */
-    int find(ReplicaId id) {
+    int peerIndexOf(ReplicaId id) {
         for (int i = 0; i < peers.length; i++) {
             if (peers[i].id.equals(id)) {
                 return i;
@@ -149,7 +149,7 @@ final class LogReplicator {
         sendDue = true;
     }
 
-    void streamOpened(PeerProgress peer, long session, long nowNanos) {
+    void onStreamOpened(PeerProgress peer, long session, long nowNanos) {
         peer.session = session;
         peer.streamOpen = true;
         peer.matchConfirmed = false;
@@ -161,7 +161,7 @@ final class LogReplicator {
         sendDue = true;
     }
 
-    void streamBroken(PeerProgress peer, long nowNanos) {
+    void onStreamBroken(PeerProgress peer, long nowNanos) {
         peer.streamOpen = false;
         peer.becomeProbe(peer.matchIndex > 0 ? peer.matchIndex + 1 : peer.nextIndex, nowNanos);
     }
@@ -170,7 +170,7 @@ final class LogReplicator {
      * Schedules a call of {@link #sendAppends}, because there are new entries or a peer has room for more requests in
      * flight.
      */
-    void wake() {
+    void scheduleSend() {
         sendDue = true;
     }
 
@@ -192,7 +192,7 @@ final class LogReplicator {
         if (m.session() != peer.session || !peer.streamOpen) {
             return;
         }
-        peer.progressNanos = nowNanos;
+        peer.lastProgressNanos = nowNanos;
         sendDue = true;
         if (m.rejected()) {
             onRejected(peer, m, nowNanos);
@@ -219,7 +219,7 @@ final class LogReplicator {
                 && peer.nextIndex >= log.firstIndex()) {
             peer.state = ReplicationState.REPLICATE;
             peer.probeSent = false;
-            peer.progressNanos = nowNanos;
+            peer.lastProgressNanos = nowNanos;
         }
     }
 
@@ -255,18 +255,18 @@ final class LogReplicator {
         recordResponse(peer, nowNanos);
         peer.diskSlow = m.diskSlow();
         peer.appliedIndex = m.appliedIndex();
-        peer.completeFrom = m.completeFrom();
-        peer.confirmedRound = Math.max(peer.confirmedRound, m.readRound());
+        peer.completeFromIndex = m.completeFromIndex();
+        peer.confirmedReadRound = Math.max(peer.confirmedReadRound, m.readRound());
     }
 
     /** Retries unanswered appends, because the transport may lose messages. Called once per heartbeat interval. */
-    void retry(long nowNanos) {
+    void retryAppends(long nowNanos) {
         for (PeerProgress peer : peers) {
             if (peer.readFailed && nowNanos - peer.readRetryNanos >= 0) {
                 peer.readFailed = false;
                 sendDue = true;
             }
-            boolean silent = nowNanos - peer.progressNanos >= config.heartbeatNanos();
+            boolean silent = nowNanos - peer.lastProgressNanos >= config.heartbeatNanos();
             if (peer.streamOpen && silent) {
                 if (peer.state == ReplicationState.PROBE && peer.probeSent) {
                     peer.probeSent = false;
@@ -276,12 +276,12 @@ final class LogReplicator {
                     peer.emptyAppendDue = true;
                     sendDue = true;
                 } else if (peer.state == ReplicationState.SNAPSHOT
-                        && nowNanos - peer.progressNanos >= config.electionMaxNanos()) {
+                        && nowNanos - peer.lastProgressNanos >= config.electionMaxNanos()) {
                     // A peer that is waiting for a snapshot may not need one, because it may have more entries than it
                     // has acknowledged. Test that with an empty append at the start of the leader's log.
                     peer.nextIndex = log.firstIndex();
                     peer.emptyAppendDue = true;
-                    peer.offerDue = true;
+                    peer.snapshotOfferDue = true;
                     sendDue = true;
                 }
             }
@@ -301,8 +301,8 @@ final class LogReplicator {
     }
 
     private void sendAppends(PeerProgress peer, long term, long commitIndex, long nowNanos) {
-        if (peer.offerDue) {
-            peer.offerDue = false;
+        if (peer.snapshotOfferDue) {
+            peer.snapshotOfferDue = false;
             long prev = log.firstIndex() - 1;
             outbox.now(peer.id, new SnapshotOffer(term, prev, log.termAt(prev)));
         }
@@ -312,7 +312,7 @@ final class LogReplicator {
             if (prev >= log.firstIndex() - 1) {
                 send(peer, term, commitIndex, prev, List.of());
                 peer.probeSent = peer.state == ReplicationState.PROBE;
-                peer.progressNanos = nowNanos;
+                peer.lastProgressNanos = nowNanos;
             } else {
                 // The peer needs a snapshot: the appends in flight were lost, and their entries have since been
                 // trimmed.
@@ -327,7 +327,7 @@ final class LogReplicator {
                 sendAppends(peer, term, commitIndex, nowNanos);
                 return;
             }
-            if (peer.nextIndex <= log.lastIndex() && peer.nextIndex < log.tailFirst()) {
+            if (peer.nextIndex <= log.lastIndex() && peer.nextIndex < log.firstCachedIndex()) {
                 readFromDisk(peer);
                 return;
             }
@@ -338,10 +338,10 @@ final class LogReplicator {
 
     private boolean canSend(PeerProgress peer) {
         return switch (peer.state) {
-            case PROBE -> !peer.probeSent && peer.readFrom == 0;
+            case PROBE -> !peer.probeSent && peer.diskReadIndex == 0;
             case REPLICATE ->
                 peer.nextIndex <= log.lastIndex()
-                        && peer.readFrom == 0
+                        && peer.diskReadIndex == 0
                         && peer.inflight.hasCapacity(config.windowBytes());
             case SNAPSHOT -> false;
         };
@@ -349,12 +349,12 @@ final class LogReplicator {
 
     private void enterSnapshot(PeerProgress peer) {
         peer.state = ReplicationState.SNAPSHOT;
-        peer.offerDue = true;
+        peer.snapshotOfferDue = true;
         peer.inflight.clear();
     }
 
     private void readFromDisk(PeerProgress peer) {
-        peer.readFrom = peer.nextIndex;
+        peer.diskReadIndex = peer.nextIndex;
         logReads.add(new LogRead(peer.id, peer.session, peer.nextIndex, config.batchBytesMax()));
     }
 
@@ -364,11 +364,11 @@ final class LogReplicator {
      */
     void onLogRead(
             PeerProgress peer, long session, List<LogEntry> entries, long term, long commitIndex, long nowNanos) {
-        long from = peer.readFrom;
+        long from = peer.diskReadIndex;
         if (from == 0 || session != peer.session || !peer.streamOpen) {
             return;
         }
-        peer.readFrom = 0;
+        peer.diskReadIndex = 0;
         sendDue = true;
         if (entries.isEmpty()) {
             // Never answered by an append without entries: the peer would take it for a match (R22).
@@ -398,11 +398,11 @@ final class LogReplicator {
         send(peer, term, commitIndex, peer.nextIndex - 1, entries);
         if (peer.state == ReplicationState.PROBE) {
             peer.probeSent = true;
-            peer.progressNanos = nowNanos;
+            peer.lastProgressNanos = nowNanos;
             return;
         }
         if (peer.inflight.isEmpty()) {
-            peer.progressNanos = nowNanos;
+            peer.lastProgressNanos = nowNanos;
         }
         long sizeBytes = 0;
         for (int i = 0; i < entries.size(); i++) {
@@ -440,7 +440,7 @@ final class LogReplicator {
                             commitIndex,
                             readRound,
                             peer.session,
-                            divergence.newestEnd(),
+                            divergence.newestEndIndex(),
                             divergence.newestHash()));
         }
     }
@@ -450,9 +450,9 @@ final class LogReplicator {
      * index, unless it has removed itself from the membership (R52).
      */
     long majorityMatch(long selfDurableIndex) {
-        long[] slots = quorum.slots();
+        long[] slots = quorum.inputBuffer();
         int count = 0;
-        if (selfVotes) {
+        if (selfIsVoter) {
             slots[count++] = selfDurableIndex;
         }
         for (PeerProgress peer : peers) {
@@ -467,23 +467,23 @@ final class LogReplicator {
      * Returns the newest round of leadership-confirming heartbeats (Raft's ReadIndex protocol) that a majority of the
      * voters has acknowledged.
      */
-    long majorityRound() {
-        long[] slots = quorum.slots();
+    long majorityReadRound() {
+        long[] slots = quorum.inputBuffer();
         int count = 0;
-        if (selfVotes) {
+        if (selfIsVoter) {
             slots[count++] = Long.MAX_VALUE;
         }
         for (PeerProgress peer : peers) {
             if (peer.voter) {
-                slots[count++] = peer.confirmedRound;
+                slots[count++] = peer.confirmedReadRound;
             }
         }
         return quorum.quorumValue();
     }
 
     /** Returns whether a majority has responded within the time span. This replica counts if it is a voter. */
-    boolean heardFromMajority(long nowNanos, long spanNanos) {
-        int heard = selfVotes ? 1 : 0;
+    boolean isQuorumActive(long nowNanos, long spanNanos) {
+        int heard = selfIsVoter ? 1 : 0;
         for (PeerProgress peer : peers) {
             if (peer.voter && nowNanos - peer.lastSeenNanos < spanNanos) {
                 heard++;
@@ -513,7 +513,7 @@ final class LogReplicator {
      * that is getting a snapshot, because its log will lack the entries before the snapshot.
      */
     boolean isBackfilling(PeerProgress peer) {
-        return peer.state == ReplicationState.SNAPSHOT || missing.isNeededBelow(peer.completeFrom);
+        return peer.state == ReplicationState.SNAPSHOT || missing.needsEntriesBelow(peer.completeFromIndex);
     }
 
     boolean hasLogReads() {

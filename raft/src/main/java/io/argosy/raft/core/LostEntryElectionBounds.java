@@ -61,10 +61,10 @@ final class LostEntryElectionBounds {
      * Returns the last term and index with which a candidate's log is compared before granting a vote. Lost entries are
      * included, because this replica may have acknowledged them.
      */
-    LogEnd end() {
+    LogEnd logEndForVoting() {
         long atLeast = log.lastTerm();
         LogEnd end =
-                new LogEnd(isUnknown(log.lastIndex()) ? Math.max(restoredTerm, atLeast) : atLeast, log.lastIndex());
+                new LogEnd(isTermUnknown(log.lastIndex()) ? Math.max(restoredTerm, atLeast) : atLeast, log.lastIndex());
         return end.max(highestLogEnd);
     }
 
@@ -73,7 +73,7 @@ final class LostEntryElectionBounds {
      * corrupt or missing locally, the claimed log ends just before it, because as the leader this replica could not
      * send that entry to others.
      */
-    LogEnd offeredEnd(long commitIndex) {
+    LogEnd logEndForCampaign(long commitIndex) {
         long lost = missingData.firstLostAfter(commitIndex);
         long index = lost == 0 ? log.lastIndex() : lost - 1;
         return new LogEnd(log.termAt(index), index);
@@ -81,7 +81,7 @@ final class LostEntryElectionBounds {
 
     /** Returns whether the log still has every entry that it ever had. */
     boolean hasLostNothing(long commitIndex) {
-        return !offeredEnd(commitIndex).isBehind(end());
+        return !logEndForCampaign(commitIndex).isBehind(logEndForVoting());
     }
 
     /**
@@ -95,22 +95,22 @@ final class LostEntryElectionBounds {
      * <p>Always returns false while a snapshot is being installed, because this class does not learn of log repairs
      * during that time.
      */
-    boolean hasDoubtfulAfter(LogEnd end, long commitIndex) {
+    boolean hasPossiblyTornAfter(LogEnd end, long commitIndex) {
         long index = log.lastIndexWithTermAtMost(log.lastIndex(), end.term());
         long common = log.termAt(index) == end.term() ? Math.min(index, end.index()) : index;
         return !end.isBehind(highestLogEnd)
                 && common >= commitIndex
-                && !missingData.installing()
-                && missingData.firstUnknownAfter(commitIndex) == 0
-                && missingData.isDoubtful(common + 1);
+                && !missingData.installingSnapshot()
+                && missingData.firstUnknownTermAfter(commitIndex) == 0
+                && missingData.isPossiblyTorn(common + 1);
     }
 
     /**
      * Returns whether corruption has made the term of the entry at this index unknown. The index may also be the one
      * just before the log's first index.
      */
-    boolean isUnknown(long index) {
-        return missingData.isUnknown(index) || log.isUnknownFront(index);
+    boolean isTermUnknown(long index) {
+        return missingData.isTermUnknown(index) || log.isUnknownPrevTerm(index);
     }
 
     /**
@@ -118,7 +118,7 @@ final class LostEntryElectionBounds {
      * along the log, so the entry's term lies between the nearest known terms before and after it.
      */
     boolean mayBeOfTerm(long index, long entryTerm) {
-        long behind = missingData.firstKnownAfter(index);
+        long behind = missingData.firstKnownTermAfter(index);
         return log.termAt(index) <= entryTerm && (behind > log.lastIndex() || entryTerm <= log.termAt(behind));
     }
 
@@ -128,18 +128,18 @@ final class LostEntryElectionBounds {
      * that entry is corrupt and its term is unknown.
      */
     boolean mayHaveAckedAfter(long index, long snapshotTerm) {
-        return index < log.lastIndex() && missingData.isUnknown(index) && log.termAt(index) <= snapshotTerm;
+        return index < log.lastIndex() && missingData.isTermUnknown(index) && log.termAt(index) <= snapshotTerm;
     }
 
     /**
      * Describes how an append request is affected by local entries that are so corrupt that their terms are unknown.
      *
-     * @param first the index of the first such entry that is not committed, or 0 if there is none
-     * @param hidesPrevious whether those entries make it impossible to check the request's {@code prevIndex} and
+     * @param firstIndex the index of the first such entry that is not committed, or 0 if there is none
+     * @param prevTermUnknown whether those entries make it impossible to check the request's {@code prevIndex} and
      *     {@code prevTerm}
      * @param isReplaced whether the leader's entries overwrite the corrupt entries
      */
-    record LostTermGap(long first, boolean hidesPrevious, boolean isReplaced) {
+    record LostTermGap(long firstIndex, boolean prevTermUnknown, boolean isReplaced) {
 
         private static final LostTermGap NONE = new LostTermGap(0, false, false);
 
@@ -147,8 +147,8 @@ final class LostEntryElectionBounds {
          * Returns the index at which the leader should retry a rejected append. If corrupt entries prevent matching the
          * request's {@code prevIndex}, the hint is lowered to before those entries.
          */
-        long before(long hint) {
-            return hidesPrevious ? Math.min(hint, first - 1) : hint;
+        long retryIndex(long hint) {
+            return prevTermUnknown ? Math.min(hint, firstIndex - 1) : hint;
         }
     }
 
@@ -156,14 +156,14 @@ final class LostEntryElectionBounds {
      * Determines how corrupt local entries with unknown terms affect an append request. Returns
      * {@link LostTermGap#NONE} if there are no such entries.
      */
-    LostTermGap gap(AppendRequest m, long commitIndex, long nowNanos, long spanNanos) {
-        boolean replaced = replacesUnknown(commitIndex, m.commitIndex(), nowNanos, spanNanos);
-        long first = missingData.firstUnknownAfter(commitIndex);
+    LostTermGap lostTermGap(AppendRequest m, long commitIndex, long nowNanos, long spanNanos) {
+        boolean replaced = mayOverwriteUnknownTerms(commitIndex, m.commitIndex(), nowNanos, spanNanos);
+        long first = missingData.firstUnknownTermAfter(commitIndex);
         if (first == 0) {
             return LostTermGap.NONE;
         }
         long prev = m.prevIndex();
-        return new LostTermGap(first, prev >= first && (replaced || missingData.isUnknown(prev)), replaced);
+        return new LostTermGap(first, prev >= first && (replaced || missingData.isTermUnknown(prev)), replaced);
     }
 
     /**
@@ -171,8 +171,8 @@ final class LostEntryElectionBounds {
      * after a delay. Meanwhile, the other replicas may commit those entries, and the local copies can then be repaired
      * without truncating the log.
      */
-    private boolean replacesUnknown(long commitIndex, long leaderCommitIndex, long nowNanos, long spanNanos) {
-        long unknown = missingData.firstUnknownAfter(commitIndex);
+    private boolean mayOverwriteUnknownTerms(long commitIndex, long leaderCommitIndex, long nowNanos, long spanNanos) {
+        long unknown = missingData.firstUnknownTermAfter(commitIndex);
         if (unknown == 0 || leaderCommitIndex >= unknown) {
             unknownMetNanos = OptionalLong.empty();
             return false;
@@ -189,12 +189,12 @@ final class LostEntryElectionBounds {
      * Remembers the log's current last term and index, so that later votes still take the entries up to there into
      * account. Must be called before corrupt or missing entries are discarded.
      */
-    void rememberEnd() {
-        highestLogEnd = end();
+    void recordLogEnd() {
+        highestLogEnd = logEndForVoting();
     }
 
     /** Records that this replica has acknowledged an entry that it no longer has. */
-    void rememberLoss(LogEnd acknowledged) {
+    void recordLostEntry(LogEnd acknowledged) {
         highestLogEnd = acknowledged.max(highestLogEnd);
     }
 
@@ -232,8 +232,8 @@ final class LostEntryElectionBounds {
         if (highestLogEnd.equals(LogEnd.NONE)) {
             return;
         }
-        if (isResent(term)
-                || (missingData.firstUnknownAfter(commitIndex) == 0
+        if (isResendComplete(term)
+                || (missingData.firstUnknownTermAfter(commitIndex) == 0
                         && log.firstIndex() <= durability.durableIndex()
                         && !durableEnd().isBehind(highestLogEnd))) {
             highestLogEnd = LogEnd.NONE;
@@ -249,7 +249,7 @@ final class LostEntryElectionBounds {
      * acknowledged entries. The log counts as refilled once it is durable up to {@code resendTarget}. Its last durable
      * entry must also be from the current term.
      */
-    private boolean isResent(long term) {
+    private boolean isResendComplete(long term) {
         return highestLogEnd.isUnknown()
                 && highestLogEnd.term() == term
                 && resendTarget.isPresent()

@@ -73,7 +73,7 @@ final class MembershipChangeValidator {
         }
         Optional<RaftMember> holder = now.member(member.id());
         if (holder.isPresent()) {
-            boolean same = holder.get().isStore(member.storeUuid());
+            boolean same = holder.get().hasStoreUuid(member.storeUuid());
             return deny(
                     Reason.ID_TAKEN,
                     same
@@ -86,7 +86,7 @@ final class MembershipChangeValidator {
                                     + " is a voter");
         }
         for (RaftMember other : now.members()) {
-            if (other.isStore(member.storeUuid())) {
+            if (other.hasStoreUuid(member.storeUuid())) {
                 return deny(
                         Reason.STORE_TAKEN,
                         "store " + member.storeUuid() + " is already a member, as replica " + other.id()
@@ -100,7 +100,7 @@ final class MembershipChangeValidator {
         if (now.voter(id).isPresent()) {
             return deny(Reason.ALREADY_VOTER, "replica " + id + " is already a voter: no change is needed");
         }
-        int position = replicator.find(id);
+        int position = replicator.peerIndexOf(id);
         if (now.learner(id).isEmpty() || position < 0) {
             return denyUnknown(id, now);
         }

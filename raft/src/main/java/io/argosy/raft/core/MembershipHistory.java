@@ -87,7 +87,7 @@ final class MembershipHistory {
      * Discards the memberships that a newer one replaced at or before the given index. The log can no longer be
      * truncated below that index, so they can never take effect again.
      */
-    void forgetBelow(long index) {
+    void discardBelow(long index) {
         while (entries.size() > 1 && entries.get(1).index() <= index) {
             entries.remove(0);
         }

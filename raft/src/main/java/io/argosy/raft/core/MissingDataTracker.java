@@ -11,11 +11,11 @@ import java.util.OptionalLong;
 final class MissingDataTracker {
 
     /** The ranges of log entries that are corrupt or missing on the local disk, in ascending order. */
-    private List<LostEntryRange> corrupt = List.of();
+    private List<LostEntryRange> corruptRanges = List.of();
     /** The lowest index such that the local log has all entries from there on, with none trimmed or corrupt. */
-    private long completeFrom;
+    private long completeFromIndex;
     /** The lowest log index whose entry the state machine still needs to read. */
-    private long neededFrom = Long.MAX_VALUE;
+    private long firstNeededIndex = Long.MAX_VALUE;
 
     /**
      * The time at which this replica's first election timeout expired after it lost contact with the leader. Empty
@@ -23,12 +23,12 @@ final class MissingDataTracker {
      */
     private OptionalLong leaderlessSince = OptionalLong.empty();
 
-    private boolean installing;
+    private boolean installingSnapshot;
     /**
      * The lowest log index that a snapshot must cover for the state machine to continue, or empty if the state machine
      * needs no snapshot.
      */
-    private OptionalLong neededSnapshot = OptionalLong.empty();
+    private OptionalLong neededSnapshotIndex = OptionalLong.empty();
     /**
      * Whether the state machine needs a snapshot only because it cannot apply a corrupt or missing local entry.
      * Repairing that entry then makes the snapshot unnecessary.
@@ -42,16 +42,16 @@ final class MissingDataTracker {
      *     truncated since it was found
      */
     boolean corrupt(List<LostEntryRange> ranges, long durableIndex) {
-        List<LostEntryRange> before = corrupt;
-        corrupt = truncated(ranges, durableIndex + 1);
-        if (stoppedByLoss && neededSnapshot.isPresent() && !isLost(neededSnapshot.getAsLong())) {
-            neededSnapshot = OptionalLong.empty(); // The entry was repaired from a peer.
+        List<LostEntryRange> before = corruptRanges;
+        corruptRanges = truncateRanges(ranges, durableIndex + 1);
+        if (stoppedByLoss && neededSnapshotIndex.isPresent() && !isLost(neededSnapshotIndex.getAsLong())) {
+            neededSnapshotIndex = OptionalLong.empty(); // The entry was repaired from a peer.
         }
-        return !corrupt.equals(before);
+        return !corruptRanges.equals(before);
     }
 
-    List<LostEntryRange> corrupt() {
-        return corrupt;
+    List<LostEntryRange> corruptRanges() {
+        return corruptRanges;
     }
 
     /**
@@ -59,14 +59,14 @@ final class MissingDataTracker {
      * had corrupt entries before and has none now.
      */
     boolean truncateFrom(long index) {
-        if (corrupt.isEmpty()) {
+        if (corruptRanges.isEmpty()) {
             return false;
         }
-        corrupt = truncated(corrupt, index);
-        return corrupt.isEmpty();
+        corruptRanges = truncateRanges(corruptRanges, index);
+        return corruptRanges.isEmpty();
     }
 
-    private static List<LostEntryRange> truncated(List<LostEntryRange> ranges, long index) {
+    private static List<LostEntryRange> truncateRanges(List<LostEntryRange> ranges, long index) {
         List<LostEntryRange> left = new ArrayList<>();
         for (LostEntryRange range : ranges) {
             if (range.from() < index) {
@@ -79,7 +79,7 @@ final class MissingDataTracker {
 
     /** Returns the index of the first corrupt or missing entry after the given index, or 0 if there is none. */
     long firstLostAfter(long index) {
-        for (LostEntryRange range : corrupt) {
+        for (LostEntryRange range : corruptRanges) {
             if (range.to() > index) {
                 return Math.max(range.from(), index + 1);
             }
@@ -91,8 +91,8 @@ final class MissingDataTracker {
      * Returns the index of the first corrupt or missing entry after the given index whose term is also unknown, or 0 if
      * there is none.
      */
-    long firstUnknownAfter(long index) {
-        for (LostEntryRange range : corrupt) {
+    long firstUnknownTermAfter(long index) {
+        for (LostEntryRange range : corruptRanges) {
             if (range.to() > index && !range.termsKnown()) {
                 return Math.max(range.from(), index + 1);
             }
@@ -105,8 +105,8 @@ final class MissingDataTracker {
     }
 
     /** Returns whether the entry is corrupt or missing, and its term is also unknown. */
-    boolean isUnknown(long index) {
-        for (LostEntryRange range : corrupt) {
+    boolean isTermUnknown(long index) {
+        for (LostEntryRange range : corruptRanges) {
             if (range.from() <= index && index <= range.to()) {
                 return !range.termsKnown();
             }
@@ -118,9 +118,9 @@ final class MissingDataTracker {
      * Returns the first index after the given one whose term is known, skipping corrupt entries whose terms are
      * unreadable.
      */
-    long firstKnownAfter(long index) {
+    long firstKnownTermAfter(long index) {
         long next = index + 1;
-        for (LostEntryRange range : corrupt) {
+        for (LostEntryRange range : corruptRanges) {
             if (range.from() <= next && next <= range.to() && !range.termsKnown()) {
                 next = range.to() + 1;
             }
@@ -129,8 +129,8 @@ final class MissingDataTracker {
     }
 
     /** Returns whether the entry is corrupt and may be a torn write that never became durable on this disk. */
-    boolean isDoubtful(long index) {
-        for (LostEntryRange range : corrupt) {
+    boolean isPossiblyTorn(long index) {
+        for (LostEntryRange range : corruptRanges) {
             if (range.from() <= index && index <= range.to()) {
                 return range.possiblyTorn();
             }
@@ -139,7 +139,7 @@ final class MissingDataTracker {
     }
 
     boolean isIntact() {
-        return corrupt.isEmpty();
+        return corruptRanges.isEmpty();
     }
 
     /**
@@ -153,32 +153,32 @@ final class MissingDataTracker {
     }
 
     void setLogRange(long completeFromIndex, long neededFromIndex) {
-        completeFrom = completeFromIndex;
-        neededFrom = Math.max(1, neededFromIndex);
+        this.completeFromIndex = completeFromIndex;
+        firstNeededIndex = Math.max(1, neededFromIndex);
     }
 
     /**
      * Returns the index from which the log has no trimmed or corrupt entries, as reported to peers. A replica that
      * needs a snapshot returns a value beyond any index, which means that it has no usable entries.
      */
-    long completeFrom() {
-        return needsSnapshot() ? Long.MAX_VALUE - 1 : completeFrom;
+    long completeFromIndex() {
+        return needsSnapshot() ? Long.MAX_VALUE - 1 : completeFromIndex;
     }
 
     /** Returns whether the state machine still needs to read any log entry below the given index. */
-    boolean isNeededBelow(long index) {
-        return index > neededFrom;
+    boolean needsEntriesBelow(long index) {
+        return index > firstNeededIndex;
     }
 
     boolean isBackfilling() {
-        return isNeededBelow(completeFrom);
+        return needsEntriesBelow(completeFromIndex);
     }
 
     /**
      * Returns whether this replica should let another replica become the leader, because its own log still lacks older
      * entries. It holds back only for the given time span, and then campaigns normally (R10).
      */
-    boolean letsOthersLead(long nowNanos, long spanNanos) {
+    boolean shouldDeferCampaign(long nowNanos, long spanNanos) {
         if (leaderlessSince.isEmpty()) {
             leaderlessSince = OptionalLong.of(nowNanos);
         }
@@ -193,29 +193,29 @@ final class MissingDataTracker {
      * Records that the state machine can continue only from a snapshot, because no replica has the log entries up to
      * the given index any more.
      */
-    void needSnapshot(long upToIndex) {
-        stoppedByLoss = isLost(upToIndex) && (neededSnapshot.isEmpty() || stoppedByLoss);
-        neededSnapshot = OptionalLong.of(Math.max(upToIndex, neededSnapshot.orElse(0)));
+    void requestSnapshot(long upToIndex) {
+        stoppedByLoss = isLost(upToIndex) && (neededSnapshotIndex.isEmpty() || stoppedByLoss);
+        neededSnapshotIndex = OptionalLong.of(Math.max(upToIndex, neededSnapshotIndex.orElse(0)));
     }
 
     boolean needsSnapshot() {
-        return neededSnapshot.isPresent();
+        return neededSnapshotIndex.isPresent();
     }
 
-    boolean isHelpedBy(long snapshotIndex) {
-        return neededSnapshot.isPresent() && snapshotIndex >= neededSnapshot.getAsLong();
+    boolean isSnapshotSufficient(long snapshotIndex) {
+        return neededSnapshotIndex.isPresent() && snapshotIndex >= neededSnapshotIndex.getAsLong();
     }
 
-    void onInstalled() {
-        neededSnapshot = OptionalLong.empty();
-        installing = false;
+    void onSnapshotInstalled() {
+        neededSnapshotIndex = OptionalLong.empty();
+        installingSnapshot = false;
     }
 
-    boolean installing() {
-        return installing;
+    boolean installingSnapshot() {
+        return installingSnapshot;
     }
 
     void installing(boolean begun) {
-        installing = begun;
+        installingSnapshot = begun;
     }
 }

@@ -10,15 +10,15 @@ final class PauseAwareClock {
     /**
      * The threshold above which a gap between two consecutive readings of this clock counts as a pause of this process.
      */
-    private final long pauseNanos;
+    private final long pauseThresholdNanos;
     /** The amount by which this clock advances for a process pause, regardless of how long the pause lasted. */
     private final long tickNanos;
 
     private long lastSeenNanos;
     private long skippedNanos;
 
-    PauseAwareClock(long pauseNanos, long tickNanos, long nowNanos) {
-        this.pauseNanos = pauseNanos;
+    PauseAwareClock(long pauseThresholdNanos, long tickNanos, long nowNanos) {
+        this.pauseThresholdNanos = pauseThresholdNanos;
         this.tickNanos = tickNanos;
         this.lastSeenNanos = nowNanos;
     }
@@ -31,7 +31,7 @@ final class PauseAwareClock {
         long passedNanos = nowNanos - lastSeenNanos;
         if (passedNanos > 0) {
             lastSeenNanos = nowNanos;
-            if (passedNanos > pauseNanos) {
+            if (passedNanos > pauseThresholdNanos) {
                 skippedNanos += passedNanos - tickNanos;
             }
         }

@@ -35,7 +35,7 @@ final class PeerProgress {
      */
     boolean removed;
 
-    long leavesNanos = Long.MAX_VALUE;
+    long removalDeadlineNanos = Long.MAX_VALUE;
 
     // The number that identifies the current network stream for appends to this peer. A response that carries a
     // different number belongs to an earlier stream and is stale (R27).
@@ -64,13 +64,13 @@ final class PeerProgress {
      */
     boolean emptyAppendDue;
     /** Whether the leader should next offer this peer a snapshot, because the peer needs entries that were trimmed. */
-    boolean offerDue;
+    boolean snapshotOfferDue;
 
     /**
      * The first index of the entries that the leader is reading from its disk to send to this peer, or 0 if no such
      * read is in progress.
      */
-    long readFrom;
+    long diskReadIndex;
     /**
      * Whether the leader failed to read entries for this peer from its disk. The peer is then sent no entries until
      * {@code readRetryNanos}, or until a new stream to it opens (R22).
@@ -87,19 +87,19 @@ final class PeerProgress {
      * The start of the timeout after which the leader retries unanswered appends to this peer. Each append response
      * restarts it, and so does sending an append while none is in flight.
      */
-    long progressNanos;
+    long lastProgressNanos;
 
-    long confirmedRound;
+    long confirmedReadRound;
     boolean diskSlow;
     long appliedIndex;
     /**
      * The index from which the peer's log has no trimmed or corrupt entries (D2). Until the peer reports it, the leader
      * assumes that the peer is still fetching older entries.
      */
-    long completeFrom = Long.MAX_VALUE;
+    long completeFromIndex = Long.MAX_VALUE;
 
     boolean hasReportedRange() {
-        return completeFrom != Long.MAX_VALUE;
+        return completeFromIndex != Long.MAX_VALUE;
     }
 
     void recordResponse(long nowNanos) {
@@ -118,12 +118,12 @@ final class PeerProgress {
         matchConfirmed = false;
         lastSeenNanos = nowNanos;
         hasResponded = false;
-        confirmedRound = 0;
+        confirmedReadRound = 0;
         diskSlow = false;
         appliedIndex = 0;
-        completeFrom = Long.MAX_VALUE;
+        completeFromIndex = Long.MAX_VALUE;
         readFailed = false;
-        readFrom = 0;
+        diskReadIndex = 0;
         becomeProbe(next, nowNanos);
     }
 
@@ -137,7 +137,7 @@ final class PeerProgress {
         inflight.clear();
         probeSent = false;
         emptyAppendDue = false;
-        readFrom = 0;
-        progressNanos = nowNanos;
+        diskReadIndex = 0;
+        lastProgressNanos = nowNanos;
     }
 }

@@ -5,24 +5,24 @@ import java.util.Arrays;
 /** Computes the highest value, such as a match index, that a majority of voters has reached. */
 final class QuorumIndexCalculator {
 
-    private final long[] scratch;
+    private final long[] voterValues;
 
     QuorumIndexCalculator(int voters) {
-        this.scratch = new long[voters];
+        this.voterValues = new long[voters];
     }
 
     int majority() {
-        return scratch.length / 2 + 1;
+        return voterValues.length / 2 + 1;
     }
 
     /** Returns the array that the caller fills with one value per voter, in any order. */
-    long[] slots() {
-        return scratch;
+    long[] inputBuffer() {
+        return voterValues;
     }
 
-    /** Returns the highest value that a majority of the voters has reached, based on the values in {@link #slots()}. */
+    /** Returns the highest value that a majority of the voters has reached, based on the values in {@link #inputBuffer()}. */
     long quorumValue() {
-        Arrays.sort(scratch);
-        return scratch[scratch.length - majority()];
+        Arrays.sort(voterValues);
+        return voterValues[voterValues.length - majority()];
     }
 }

@@ -65,7 +65,7 @@ public final class RaftCore {
     private final DivergenceDetector divergence = new DivergenceDetector();
     private final DiskHealth disk;
     private final AdaptiveElectionTimeout timeouts;
-    private final MembershipChangeValidator changeRules;
+    private final MembershipChangeValidator changeValidator;
     private final TransferTargetSelector transferTargets;
 
     // The memberships in the log. The fields that follow describe this replica's place in the latest membership.
@@ -88,7 +88,7 @@ public final class RaftCore {
 
     // Volatile state. lastApplied <= commitIndex <= lastIndex
     private RaftRole role = RaftRole.FOLLOWER;
-    private final List<RoleChangeReason> unannouncedReasons = new ArrayList<>();
+    private final List<RoleChangeReason> pendingRoleReasons = new ArrayList<>();
     private RoleChangeReason leaderLossReason = RoleChangeReason.LEADER_DOWN;
     private Optional<ReplicaId> leader = Optional.empty();
     private long commitIndex;
@@ -134,20 +134,20 @@ public final class RaftCore {
      */
     private boolean removalCommitted;
 
-    private Optional<ReplicaId> fetchSnapshot = Optional.empty();
+    private Optional<ReplicaId> snapshotSource = Optional.empty();
 
     // The values last reported to the event loop, and the output that takeEffects() has not returned yet.
     private long handedApplyIndex;
     private RoleChange lastRoleChange;
     private boolean configChanged;
     private List<ReadReady> readsReady = new ArrayList<>();
-    private List<Long> readsFailed = new ArrayList<>();
+    private List<Long> failedReads = new ArrayList<>();
 
     public RaftCore(RaftCoreConfig config, RestoredRaftState restored, RandomGenerator random, long nowNanos) {
         this.config = config;
         this.random = random;
         this.nowNanos = nowNanos;
-        this.clock = new PauseAwareClock(config.electionMinNanos() / 2, shortNanos() / 2, nowNanos);
+        this.clock = new PauseAwareClock(config.electionMinNanos() / 2, fastElectionNanos() / 2, nowNanos);
         this.log = new RaftLogView(restored.firstIndex(), restored.lastIndex(), restored.terms());
         this.durability = new DurabilityTracker(restored.hardState(), restored.lastIndex());
         this.term = restored.hardState().term();
@@ -162,7 +162,7 @@ public final class RaftCore {
         this.disk = new DiskHealth(config);
         this.timeouts = new AdaptiveElectionTimeout(config, nowNanos);
         this.replicator = new LogReplicator(config, log, outbox, missing, timeouts);
-        this.changeRules = new MembershipChangeValidator(config, log, replicator, catchUp, missing);
+        this.changeValidator = new MembershipChangeValidator(config, log, replicator, catchUp, missing);
         this.transferTargets = new TransferTargetSelector(config, log, replicator, disk);
         this.memberships = new MembershipHistory(restored.memberships());
         if (restored.appliedIndex() > restored.lastIndex()) {
@@ -184,10 +184,10 @@ public final class RaftCore {
         }
         configChanged = true;
         Membership membership = memberships.current().get().membership();
-        participates = !membership.hasOtherStore(config.self(), config.storeUuid());
+        participates = !membership.hasStoreMismatch(config.self(), config.storeUuid());
         voter = participates && membership.voter(config.self()).isPresent();
         priority = membership.member(config.self()).map(RaftMember::priority).orElse(RaftMember.PRIORITY_DEFAULT);
-        votes = ballotOf(membership);
+        votes = newVoteTally(membership);
         replicator.reconfigure(membership, openSessions, role == RaftRole.LEADER, nowNanos);
         if (role == RaftRole.LEADER) {
             // A smaller majority may have been reached already (R46).
@@ -239,7 +239,7 @@ public final class RaftCore {
         // Process messages from non-members too, because this log may not yet have the entry that added the sender
         // (Raft dissertation, 4.1). A removed replica still cannot force an election, because vote requests are
         // rejected while a leader is alive (R12).
-        int peer = replicator.find(from);
+        int peer = replicator.peerIndexOf(from);
         if (message instanceof AppendRequest m) {
             onAppend(from, m);
         } else if (message instanceof AppendResponse m) {
@@ -303,20 +303,20 @@ public final class RaftCore {
         }
         long index = log.lastIndex() + 1;
         log.append(LogEntry.of(index, term, type, payload, payloadCrc));
-        replicator.wake();
+        replicator.scheduleSend();
         return new ProposalDecision.Accepted(index, term);
     }
 
     /**
      * Starts a linearizable read, by requesting the index that must be applied before the read is served (ReadIndex).
-     * The result is returned later as a {@link RaftOutput.ReadReady} or in {@link RaftOutput#readsFailed()}. The read
+     * The result is returned later as a {@link RaftOutput.ReadReady} or in {@link RaftOutput#failedReads()}. The read
      * fails immediately if this replica is not the leader.
      *
      * @param context an identifier that is unique for each call
      */
     public void requestRead(long context) {
         if (role != RaftRole.LEADER || !reads.add(context)) {
-            readsFailed.add(context);
+            failedReads.add(context);
         }
     }
 
@@ -324,8 +324,8 @@ public final class RaftCore {
     public void onPersisted(long sequence) {
         durability.onPersisted(sequence, term);
         if (role == RaftRole.CANDIDATE && termIsDurable()) {
-            vote();
-            leadIfElected();
+            voteForSelf();
+            becomeLeaderIfElected();
         } else if (role == RaftRole.LEADER) {
             advanceCommit();
         }
@@ -338,7 +338,7 @@ public final class RaftCore {
             throw new InvariantViolation("applied " + index + " outside of " + lastApplied + ".." + handedApplyIndex);
         }
         lastApplied = index;
-        memberships.forgetBelow(index);
+        memberships.discardBelow(index);
     }
 
     /**
@@ -347,7 +347,7 @@ public final class RaftCore {
      *
      * @throws InvariantViolation if a leader reported a different hash for the same entries
      */
-    public void windowApplied(long endIndex, long hash) {
+    public void onAppliedHash(long endIndex, long hash) {
         divergence.onApplied(endIndex, hash);
     }
 
@@ -355,20 +355,20 @@ public final class RaftCore {
      * Reports that a new network stream for append requests to the peer is open. The session number identifies the new
      * stream. Requests that were sent on earlier streams may have been lost.
      */
-    public void peerReset(ReplicaId peer, long session) {
+    public void onPeerReset(ReplicaId peer, long session) {
         openSessions.put(peer, session);
-        int position = replicator.find(peer);
+        int position = replicator.peerIndexOf(peer);
         if (position >= 0) {
-            replicator.streamOpened(replicator.peers()[position], session, nowNanos);
+            replicator.onStreamOpened(replicator.peers()[position], session, nowNanos);
         }
     }
 
-    /** Reports that the append stream to the peer broke. The peer gets only heartbeats until {@link #peerReset}. */
-    public void peerUnreachable(ReplicaId peer) {
+    /** Reports that the append stream to the peer broke. The peer gets only heartbeats until {@link #onPeerReset}. */
+    public void onPeerUnreachable(ReplicaId peer) {
         openSessions.remove(peer);
-        int position = replicator.find(peer);
+        int position = replicator.peerIndexOf(peer);
         if (position >= 0) {
-            replicator.streamBroken(replicator.peers()[position], nowNanos);
+            replicator.onStreamBroken(replicator.peers()[position], nowNanos);
         }
     }
 
@@ -376,10 +376,10 @@ public final class RaftCore {
      * Reports that the peer's process has died: its connections were reset and a new connection is refused. If the peer
      * was the leader, an election starts without waiting for the election timeout.
      */
-    public void peerLost(ReplicaId peer, long nowNanos) {
+    public void onPeerLost(ReplicaId peer, long nowNanos) {
         readClock(nowNanos);
         if (participates && role == RaftRole.FOLLOWER && isLeader(peer)) {
-            forgetLeader(peer, RoleChangeReason.LEADER_DOWN);
+            onLeaderLost(peer, RoleChangeReason.LEADER_DOWN);
         }
     }
 
@@ -388,8 +388,8 @@ public final class RaftCore {
      * {@link RaftOutput.LogRead}. An empty list means that the read failed, which suspends replication to the peer
      * (R22).
      */
-    public void logRead(ReplicaId peer, long session, List<LogEntry> entries) {
-        int position = replicator.find(peer);
+    public void onLogRead(ReplicaId peer, long session, List<LogEntry> entries) {
+        int position = replicator.peerIndexOf(peer);
         if (position >= 0 && role == RaftRole.LEADER) {
             replicator.onLogRead(replicator.peers()[position], session, entries, term, commitIndex, nowNanos);
         }
@@ -401,7 +401,7 @@ public final class RaftCore {
      *
      * @param oldestPendingNanos the age of the oldest unfinished write or fsync, or 0 if there is none
      */
-    public void diskHealth(long oldestPendingNanos, long nowNanos) {
+    public void onDiskLatency(long oldestPendingNanos, long nowNanos) {
         readClock(nowNanos);
         disk.updateSlowness(oldestPendingNanos, this.nowNanos);
         // A follower reports a slow disk after one election timeout, and that report needs time to arrive.
@@ -421,7 +421,7 @@ public final class RaftCore {
      * <p>The caller also passes true to give up leadership for other reasons: a wrong clock, or an operator's request.
      * Those are reported as a full disk because older peers understand no other reason (R62).
      */
-    public void diskFull(boolean full) {
+    public void setDiskFull(boolean full) {
         disk.full(full, nowNanos);
     }
 
@@ -445,7 +445,7 @@ public final class RaftCore {
      * @param ranges the corrupt or missing ranges, in ascending order
      */
     public void onCorruption(List<LostEntryRange> ranges) {
-        if (missing.installing()) {
+        if (missing.installingSnapshot()) {
             return; // The log is being replaced. Remaining corruption is reported again.
         }
         if (missing.corrupt(ranges, durability.durableIndex())) {
@@ -474,8 +474,8 @@ public final class RaftCore {
      *
      * @param upToIndex the lowest log index that the snapshot must cover
      */
-    public void needSnapshot(long upToIndex) {
-        missing.needSnapshot(upToIndex);
+    public void requestSnapshot(long upToIndex) {
+        missing.requestSnapshot(upToIndex);
         resign(RoleChangeReason.CORRUPT_DATA);
     }
 
@@ -502,21 +502,21 @@ public final class RaftCore {
 
     /**
      * Decides whether and how to install a snapshot that has been downloaded and verified. Once the installation has
-     * started, this replica accepts no entries until {@link #onInstalled} is called, but continues to vote based on its
+     * started, this replica accepts no entries until {@link #onSnapshotInstalled} is called, but continues to vote based on its
      * log.
      */
-    public SnapshotAction beginInstall(long index, long snapshotTerm) {
+    public SnapshotAction beginSnapshotInstall(long index, long snapshotTerm) {
         boolean hasEntry = index <= commitIndex
                 || (index >= log.firstIndex() - 1
                         && index <= log.lastIndex()
-                        && !missing.isUnknown(index)
+                        && !missing.isTermUnknown(index)
                         && log.termAt(index) == snapshotTerm);
-        boolean useful = !hasEntry || (missing.isHelpedBy(index) && index >= log.firstIndex() - 1);
+        boolean useful = !hasEntry || (missing.isSnapshotSufficient(index) && index >= log.firstIndex() - 1);
         if (!useful
                 || index < lastApplied
                 || role != RaftRole.FOLLOWER
                 || snapshotTerm > term
-                || missing.installing()) {
+                || missing.installingSnapshot()) {
             return SnapshotAction.NO;
         }
         if (!termIsDurable()) {
@@ -526,7 +526,7 @@ public final class RaftCore {
             return SnapshotAction.NO; // The state machine must not get ahead of the durable log (R41).
         }
         if (!hasEntry && electionBounds.mayHaveAckedAfter(index, snapshotTerm)) {
-            electionBounds.rememberEnd();
+            electionBounds.recordLogEnd();
             if (durability.durableHardState().highestLogEnd().isBehind(electionBounds.highestLogEnd())) {
                 return SnapshotAction.NOT_YET;
             }
@@ -536,27 +536,27 @@ public final class RaftCore {
     }
 
     /** Reports that a snapshot has durably replaced the state machine's state, while the log was kept unchanged. */
-    public void installedState(long index) {
-        if (!missing.installing() || index > log.lastIndex()) {
+    public void onStateInstalled(long index) {
+        if (!missing.installingSnapshot() || index > log.lastIndex()) {
             throw new InvariantViolation(
                     "installed a state of index " + index + " over a log up to " + log.lastIndex());
         }
-        missing.onInstalled();
+        missing.onSnapshotInstalled();
         commitIndex = Math.max(commitIndex, index);
         lastApplied = index;
         handedApplyIndex = Math.max(handedApplyIndex, index);
-        memberships.forgetBelow(index);
+        memberships.discardBelow(index);
     }
 
     /**
      * Reports that a snapshot has durably replaced the state machine's state, and that the log was emptied and now
      * starts after the snapshot's index.
      */
-    public void onInstalled(long index, long snapshotTerm, Optional<IndexedMembership> config) {
-        if (!missing.installing() || index <= commitIndex) {
+    public void onSnapshotInstalled(long index, long snapshotTerm, Optional<IndexedMembership> config) {
+        if (!missing.installingSnapshot() || index <= commitIndex) {
             throw new InvariantViolation("installed a snapshot of index " + index + " at commit index " + commitIndex);
         }
-        missing.onInstalled();
+        missing.onSnapshotInstalled();
         missing.corrupt(List.of(), index);
         electable = true;
         log.resetAfter(index, snapshotTerm);
@@ -569,8 +569,8 @@ public final class RaftCore {
         reconfigure();
     }
 
-    public boolean isInstalling() {
-        return missing.installing();
+    public boolean isInstallingSnapshot() {
+        return missing.installingSnapshot();
     }
 
     /**
@@ -587,13 +587,13 @@ public final class RaftCore {
      * reporting the repair to {@link #onCorruption}, after which this replica may become the leader.
      */
     public void onRepaired(List<TermStart> terms, List<IndexedMembership> memberships) {
-        if (missing.installing()) {
+        if (missing.installingSnapshot()) {
             return; // A snapshot may already have replaced the log on disk.
         }
         long upTo = Math.min(commitIndex, durability.durableIndex());
         log.replaceTerms(terms, upTo);
         boolean changed = this.memberships.replaceUpTo(memberships, durability.durableIndex());
-        this.memberships.forgetBelow(lastApplied);
+        this.memberships.discardBelow(lastApplied);
         if (changed) {
             if (role == RaftRole.PRE_CANDIDATE || role == RaftRole.CANDIDATE) {
                 stepDown(); // The votes were counted for a different membership.
@@ -603,7 +603,7 @@ public final class RaftCore {
     }
 
     /** Returns whether the log has no known corrupt entries. */
-    public boolean isIntact() {
+    public boolean isLogIntact() {
         return missing.isIntact();
     }
 
@@ -640,7 +640,7 @@ public final class RaftCore {
         if (role != RaftRole.LEADER) {
             return;
         }
-        unannouncedReasons.add(reason);
+        pendingRoleReasons.add(reason);
         for (PeerProgress peer : replicator.peers()) {
             outbox.now(peer.id, new LeaderResigned(term));
         }
@@ -688,7 +688,7 @@ public final class RaftCore {
             return rejected(Reason.TRANSFER_UNDER_WAY, "a leadership transfer is in progress: try again");
         }
         Membership now = memberships.current().orElseThrow().membership();
-        MembershipChangeValidator.ValidationResult judged = changeRules.validate(change, now, this.nowNanos);
+        MembershipChangeValidator.ValidationResult judged = changeValidator.validate(change, now, this.nowNanos);
         if (judged instanceof MembershipChangeValidator.ValidationResult.Denied denied) {
             return new RaftAdminDecision.Rejected(denied.reason());
         }
@@ -724,7 +724,7 @@ public final class RaftCore {
             return rejected(
                     Reason.ALREADY_LEADER, "replica " + target.get() + " is already the leader: no change is needed");
         }
-        int position = replicator.find(target.get());
+        int position = replicator.peerIndexOf(target.get());
         if (position < 0) {
             return rejected(
                     Reason.UNKNOWN_REPLICA,
@@ -746,15 +746,15 @@ public final class RaftCore {
     // --------------------------------------------------------------------------------------------------- effects
 
     public boolean hasEffects() {
-        return outbox.hasNow()
+        return outbox.hasImmediate()
                 || needsPersist()
                 || applyIndex() > handedApplyIndex
                 || !readsReady.isEmpty()
-                || !readsFailed.isEmpty()
+                || !failedReads.isEmpty()
                 || roleChanged()
                 || configChanged
                 || replicator.hasLogReads()
-                || fetchSnapshot.isPresent()
+                || snapshotSource.isPresent()
                 || (role == RaftRole.LEADER && (heartbeatDue || replicator.sendDue() || canBeginReads()));
     }
 
@@ -784,16 +784,16 @@ public final class RaftCore {
         handedApplyIndex = applyIndex();
         Optional<RoleChange> roleChange = Optional.empty();
         if (roleChanged()) {
-            lastRoleChange = new RoleChange(role, term, leader, unannouncedReasons);
+            lastRoleChange = new RoleChange(role, term, leader, pendingRoleReasons);
             roleChange = Optional.of(lastRoleChange);
         }
-        unannouncedReasons.clear();
-        Optional<ReplicaId> snapshotFrom = fetchSnapshot;
-        fetchSnapshot = Optional.empty();
-        requireOrder();
+        pendingRoleReasons.clear();
+        Optional<ReplicaId> snapshotFrom = snapshotSource;
+        snapshotSource = Optional.empty();
+        checkIndexInvariants();
         return new RaftOutput(
                 persist,
-                outbox.takeNow(),
+                outbox.takeImmediate(),
                 handedApplyIndex,
                 takeReadsReady(),
                 takeReadsFailed(),
@@ -808,7 +808,7 @@ public final class RaftCore {
      * check runs at the end of each event loop iteration, also in production, so that no message is sent from an
      * inconsistent state.
      */
-    private void requireOrder() {
+    private void checkIndexInvariants() {
         boolean ordered = lastApplied <= handedApplyIndex
                 && handedApplyIndex <= commitIndex
                 && commitIndex <= log.lastIndex()
@@ -825,13 +825,13 @@ public final class RaftCore {
     public String describe() {
         return "role=" + role + " term=" + term + " votedFor=" + votedFor + " leader=" + leader + " handedHardState="
                 + handedHardState + " durableHardState=" + durability.durableHardState() + " log=" + log.firstIndex()
-                + ".." + log.lastIndex() + " lastTerm=" + log.lastTerm() + " tailFirst=" + log.tailFirst()
+                + ".." + log.lastIndex() + " lastTerm=" + log.lastTerm() + " tailFirst=" + log.firstCachedIndex()
                 + " durableIndex=" + durability.durableIndex() + " commitIndex=" + commitIndex + " handedApplyIndex="
                 + handedApplyIndex + " lastApplied=" + lastApplied + " termFirstIndex=" + termFirstIndex
                 + " electable=" + electable + " reached=" + electionBounds.highestLogEnd() + " lost="
-                + missing.corrupt()
+                + missing.corruptRanges()
                 + " diskSlow="
-                + disk.isSlow() + " diskFull=" + disk.isFull() + " installing=" + missing.installing()
+                + disk.isSlow() + " diskFull=" + disk.isFull() + " installing=" + missing.installingSnapshot()
                 + " transfer=" + transferTarget() + " membership=" + memberships.current();
     }
 
@@ -898,11 +898,11 @@ public final class RaftCore {
     }
 
     private List<Long> takeReadsFailed() {
-        if (readsFailed.isEmpty()) {
+        if (failedReads.isEmpty()) {
             return List.of();
         }
-        List<Long> taken = readsFailed;
-        readsFailed = new ArrayList<>();
+        List<Long> taken = failedReads;
+        failedReads = new ArrayList<>();
         return taken;
     }
 
@@ -937,8 +937,10 @@ public final class RaftCore {
     }
 
     /** Returns the entry if it is still in memory. */
-    public Optional<LogEntry> cached(long index) {
-        return index < log.tailFirst() || index > log.lastIndex() ? Optional.empty() : Optional.of(log.get(index));
+    public Optional<LogEntry> cachedEntry(long index) {
+        return index < log.firstCachedIndex() || index > log.lastIndex()
+                ? Optional.empty()
+                : Optional.of(log.get(index));
     }
 
     /** Returns the replication status of the peers. The values are stale unless this replica is the leader. */
@@ -973,19 +975,20 @@ public final class RaftCore {
             resetElectionTimer();
             return;
         }
-        unannouncedReasons.add(retriesFast() ? leaderLossReason : RoleChangeReason.ELECTION_TIMEOUT);
+        pendingRoleReasons.add(usesFastElectionRetry() ? leaderLossReason : RoleChangeReason.ELECTION_TIMEOUT);
         // A pre-vote changes no state, so a replica that cannot win does not raise its term (Raft dissertation, 9.6).
         role = RaftRole.PRE_CANDIDATE;
-        openBallot();
-        vote();
-        electionDeadlineNanos = nowNanos + (retriesFast() ? shortNanos() : randomElectionNanos());
+        startVoteTally();
+        voteForSelf();
+        electionDeadlineNanos = nowNanos + (usesFastElectionRetry() ? fastElectionNanos() : randomElectionNanos());
         if (votes.hasWon() || votes.noVoterHasMoreEntries()) {
             startElection(false);
             return;
         }
-        boolean backfilling = missing.letsOthersLead(nowNanos, 2 * config.electionMaxNanos());
-        LogEnd end = electionBounds.offeredEnd(commitIndex);
-        requestVotes(new VoteRequest(term + 1, end.index(), end.term(), true, false, retriesFast(), backfilling));
+        boolean backfilling = missing.shouldDeferCampaign(nowNanos, 2 * config.electionMaxNanos());
+        LogEnd end = electionBounds.logEndForCampaign(commitIndex);
+        requestVotes(
+                new VoteRequest(term + 1, end.index(), end.term(), true, false, usesFastElectionRetry(), backfilling));
     }
 
     /**
@@ -1017,7 +1020,7 @@ public final class RaftCore {
         }
         voteRetryNanos = nowNanos + config.heartbeatNanos();
         if (role == RaftRole.CANDIDATE && votes.noVoterHasMoreEntries()) {
-            requestAbandonment();
+            requestLostEntryDiscard();
             return;
         }
         for (PeerProgress peer : replicator.peers()) {
@@ -1028,20 +1031,22 @@ public final class RaftCore {
     }
 
     private void startElection(boolean transfer) {
-        adoptTerm(term + 1);
+        advanceTerm(term + 1);
         votedFor = Optional.of(config.self());
         role = RaftRole.CANDIDATE;
         leader = Optional.empty();
-        openBallot();
-        electionDeadlineNanos =
-                nowNanos + (retriesFast() ? 5 * shortNanos() + randomUpTo(5 * shortNanos()) : randomElectionNanos());
-        LogEnd end = electionBounds.offeredEnd(commitIndex);
-        requestVotes(new VoteRequest(term, end.index(), end.term(), false, transfer, retriesFast(), false));
+        startVoteTally();
+        electionDeadlineNanos = nowNanos
+                + (usesFastElectionRetry()
+                        ? 5 * fastElectionNanos() + randomUpTo(5 * fastElectionNanos())
+                        : randomElectionNanos());
+        LogEnd end = electionBounds.logEndForCampaign(commitIndex);
+        requestVotes(new VoteRequest(term, end.index(), end.term(), false, transfer, usesFastElectionRetry(), false));
     }
 
     private boolean mayCampaign() {
         boolean hasLog = electable || (!missing.isIntact() && missing.firstLostAfter(0) > commitIndex);
-        boolean fit = hasLog && !disk.isSlow() && !missing.installing() && !missing.needsSnapshot();
+        boolean fit = hasLog && !disk.isSlow() && !missing.installingSnapshot() && !missing.needsSnapshot();
         return participates && fit && (voter || isVoterUntilCommitted());
     }
 
@@ -1051,7 +1056,7 @@ public final class RaftCore {
      * committed too (R21).
      */
     private boolean conflicts(long prev, long prevTerm) {
-        return prev > commitIndex && log.termAt(prev) != prevTerm && !log.isUnknownFront(prev);
+        return prev > commitIndex && log.termAt(prev) != prevTerm && !log.isUnknownPrevTerm(prev);
     }
 
     /**
@@ -1059,13 +1064,14 @@ public final class RaftCore {
      * uncommitted entry, which also removes any later membership change. So the votes are counted against the last
      * membership before that entry.
      */
-    private void openBallot() {
-        Optional<IndexedMembership> inForce =
-                memberships.at(electionBounds.offeredEnd(commitIndex).index()).or(memberships::current);
-        votes = ballotOf(inForce.orElseThrow().membership());
+    private void startVoteTally() {
+        Optional<IndexedMembership> inForce = memberships
+                .at(electionBounds.logEndForCampaign(commitIndex).index())
+                .or(memberships::current);
+        votes = newVoteTally(inForce.orElseThrow().membership());
     }
 
-    private static VoteTally ballotOf(Membership membership) {
+    private static VoteTally newVoteTally(Membership membership) {
         return new VoteTally(membership.voters().stream().map(RaftMember::id).collect(Collectors.toSet()));
     }
 
@@ -1073,10 +1079,10 @@ public final class RaftCore {
      * Casts this replica's vote for itself, unless it has lost entries that it may have acknowledged. A replica must
      * not vote for any candidate that lacks such entries, and that includes itself.
      */
-    private void vote() {
+    private void voteForSelf() {
         if (electionBounds.hasLostNothing(commitIndex)) {
             votes.grant(config.self());
-        } else if (electionBounds.hasDoubtfulAfter(electionBounds.offeredEnd(commitIndex), commitIndex)) {
+        } else if (electionBounds.hasPossiblyTornAfter(electionBounds.logEndForCampaign(commitIndex), commitIndex)) {
             votes.lostMore(config.self());
         }
     }
@@ -1087,11 +1093,11 @@ public final class RaftCore {
      * those entries and grant their votes. Called only once every voter has responded, and none has a readable entry
      * that this log lacks.
      */
-    private void requestAbandonment() {
-        LogEnd end = electionBounds.offeredEnd(commitIndex);
+    private void requestLostEntryDiscard() {
+        LogEnd end = electionBounds.logEndForCampaign(commitIndex);
         VoteRequest request = new VoteRequest(term, end.index(), end.term(), false, false, false, false, true);
         for (PeerProgress peer : replicator.peers()) {
-            if (votes.hasLostMore(peer.id)) {
+            if (votes.hasLostEntries(peer.id)) {
                 outbox.now(peer.id, request);
             }
         }
@@ -1102,7 +1108,7 @@ public final class RaftCore {
      * Truncates the log at its first uncommitted entry that is corrupt or missing. Called just before this replica
      * becomes the leader.
      */
-    private void abandonLostEntries() {
+    private void discardLostEntries() {
         long lost = missing.firstLostAfter(commitIndex);
         if (lost == 0) {
             return;
@@ -1142,7 +1148,7 @@ public final class RaftCore {
                 && before.get()
                         .membership()
                         .voter(config.self())
-                        .filter(member -> member.isStore(config.storeUuid()))
+                        .filter(member -> member.hasStoreUuid(config.storeUuid()))
                         .isPresent();
     }
 
@@ -1157,9 +1163,9 @@ public final class RaftCore {
             reject(from, m, VoteRejection.LEADER_ALIVE);
         } else if (m.preVote()) {
             if (candidateLogIsBehind(m)) {
-                reject(from, m, reasonWhyBehind(m));
+                reject(from, m, logBehindRejection(m));
                 campaignInsteadOf(m);
-            } else if (m.backfilling() && leadsBetterThan(m)) {
+            } else if (m.backfilling() && isBetterLeaderThan(m)) {
                 reject(from, m, VoteRejection.CANDIDATE_HOLLOW);
                 if (role == RaftRole.FOLLOWER) {
                     campaign();
@@ -1177,7 +1183,7 @@ public final class RaftCore {
      * Returns whether this replica would be a better leader than a candidate that is still fetching older log entries.
      * That is the case if both logs end at the same entry and this log is complete.
      */
-    private boolean leadsBetterThan(VoteRequest m) {
+    private boolean isBetterLeaderThan(VoteRequest m) {
         return mayCampaign()
                 && electionBounds.hasLostNothing(commitIndex)
                 && !missing.isBackfilling()
@@ -1194,8 +1200,8 @@ public final class RaftCore {
         if (!free) {
             reject(from, m, VoteRejection.ALREADY_VOTED);
         } else if (candidateLogIsBehind(m)
-                && !(m.abandonsLost() && electionBounds.hasDoubtfulAfter(m.end(), commitIndex))) {
-            reject(from, m, reasonWhyBehind(m));
+                && !(m.discardsLostEntries() && electionBounds.hasPossiblyTornAfter(m.logEnd(), commitIndex))) {
+            reject(from, m, logBehindRejection(m));
         } else {
             votedFor = Optional.of(from);
             resetElectionTimer();
@@ -1220,11 +1226,11 @@ public final class RaftCore {
 
     /** Returns whether the candidate's log is less up to date than this replica's (Raft paper, section 5.4.1). */
     private boolean candidateLogIsBehind(VoteRequest m) {
-        return m.end().isBehind(electionBounds.end());
+        return m.logEnd().isBehind(electionBounds.logEndForVoting());
     }
 
-    private VoteRejection reasonWhyBehind(VoteRequest m) {
-        return electionBounds.hasDoubtfulAfter(m.end(), commitIndex)
+    private VoteRejection logBehindRejection(VoteRequest m) {
+        return electionBounds.hasPossiblyTornAfter(m.logEnd(), commitIndex)
                 ? VoteRejection.LOST_MORE
                 : VoteRejection.LOG_BEHIND;
     }
@@ -1238,8 +1244,9 @@ public final class RaftCore {
         if (role == RaftRole.LEADER) {
             return true;
         }
-        long spanNanos =
-                m.leaderLost() ? config.electionMinNanos() / 2 : timeouts.adjusted(config.electionMinNanos(), nowNanos);
+        long spanNanos = m.leaderLost()
+                ? config.electionMinNanos() / 2
+                : timeouts.scaleTimeout(config.electionMinNanos(), nowNanos);
         return leader.isPresent() && nowNanos - leaderHeardNanos < spanNanos;
     }
 
@@ -1248,14 +1255,14 @@ public final class RaftCore {
         // this replica would campaign, and a real vote response carries at least the current term.
         boolean late = m.preVote() ? m.granted() && m.term() != term + 1 : m.term() < term;
         if (m.preVote() == (role == RaftRole.PRE_CANDIDATE) && !late) {
-            votes.answered(from);
+            votes.recordResponse(from);
         }
         if (!m.granted()) {
             // A higher term makes this replica follow; it is never a grant (R7).
             if (m.term() > term) {
                 becomeFollower(m.term(), Optional.empty());
             } else if (m.rejection() == VoteRejection.LOST_MORE) {
-                onLostMore(from, m);
+                onLostEntriesRejection(from, m);
             }
             return;
         }
@@ -1266,7 +1273,7 @@ public final class RaftCore {
             }
         } else if (!m.preVote() && role == RaftRole.CANDIDATE && m.term() == term) {
             votes.grant(from);
-            leadIfElected();
+            becomeLeaderIfElected();
         }
     }
 
@@ -1274,7 +1281,7 @@ public final class RaftCore {
      * Counts a LOST_MORE vote rejection, which means that the voter's log was longer but its additional entries are
      * corrupt. The response carries the voter's own term, which is at most this candidate's term.
      */
-    private void onLostMore(ReplicaId from, VoteResponse m) {
+    private void onLostEntriesRejection(ReplicaId from, VoteResponse m) {
         if (m.preVote() && role == RaftRole.PRE_CANDIDATE) {
             votes.lostMore(from);
             if (votes.noVoterHasMoreEntries()) {
@@ -1282,18 +1289,18 @@ public final class RaftCore {
             }
         } else if (!m.preVote() && role == RaftRole.CANDIDATE && m.term() == term) {
             votes.lostMore(from);
-            leadIfElected();
+            becomeLeaderIfElected();
         }
     }
 
-    private void leadIfElected() {
+    private void becomeLeaderIfElected() {
         if (!votes.hasWon() && votes.noVoterHasMoreEntries()) {
-            requestAbandonment();
+            requestLostEntryDiscard();
         }
         if (!votes.hasWon()) {
             return;
         }
-        abandonLostEntries();
+        discardLostEntries();
         role = RaftRole.LEADER;
         leader = Optional.of(config.self());
         leaderLost = false;
@@ -1314,7 +1321,7 @@ public final class RaftCore {
      * resigned. The remaining voters campaign one after another, ordered by priority and ID, to avoid split votes.
      * Skipping the timeout is safe, because its only purpose is to prevent needless leader changes.
      */
-    private void forgetLeader(ReplicaId lost, RoleChangeReason reason) {
+    private void onLeaderLost(ReplicaId lost, RoleChangeReason reason) {
         leaderLossReason = reason;
         leader = Optional.empty();
         leaderLost = true;
@@ -1328,7 +1335,7 @@ public final class RaftCore {
         if (rank == 0) {
             campaign();
         } else {
-            electionDeadlineNanos = nowNanos + rank * shortNanos() + randomUpTo(shortNanos() / 2);
+            electionDeadlineNanos = nowNanos + rank * fastElectionNanos() + randomUpTo(fastElectionNanos() / 2);
         }
     }
 
@@ -1341,7 +1348,7 @@ public final class RaftCore {
      * known to have died or resigned. A voter that has not noticed the failure yet rejects a vote request now, but will
      * grant it shortly.
      */
-    private boolean retriesFast() {
+    private boolean usesFastElectionRetry() {
         return leaderLost && fastRetryEndNanos - nowNanos > 0;
     }
 
@@ -1350,7 +1357,7 @@ public final class RaftCore {
      * This applies only just after the leader is known to have died or resigned.
      */
     private void campaignInsteadOf(VoteRequest m) {
-        if (m.leaderLost() && retriesFast() && role == RaftRole.FOLLOWER) {
+        if (m.leaderLost() && usesFastElectionRetry() && role == RaftRole.FOLLOWER) {
             campaign();
         }
     }
@@ -1363,10 +1370,10 @@ public final class RaftCore {
      * could keep delaying one that can (R10).
      */
     private void waitForFastCandidate(ReplicaId candidate, VoteRequest m) {
-        if (!retriesFast()) {
+        if (!usesFastElectionRetry()) {
             return;
         }
-        int position = replicator.find(candidate);
+        int position = replicator.peerIndexOf(candidate);
         if (role == RaftRole.PRE_CANDIDATE
                 && m.leaderLost()
                 && position >= 0
@@ -1374,7 +1381,7 @@ public final class RaftCore {
             role = RaftRole.FOLLOWER;
         }
         if (role == RaftRole.FOLLOWER) {
-            long waitNanos = 5 * shortNanos() + randomUpTo(shortNanos());
+            long waitNanos = 5 * fastElectionNanos() + randomUpTo(fastElectionNanos());
             if (electionDeadlineNanos - nowNanos < waitNanos) {
                 electionDeadlineNanos = nowNanos + waitNanos;
             }
@@ -1385,7 +1392,7 @@ public final class RaftCore {
         if (m.term() > term) {
             becomeFollower(m.term(), Optional.empty());
         } else if (m.term() == term && role == RaftRole.FOLLOWER && isLeader(from)) {
-            forgetLeader(from, RoleChangeReason.LEADER_RESIGNED);
+            onLeaderLost(from, RoleChangeReason.LEADER_RESIGNED);
         }
     }
 
@@ -1395,7 +1402,7 @@ public final class RaftCore {
                 && isLeader(from)
                 && mayCampaign()
                 && electionBounds.hasLostNothing(commitIndex)) {
-            unannouncedReasons.add(RoleChangeReason.TRANSFER_TARGET);
+            pendingRoleReasons.add(RoleChangeReason.TRANSFER_TARGET);
             startElection(true);
         }
     }
@@ -1408,11 +1415,11 @@ public final class RaftCore {
             return;
         }
         onLeaderMessage(from, m.term());
-        if (missing.installing()) {
+        if (missing.installingSnapshot()) {
             return;
         }
-        LostTermGap gap = electionBounds.gap(m, commitIndex, nowNanos, 2 * config.electionMaxNanos());
-        if (m.prevIndex() > log.lastIndex() || gap.hidesPrevious() || conflicts(m.prevIndex(), m.prevTerm())) {
+        LostTermGap gap = electionBounds.lostTermGap(m, commitIndex, nowNanos, 2 * config.electionMaxNanos());
+        if (m.prevIndex() > log.lastIndex() || gap.prevTermUnknown() || conflicts(m.prevIndex(), m.prevTerm())) {
             reject(from, m, gap);
             return;
         }
@@ -1440,13 +1447,13 @@ public final class RaftCore {
         // Search backward for the last index at which both logs may match. The result need not be lower than the commit
         // index, because committed entries always match.
         long hint = log.lastIndexWithTermAtMost(Math.min(prev - 1, log.lastIndex()), m.prevTerm());
-        hint = Math.max(gap.before(hint), Math.min(commitIndex, prev - 1));
-        long hintTerm = log.isUnknownFront(hint) ? m.term() : log.termAt(hint);
+        hint = Math.max(gap.retryIndex(hint), Math.min(commitIndex, prev - 1));
+        long hintTerm = log.isUnknownPrevTerm(hint) ? m.term() : log.termAt(hint);
         electionBounds.recordRejection(m.session(), prev);
         AppendResponse rejection =
                 new AppendResponse(term, m.session(), true, prev, hintTerm, hint, lastApplied, disk.isSlowOrFull());
-        if (m.acknowledged()) {
-            rememberLoss(from, new LogEnd(m.prevTerm(), prev));
+        if (m.prevAcknowledged()) {
+            recordLostEntry(from, new LogEnd(m.prevTerm(), prev));
             outbox.afterDurable(from, rejection);
         } else {
             whenTermIsDurable(from, rejection);
@@ -1475,8 +1482,8 @@ public final class RaftCore {
      * <p>The backup may also lack this replica's vote in the current term. To avoid voting twice, it assumes that it
      * voted for the current leader.
      */
-    private void rememberLoss(ReplicaId from, LogEnd acknowledged) {
-        electionBounds.rememberLoss(acknowledged);
+    private void recordLostEntry(ReplicaId from, LogEnd acknowledged) {
+        electionBounds.recordLostEntry(acknowledged);
         votedFor = votedFor.or(() -> Optional.of(from));
     }
 
@@ -1502,15 +1509,15 @@ public final class RaftCore {
             if (index > log.lastIndex()) {
                 break;
             }
-            if (missing.isUnknown(index) && electionBounds.mayBeOfTerm(index, entry.term())) {
+            if (missing.isTermUnknown(index) && electionBounds.mayBeOfTerm(index, entry.term())) {
                 if (index <= commitIndex || !replacesUnknown) {
                     continue;
                 }
-                electionBounds.rememberEnd();
+                electionBounds.recordLogEnd();
                 // Keep the initial membership even if entry 1 is truncated. The leader's entry 1 is appended next and
                 // contains the same membership.
                 truncateFrom(index, Math.max(2, index));
-                log.knowFront(
+                log.setPrevTerm(
                         index - 1, i == 0 ? m.prevTerm() : entries.get(i - 1).term());
                 break;
             }
@@ -1542,7 +1549,7 @@ public final class RaftCore {
         if (prev <= commitIndex
                 && prev >= log.firstIndex() - 1
                 && log.termAt(prev) != prevTerm
-                && !electionBounds.isUnknown(prev)) {
+                && !electionBounds.isTermUnknown(prev)) {
             throw new InvariantViolation("committed entry " + prev + " has term " + log.termAt(prev) + " here and "
                     + prevTerm + " at leader " + from + " of term " + term + "; commit index " + commitIndex);
         }
@@ -1552,16 +1559,17 @@ public final class RaftCore {
         if (m.term() < term) {
             whenTermIsDurable(
                     from,
-                    new HeartbeatResponse(term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.completeFrom()));
+                    new HeartbeatResponse(
+                            term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.completeFromIndex()));
             return;
         }
         onLeaderMessage(from, m.term());
         long prev = m.prevIndex();
         boolean needed = prev > log.lastIndex()
                 || conflicts(prev, m.prevTerm())
-                || (prev > commitIndex && missing.isUnknown(prev));
-        if (needed && !missing.installing()) {
-            fetchSnapshot = Optional.of(from);
+                || (prev > commitIndex && missing.isTermUnknown(prev));
+        if (needed && !missing.installingSnapshot()) {
+            snapshotSource = Optional.of(from);
         }
     }
 
@@ -1569,14 +1577,15 @@ public final class RaftCore {
         if (m.term() < term) {
             whenTermIsDurable(
                     from,
-                    new HeartbeatResponse(term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.completeFrom()));
+                    new HeartbeatResponse(
+                            term, 0, 0, 0, lastApplied, disk.isSlowOrFull(), missing.completeFromIndex()));
             return;
         }
         onLeaderMessage(from, m.term());
-        divergence.onLeaderHash(from, m.windowEnd(), m.windowHash());
+        divergence.onLeaderHash(from, m.hashWindowEnd(), m.windowHash());
         commitVerified(m.commitIndex());
-        if (missing.needsSnapshot() && !missing.installing()) {
-            fetchSnapshot = Optional.of(from);
+        if (missing.needsSnapshot() && !missing.installingSnapshot()) {
+            snapshotSource = Optional.of(from);
         }
         outbox.now(
                 from,
@@ -1587,7 +1596,7 @@ public final class RaftCore {
                         durability.durableIndex(),
                         lastApplied,
                         disk.isSlowOrFull(),
-                        missing.completeFrom()));
+                        missing.completeFromIndex()));
     }
 
     /**
@@ -1597,7 +1606,7 @@ public final class RaftCore {
     private void commitVerified(long leaderCommitIndex) {
         // The commit index must not change during a snapshot installation, because the decision to install the snapshot
         // was based on it.
-        if (!missing.installing()) {
+        if (!missing.installingSnapshot()) {
             commitTo(Math.min(leaderCommitIndex, verifiedIndex));
         }
     }
@@ -1633,7 +1642,7 @@ public final class RaftCore {
             // A membership change has just committed. Keep replicating to any removed replica for a while, so that it
             // learns of the commit. Send a heartbeat now, because this leader may have removed itself and be about to
             // step down.
-            replicator.leaveAt(nowNanos + config.electionMaxNanos());
+            replicator.setRemovalDeadline(nowNanos + config.electionMaxNanos());
             heartbeatDue = true;
             removalCommitted = !voter;
         }
@@ -1642,26 +1651,26 @@ public final class RaftCore {
     // ------------------------------------------------------------------------------------------------- the leader
 
     private void tickLeader() {
-        if (!replicator.heardFromMajority(nowNanos, timeouts.adjusted(config.electionMaxNanos(), nowNanos))) {
+        if (!replicator.isQuorumActive(nowNanos, timeouts.scaleTimeout(config.electionMaxNanos(), nowNanos))) {
             // Step down, because no majority has responded for an election timeout (CheckQuorum). The others may have
             // elected another leader, and proposals to this one cannot commit.
-            unannouncedReasons.add(RoleChangeReason.NO_QUORUM);
+            pendingRoleReasons.add(RoleChangeReason.NO_QUORUM);
             stepDown();
             return;
         }
         if (nowNanos - heartbeatDueNanos >= 0) {
             heartbeatDueNanos = nowNanos + config.heartbeatNanos();
             heartbeatDue = true;
-            replicator.retry(nowNanos);
+            replicator.retryAppends(nowNanos);
             transfer.ifPresent(LeadershipTransfer::allowResend);
             sendTimeoutNow();
         }
         catchUp.tick(log.lastIndex(), nowNanos);
-        replicator.dropRemoved(nowNanos);
+        replicator.dropRemovedPeers(nowNanos);
         if (transfer.isPresent() && transfer.get().isExpired(nowNanos)) {
             transfer = Optional.empty();
         }
-        transferIfBetter();
+        maybeTransferLeadership();
     }
 
     /**
@@ -1670,13 +1679,13 @@ public final class RaftCore {
      * any replica with a healthy disk is better. The check runs periodically, and waits longer after it has started a
      * transfer.
      */
-    private void transferIfBetter() {
+    private void maybeTransferLeadership() {
         if (nowNanos - betterLeaderDueNanos < 0 || transfer.isPresent() || memberships.currentIndex() > commitIndex) {
             return;
         }
         betterLeaderDueNanos = nowNanos + config.electionMaxNanos();
         Optional<PeerProgress> best = transferTargets.bestTarget(commitIndex, nowNanos);
-        if (best.filter(this::leadsBetter).isPresent()) {
+        if (best.filter(this::isBetterLeader).isPresent()) {
             betterLeaderDueNanos = nowNanos + 20 * config.electionMaxNanos();
             beginTransfer(
                     best.get().id,
@@ -1684,8 +1693,8 @@ public final class RaftCore {
         }
     }
 
-    private boolean leadsBetter(PeerProgress peer) {
-        boolean hasRoom = disk.staysFull(nowNanos) && !peer.diskSlow;
+    private boolean isBetterLeader(PeerProgress peer) {
+        boolean hasRoom = disk.isPersistentlyFull(nowNanos) && !peer.diskSlow;
         return (peer.priority > priority && !peer.diskSlow) || missing.isBackfilling() || hasRoom;
     }
 
@@ -1702,8 +1711,9 @@ public final class RaftCore {
         if (role != RaftRole.LEADER || transfer.isEmpty()) {
             return;
         }
-        int position = replicator.find(transfer.get().target());
-        if (position >= 0 && transfer.get().shouldSend(replicator.peers()[position].matchIndex, log.lastIndex())) {
+        int position = replicator.peerIndexOf(transfer.get().target());
+        if (position >= 0
+                && transfer.get().shouldSendTimeoutNow(replicator.peers()[position].matchIndex, log.lastIndex())) {
             outbox.now(transfer.get().target(), new TimeoutNow(term));
         }
     }
@@ -1714,7 +1724,7 @@ public final class RaftCore {
      */
     private void stepDownAfterRemoval() {
         transferTargets.bestTarget(commitIndex, nowNanos).ifPresent(peer -> outbox.now(peer.id, new TimeoutNow(term)));
-        unannouncedReasons.add(RoleChangeReason.REMOVED);
+        pendingRoleReasons.add(RoleChangeReason.REMOVED);
         stepDown();
     }
 
@@ -1737,12 +1747,12 @@ public final class RaftCore {
 
     private boolean canBeginReads() {
         // A leader does not know the latest commit index until it has committed an entry of its own term (R44).
-        return reads.canBegin() && commitIndex >= termFirstIndex;
+        return reads.canStartRound() && commitIndex >= termFirstIndex;
     }
 
     private void confirmReads() {
-        if (reads.hasOpen()) {
-            reads.confirm(replicator.majorityRound(), readsReady);
+        if (reads.hasPendingRounds()) {
+            reads.confirm(replicator.majorityReadRound(), readsReady);
         }
     }
 
@@ -1751,10 +1761,10 @@ public final class RaftCore {
     /** Becomes a follower in the given term, which is the current term or a higher one. */
     private void becomeFollower(long newTerm, Optional<ReplicaId> newLeader) {
         if (role == RaftRole.LEADER) {
-            unannouncedReasons.add(transfer.map(LeadershipTransfer::reason).orElse(RoleChangeReason.HIGHER_TERM));
+            pendingRoleReasons.add(transfer.map(LeadershipTransfer::reason).orElse(RoleChangeReason.HIGHER_TERM));
         }
         if (newTerm > term) {
-            adoptTerm(newTerm);
+            advanceTerm(newTerm);
             resetElectionTimer();
         }
         endLeadership();
@@ -1775,11 +1785,11 @@ public final class RaftCore {
             heartbeatDue = false;
             removalCommitted = false;
             transfer = Optional.empty();
-            reads.failAll(readsFailed);
+            reads.failAll(failedReads);
         }
     }
 
-    private void adoptTerm(long newTerm) {
+    private void advanceTerm(long newTerm) {
         if (newTerm <= term) {
             throw new InvariantViolation("term " + newTerm + " after term " + term);
         }
@@ -1824,15 +1834,16 @@ public final class RaftCore {
     }
 
     private void resetElectionTimer() {
-        electionDeadlineNanos =
-                nowNanos + randomElectionNanos() + (isOutranked() || disk.isFull() ? config.electionMinNanos() : 0);
+        electionDeadlineNanos = nowNanos
+                + randomElectionNanos()
+                + (hasHigherPriorityVoter() || disk.isFull() ? config.electionMinNanos() : 0);
     }
 
     /**
      * Returns whether another voter has a higher leader priority. This replica then campaigns later than that voter. It
      * still campaigns, because that voter may be down.
      */
-    private boolean isOutranked() {
+    private boolean hasHigherPriorityVoter() {
         for (PeerProgress peer : replicator.peers()) {
             if (peer.voter && peer.priority > priority && !isLeader(peer.id)) {
                 return true;
@@ -1844,7 +1855,7 @@ public final class RaftCore {
     private long randomElectionNanos() {
         long configuredNanos =
                 config.electionMinNanos() + randomUpTo(config.electionMaxNanos() - config.electionMinNanos());
-        return timeouts.adjusted(configuredNanos, nowNanos);
+        return timeouts.scaleTimeout(configuredNanos, nowNanos);
     }
 
     private long randomUpTo(long boundNanos) {
@@ -1855,7 +1866,7 @@ public final class RaftCore {
      * Returns the short delay between campaigns that is used when the leader has died or resigned. With default timing
      * it is 20 ms, enough for a few network round trips.
      */
-    private long shortNanos() {
+    private long fastElectionNanos() {
         return config.heartbeatNanos() * 2 / 5;
     }
 }

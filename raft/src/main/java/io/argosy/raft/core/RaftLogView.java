@@ -13,13 +13,13 @@ import java.util.OptionalLong;
  * <pre>
  * firstIndex - 1             term known, entry trimmed
  * firstIndex ..              on disk only
- * tailFirst ..               on disk and in memory
+ * firstCachedIndex ..               on disk and in memory
  * submitted + 1 .. lastIndex in memory, not yet passed to the log writer
  * </pre>
  */
 final class RaftLogView {
 
-    private static final int RING_MIN = 1 << 10;
+    private static final int RING_SIZE_MIN = 1 << 10;
 
     private long firstIndex;
     private long lastIndex;
@@ -36,14 +36,14 @@ final class RaftLogView {
      */
     private boolean prevTermKnown;
 
-    // A ring buffer of the entries from tailFirst to lastIndex, each in slot (index & mask). The parallel array
+    // A ring buffer of the entries from firstCachedIndex to lastIndex, each in slot (index & mask). The parallel array
     // 'cumulative' holds a running total of the entry sizes, so that the size of a range is one subtraction.
     private LogEntry[] ring;
     private long[] cumulativeBytes;
     private int mask;
-    private long tailFirst;
+    private long firstCachedIndex;
     private long cumulativeBeforeTail;
-    private long cumulativeLast;
+    private long lastCumulativeBytes;
 
     private long submittedIndex;
     private OptionalLong truncateFrom = OptionalLong.empty();
@@ -54,11 +54,11 @@ final class RaftLogView {
         }
         this.firstIndex = firstIndex;
         this.lastIndex = lastIndex;
-        this.tailFirst = lastIndex + 1;
+        this.firstCachedIndex = lastIndex + 1;
         this.submittedIndex = lastIndex;
-        this.ring = new LogEntry[RING_MIN];
-        this.cumulativeBytes = new long[RING_MIN];
-        this.mask = RING_MIN - 1;
+        this.ring = new LogEntry[RING_SIZE_MIN];
+        this.cumulativeBytes = new long[RING_SIZE_MIN];
+        this.mask = RING_SIZE_MIN - 1;
         pushTerm(0, 0);
         for (TermStart start : terms) {
             if (start.firstIndex() <= lastIndex) {
@@ -68,15 +68,15 @@ final class RaftLogView {
         if (firstIndex > 1 && terms.isEmpty()) {
             throw new InvariantViolation("restored log [" + firstIndex + ", " + lastIndex + "] has no terms");
         }
-        this.prevTermKnown = isFrontIn(terms);
+        this.prevTermKnown = containsPrevTerm(terms);
     }
 
-    private boolean isFrontIn(List<TermStart> terms) {
+    private boolean containsPrevTerm(List<TermStart> terms) {
         return firstIndex == 1 || (!terms.isEmpty() && terms.get(0).firstIndex() < firstIndex);
     }
 
     /** Returns whether the index is {@code firstIndex - 1} and corruption has made its term unknown. */
-    boolean isUnknownFront(long index) {
+    boolean isUnknownPrevTerm(long index) {
         return !prevTermKnown && index == firstIndex - 1;
     }
 
@@ -84,8 +84,8 @@ final class RaftLogView {
      * Learns from the leader the term of the last trimmed entry, after corruption has made that term unknown here. Has
      * an effect only while the log is empty.
      */
-    void knowFront(long index, long term) {
-        if (isUnknownFront(index) && lastIndex == index) {
+    void setPrevTerm(long index, long term) {
+        if (isUnknownPrevTerm(index) && lastIndex == index) {
             pushTerm(index, term);
             prevTermKnown = true;
         }
@@ -104,8 +104,8 @@ final class RaftLogView {
     }
 
     /** Returns the lowest index whose entry is in memory, or {@code lastIndex + 1} if there is none. */
-    long tailFirst() {
-        return tailFirst;
+    long firstCachedIndex() {
+        return firstCachedIndex;
     }
 
     /** Returns the term of an index from {@code firstIndex - 1} to {@code lastIndex}. */
@@ -143,13 +143,13 @@ final class RaftLogView {
         if (index != lastIndex + 1 || entry.term() < lastTerm()) {
             throw new InvariantViolation("append of " + entry + " after index " + lastIndex + " of term " + lastTerm());
         }
-        if (index - tailFirst >= ring.length) {
+        if (index - firstCachedIndex >= ring.length) {
             grow();
         }
         int slot = (int) index & mask;
         ring[slot] = entry;
-        cumulativeLast += entry.frameBytes();
-        cumulativeBytes[slot] = cumulativeLast;
+        lastCumulativeBytes += entry.frameBytes();
+        cumulativeBytes[slot] = lastCumulativeBytes;
         lastIndex = index;
         if (entry.term() > lastTerm()) {
             pushTerm(index, entry.term());
@@ -162,14 +162,14 @@ final class RaftLogView {
             throw new InvariantViolation(
                     "truncation from " + index + " of log [" + firstIndex + ", " + lastIndex + "]");
         }
-        for (long i = Math.max(index, tailFirst); i <= lastIndex; i++) {
+        for (long i = Math.max(index, firstCachedIndex); i <= lastIndex; i++) {
             clearSlot(i);
         }
         lastIndex = index - 1;
-        if (tailFirst > index) {
-            tailFirst = index;
+        if (firstCachedIndex > index) {
+            firstCachedIndex = index;
         }
-        cumulativeLast = cumulativeAt(lastIndex);
+        lastCumulativeBytes = cumulativeBytesAt(lastIndex);
         while (termStarts[termCount - 1] > lastIndex) {
             termCount--;
         }
@@ -183,16 +183,16 @@ final class RaftLogView {
 
     /** Returns the entry, which must be in memory. */
     LogEntry get(long index) {
-        if (index < tailFirst || index > lastIndex) {
+        if (index < firstCachedIndex || index > lastIndex) {
             throw new InvariantViolation(
-                    "entry " + index + " requested from tail [" + tailFirst + ", " + lastIndex + "]");
+                    "entry " + index + " requested from tail [" + firstCachedIndex + ", " + lastIndex + "]");
         }
         return ring[(int) index & mask];
     }
 
     /** Returns the total encoded size of the in-memory entries after the given index. */
     long bytesAfter(long index) {
-        return cumulativeLast - cumulativeAt(Math.min(index, lastIndex));
+        return lastCumulativeBytes - cumulativeBytesAt(Math.min(index, lastIndex));
     }
 
     /**
@@ -200,9 +200,9 @@ final class RaftLogView {
      * one entry is returned, even if it is larger. The entries must be in memory.
      */
     List<LogEntry> slice(long from, int bytesMax) {
-        long limit = cumulativeAt(from - 1) + bytesMax;
+        long limit = cumulativeBytesAt(from - 1) + bytesMax;
         long to = from;
-        if (cumulativeLast <= limit) {
+        if (lastCumulativeBytes <= limit) {
             to = lastIndex;
         } else {
             while (to < lastIndex && cumulativeBytes[(int) (to + 1) & mask] <= limit) {
@@ -214,7 +214,9 @@ final class RaftLogView {
 
     /** Evicts the oldest entries from memory until the size limit is met, but no entry after {@code upTo}. */
     void evict(long upTo, long tailBytesMax) {
-        while (tailFirst <= upTo && tailFirst <= lastIndex && cumulativeLast - cumulativeBeforeTail > tailBytesMax) {
+        while (firstCachedIndex <= upTo
+                && firstCachedIndex <= lastIndex
+                && lastCumulativeBytes - cumulativeBeforeTail > tailBytesMax) {
             dropOldest();
         }
     }
@@ -229,7 +231,7 @@ final class RaftLogView {
         }
         firstIndex = newFirstIndex;
         prevTermKnown = true;
-        while (tailFirst < firstIndex && tailFirst <= lastIndex) {
+        while (firstCachedIndex < firstIndex && firstCachedIndex <= lastIndex) {
             dropOldest();
         }
         int drop = 0;
@@ -243,14 +245,14 @@ final class RaftLogView {
 
     /** Resets the log to be empty and start after an installed snapshot. */
     void resetAfter(long index, long term) {
-        for (long i = tailFirst; i <= lastIndex; i++) {
+        for (long i = firstCachedIndex; i <= lastIndex; i++) {
             clearSlot(i);
         }
-        cumulativeBeforeTail = cumulativeLast;
+        cumulativeBeforeTail = lastCumulativeBytes;
         firstIndex = index + 1;
         prevTermKnown = true;
         lastIndex = index;
-        tailFirst = index + 1;
+        firstCachedIndex = index + 1;
         submittedIndex = index;
         truncateFrom = OptionalLong.empty();
         termStarts[0] = index;
@@ -289,7 +291,7 @@ final class RaftLogView {
             }
         }
         firstIndex = newFirstIndex;
-        prevTermKnown = isFrontIn(older);
+        prevTermKnown = containsPrevTerm(older);
     }
 
     /**
@@ -300,7 +302,7 @@ final class RaftLogView {
         if (upTo < firstIndex) {
             return;
         }
-        prevTermKnown |= isFrontIn(terms);
+        prevTermKnown |= containsPrevTerm(terms);
         long[] starts = termStarts;
         long[] values = termValues;
         int count = termCount;
@@ -342,7 +344,7 @@ final class RaftLogView {
             throw new InvariantViolation("adopted with a log up to " + lastIndex);
         }
         lastIndex = 1;
-        tailFirst = 2;
+        firstCachedIndex = 2;
         submittedIndex = 1;
     }
 
@@ -379,17 +381,17 @@ final class RaftLogView {
         return Collections.unmodifiableList(Arrays.asList(entries));
     }
 
-    private long cumulativeAt(long index) {
-        return index < tailFirst ? cumulativeBeforeTail : cumulativeBytes[(int) index & mask];
+    private long cumulativeBytesAt(long index) {
+        return index < firstCachedIndex ? cumulativeBeforeTail : cumulativeBytes[(int) index & mask];
     }
 
     private void dropOldest() {
-        cumulativeBeforeTail = cumulativeBytes[(int) tailFirst & mask];
-        clearSlot(tailFirst);
-        tailFirst++;
+        cumulativeBeforeTail = cumulativeBytes[(int) firstCachedIndex & mask];
+        clearSlot(firstCachedIndex);
+        firstCachedIndex++;
     }
 
-    @SuppressWarnings("NullAway") // Slots outside tailFirst..lastIndex are never read.
+    @SuppressWarnings("NullAway") // Slots outside firstCachedIndex..lastIndex are never read.
     private void clearSlot(long index) {
         ring[(int) index & mask] = null;
     }
@@ -414,7 +416,7 @@ final class RaftLogView {
         LogEntry[] biggerRing = new LogEntry[ring.length * 2];
         long[] biggerCumulative = new long[ring.length * 2];
         int biggerMask = biggerRing.length - 1;
-        for (long i = tailFirst; i <= lastIndex; i++) {
+        for (long i = firstCachedIndex; i <= lastIndex; i++) {
             biggerRing[(int) i & biggerMask] = ring[(int) i & mask];
             biggerCumulative[(int) i & biggerMask] = cumulativeBytes[(int) i & mask];
         }

@@ -17,7 +17,7 @@ public sealed interface RaftMessage {
      * @param leaderLost whether the candidate knows that the leader's process has died
      * @param backfilling whether this is a pre-vote of a replica that is still fetching older log entries. An eligible
      *     voter with a complete log should then campaign instead (D2)
-     * @param abandonsLost whether a voter whose log is longer than the candidate's must ignore its extra entries if they are
+     * @param discardsLostEntries whether a voter whose log is longer than the candidate's must ignore its extra entries if they are
      *     corrupt. The candidate sets this once every voter has responded in this term, and no voter has a usable entry
      *     that the candidate lacks
      */
@@ -29,7 +29,7 @@ public sealed interface RaftMessage {
             boolean transfer,
             boolean leaderLost,
             boolean backfilling,
-            boolean abandonsLost)
+            boolean discardsLostEntries)
             implements RaftMessage {
 
         /**
@@ -47,7 +47,7 @@ public sealed interface RaftMessage {
             this(term, lastIndex, lastTerm, preVote, transfer, leaderLost, backfilling, false);
         }
 
-        LogEnd end() {
+        LogEnd logEnd() {
             return new LogEnd(lastTerm, lastIndex);
         }
     }
@@ -73,9 +73,9 @@ public sealed interface RaftMessage {
     /**
      * An AppendEntries request.
      *
-     * @param session the number of the network stream that carries the request ({@link RaftCore#peerReset}). The
+     * @param session the number of the network stream that carries the request ({@link RaftCore#onPeerReset}). The
      *     response echoes it, so that the leader can ignore responses from earlier streams (R27)
-     * @param acknowledged whether the receiver has previously acknowledged the entry at {@code prevIndex} to this
+     * @param prevAcknowledged whether the receiver has previously acknowledged the entry at {@code prevIndex} to this
      *     leader
      */
     record AppendRequest(
@@ -85,7 +85,7 @@ public sealed interface RaftMessage {
             long commitIndex,
             long session,
             List<LogEntry> entries,
-            boolean acknowledged)
+            boolean prevAcknowledged)
             implements RaftMessage {}
 
     /**
@@ -115,11 +115,11 @@ public sealed interface RaftMessage {
      *     the leader's log (R18)
      * @param readRound the number of the leader's latest attempt to confirm its leadership for linearizable reads
      *     (ReadIndex); a response confirms that attempt and all earlier ones (R44)
-     * @param windowEnd the last index of the newest block of 1,024 entries that the leader has applied and hashed
+     * @param hashWindowEnd the last index of the newest block of 1,024 entries that the leader has applied and hashed
      *     ({@link AppliedEntryHasher}), or 0
      * @param windowHash the hash of that block, which the receiver compares with its own to detect divergence
      */
-    record Heartbeat(long term, long commitIndex, long readRound, long session, long windowEnd, long windowHash)
+    record Heartbeat(long term, long commitIndex, long readRound, long session, long hashWindowEnd, long windowHash)
             implements RaftMessage {
 
         /**
@@ -134,7 +134,7 @@ public sealed interface RaftMessage {
     /**
      * The response to a heartbeat.
      *
-     * @param completeFrom the index from which the sender's log has no trimmed or corrupt entries (D2)
+     * @param completeFromIndex the index from which the sender's log has no trimmed or corrupt entries (D2)
      */
     record HeartbeatResponse(
             long term,
@@ -143,7 +143,7 @@ public sealed interface RaftMessage {
             long durableIndex,
             long appliedIndex,
             boolean diskSlow,
-            long completeFrom)
+            long completeFromIndex)
             implements RaftMessage {}
 
     /** Tells the target of a leadership transfer to campaign immediately (Raft dissertation, 3.10). */

@@ -26,7 +26,9 @@ final class RaftOutbox {
     void afterDurable(ReplicaId to, RaftMessage message) {
         if (message instanceof AppendResponse later && !afterDurable.isEmpty()) {
             OutboundMessage last = afterDurable.get(afterDurable.size() - 1);
-            if (last.to().equals(to) && last.message() instanceof AppendResponse earlier && covers(later, earlier)) {
+            if (last.to().equals(to)
+                    && last.message() instanceof AppendResponse earlier
+                    && supersedes(later, earlier)) {
                 afterDurable.remove(afterDurable.size() - 1);
             }
         }
@@ -37,7 +39,7 @@ final class RaftOutbox {
      * Returns whether the later append response makes the earlier one redundant. Acknowledging an index also
      * acknowledges all lower indexes.
      */
-    private static boolean covers(AppendResponse later, AppendResponse earlier) {
+    private static boolean supersedes(AppendResponse later, AppendResponse earlier) {
         return !later.rejected()
                 && !earlier.rejected()
                 && later.term() == earlier.term()
@@ -50,7 +52,7 @@ final class RaftOutbox {
         afterDurable.clear();
     }
 
-    boolean hasNow() {
+    boolean hasImmediate() {
         return !now.isEmpty();
     }
 
@@ -58,7 +60,7 @@ final class RaftOutbox {
         return !afterDurable.isEmpty();
     }
 
-    List<OutboundMessage> takeNow() {
+    List<OutboundMessage> takeImmediate() {
         if (now.isEmpty()) {
             return List.of();
         }

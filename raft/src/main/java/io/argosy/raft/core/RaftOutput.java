@@ -10,31 +10,31 @@ import java.util.OptionalLong;
 
 /**
  * The work that {@code RaftCore} produces in one event loop iteration, like etcd's Ready. The event loop must, in this
- * order, pass {@code persist} to the log writer, send {@code sendNow}, apply entries up to {@code commitIndex},
+ * order, pass {@code persist} to the log writer, send {@code immediateMessages}, apply entries up to {@code commitIndex},
  * complete reads, and announce any role change.
  *
  * <p>Safety depends on this order: a vote or an entry must be durable before any message reports it (Raft paper, figure
  * 2).
  *
- * @param sendNow the messages that need not wait for the disk write
+ * @param immediateMessages the messages that need not wait for the disk write
  * @param commitIndex the index up to which entries must be applied; never decreases
  * @param readsReady the linearizable reads for which a majority has confirmed this leader
- * @param readsFailed the identifiers of the reads that failed because this replica is not the leader
+ * @param failedReads the identifiers of the reads that failed because this replica is not the leader
  * @param membership the new membership in effect, after an append, a bootstrap or a truncation
  * @param logReads the entries to read from the disk, because followers need them and they are no longer in memory
- * @param fetchSnapshot the leader from which to fetch a snapshot, unless a fetch is in progress; after the fetch, the
- *     event loop calls {@link RaftCore#beginInstall}
+ * @param snapshotSource the leader from which to fetch a snapshot, unless a fetch is in progress; after the fetch, the
+ *     event loop calls {@link RaftCore#beginSnapshotInstall}
  */
 public record RaftOutput(
         Optional<PersistRequest> persist,
-        List<OutboundMessage> sendNow,
+        List<OutboundMessage> immediateMessages,
         long commitIndex,
         List<ReadReady> readsReady,
-        List<Long> readsFailed,
+        List<Long> failedReads,
         Optional<RoleChange> roleChange,
         Optional<IndexedMembership> membership,
         List<LogRead> logReads,
-        Optional<ReplicaId> fetchSnapshot) {
+        Optional<ReplicaId> snapshotSource) {
 
     /**
      * One request to the log writer, which processes requests in FIFO order. The writer stores the term and vote, then
@@ -64,6 +64,6 @@ public record RaftOutput(
      */
     public record ReadReady(long context, long index) {}
 
-    /** A request to read entries from the disk for a follower, and pass them to {@link RaftCore#logRead}. */
+    /** A request to read entries from the disk for a follower, and pass them to {@link RaftCore#onLogRead}. */
     public record LogRead(ReplicaId peer, long session, long fromIndex, int bytesMax) {}
 }

@@ -16,14 +16,14 @@ final class ReadIndexQueue {
      * The maximum number of reads that can wait for a round of leadership-confirming heartbeats to start. Further reads
      * fail immediately.
      */
-    static final int WAITING_MAX = 1 << 16;
+    static final int QUEUED_READS_MAX = 1 << 16;
     /**
      * The maximum number of rounds of leadership-confirming heartbeats in flight. Reads that arrive at this limit wait,
      * and share the next round.
      */
-    private static final int OPEN_MAX = 4;
+    private static final int PENDING_ROUNDS_MAX = 4;
 
-    private final ArrayDeque<HeartbeatRound> open = new ArrayDeque<>();
+    private final ArrayDeque<HeartbeatRound> pendingRounds = new ArrayDeque<>();
     private long[] queuedContexts = new long[16];
     private int waitingCount;
     private long lastRound;
@@ -35,7 +35,7 @@ final class ReadIndexQueue {
 
     /** Queues a read. Returns false if the queue is full. */
     boolean add(long context) {
-        if (waitingCount == WAITING_MAX) {
+        if (waitingCount == QUEUED_READS_MAX) {
             return false;
         }
         if (waitingCount == queuedContexts.length) {
@@ -45,8 +45,8 @@ final class ReadIndexQueue {
         return true;
     }
 
-    boolean canBegin() {
-        return waitingCount > 0 && open.size() < OPEN_MAX;
+    boolean canStartRound() {
+        return waitingCount > 0 && pendingRounds.size() < PENDING_ROUNDS_MAX;
     }
 
     /**
@@ -55,7 +55,7 @@ final class ReadIndexQueue {
      */
     void startRound(long readIndex) {
         lastRound++;
-        open.add(new HeartbeatRound(lastRound, readIndex, Arrays.copyOf(queuedContexts, waitingCount)));
+        pendingRounds.add(new HeartbeatRound(lastRound, readIndex, Arrays.copyOf(queuedContexts, waitingCount)));
         waitingCount = 0;
     }
 
@@ -64,26 +64,26 @@ final class ReadIndexQueue {
      * has acknowledged that round.
      */
     void confirm(long round, List<ReadReady> ready) {
-        while (!open.isEmpty() && open.getFirst().number <= round) {
-            HeartbeatRound confirmed = open.removeFirst();
+        while (!pendingRounds.isEmpty() && pendingRounds.getFirst().number <= round) {
+            HeartbeatRound confirmed = pendingRounds.removeFirst();
             for (long context : confirmed.contexts) {
                 ready.add(new ReadReady(context, confirmed.index));
             }
         }
     }
 
-    boolean hasOpen() {
-        return !open.isEmpty();
+    boolean hasPendingRounds() {
+        return !pendingRounds.isEmpty();
     }
 
     /** Fails all pending reads, because this replica has lost leadership. */
     void failAll(List<Long> failed) {
-        for (HeartbeatRound round : open) {
+        for (HeartbeatRound round : pendingRounds) {
             for (long context : round.contexts) {
                 failed.add(context);
             }
         }
-        open.clear();
+        pendingRounds.clear();
         for (int i = 0; i < waitingCount; i++) {
             failed.add(queuedContexts[i]);
         }

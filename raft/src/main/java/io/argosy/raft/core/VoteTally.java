@@ -14,9 +14,9 @@ import java.util.Set;
 final class VoteTally {
 
     private final Set<ReplicaId> voters;
-    private final Set<ReplicaId> granted = new HashSet<>();
-    private final Set<ReplicaId> lostMore = new HashSet<>();
-    private final Set<ReplicaId> responded = new HashSet<>();
+    private final Set<ReplicaId> grantedVoters = new HashSet<>();
+    private final Set<ReplicaId> votersWithLostEntries = new HashSet<>();
+    private final Set<ReplicaId> respondedVoters = new HashSet<>();
 
     VoteTally(Set<ReplicaId> voters) {
         this.voters = voters;
@@ -24,27 +24,27 @@ final class VoteTally {
 
     void grant(ReplicaId voter) {
         if (voters.contains(voter)) {
-            granted.add(voter);
+            grantedVoters.add(voter);
         }
     }
 
     void lostMore(ReplicaId voter) {
         if (voters.contains(voter)) {
-            lostMore.add(voter);
+            votersWithLostEntries.add(voter);
         }
     }
 
-    boolean hasLostMore(ReplicaId voter) {
-        return lostMore.contains(voter) && !granted.contains(voter);
+    boolean hasLostEntries(ReplicaId voter) {
+        return votersWithLostEntries.contains(voter) && !grantedVoters.contains(voter);
     }
 
-    void answered(ReplicaId voter) {
-        responded.add(voter);
+    void recordResponse(ReplicaId voter) {
+        respondedVoters.add(voter);
     }
 
     /** Returns whether the voter has not responded yet. */
     boolean waitsFor(ReplicaId voter) {
-        return voters.contains(voter) && !responded.contains(voter);
+        return voters.contains(voter) && !respondedVoters.contains(voter);
     }
 
     /**
@@ -53,10 +53,11 @@ final class VoteTally {
      */
     boolean noVoterHasMoreEntries() {
         return !voters.isEmpty()
-                && voters.stream().allMatch(voter -> granted.contains(voter) || lostMore.contains(voter));
+                && voters.stream()
+                        .allMatch(voter -> grantedVoters.contains(voter) || votersWithLostEntries.contains(voter));
     }
 
     boolean hasWon() {
-        return granted.size() >= voters.size() / 2 + 1;
+        return grantedVoters.size() >= voters.size() / 2 + 1;
     }
 }

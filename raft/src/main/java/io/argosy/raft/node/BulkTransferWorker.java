@@ -74,7 +74,7 @@ final class BulkTransferWorker implements SteppedWorker {
         this.fetch = new SnapshotFetcher(store, calls, rateLimiter, snapshotComplete);
         this.logFetch = new MissingLogFetcher(store, calls, rateLimiter, surroundings);
         this.scrub = new DiskScrubber(
-                store, stateMachine, scrubbing, damageFound, surroundings::change, nanoClock.getAsLong());
+                store, stateMachine, scrubbing, damageFound, surroundings::runOnWriter, nanoClock.getAsLong());
     }
 
     // ---------------------------------------------------------------------------------------------- for any thread
@@ -86,31 +86,31 @@ final class BulkTransferWorker implements SteppedWorker {
                     BulkTransferMessages.Reason.LATER, "too many requests are queued"));
         }
         CompletableFuture<BulkTransferMessages.Response> response = new CompletableFuture<>();
-        post(() -> response.complete(respond(from, request)));
+        enqueue(() -> response.complete(respond(from, request)));
         return response;
     }
 
     void fetchSnapshot(ReplicaId leader) {
-        post(() -> fetch.startDownload(leader, nanoClock.getAsLong()));
+        enqueue(() -> fetch.startDownload(leader, nanoClock.getAsLong()));
     }
 
     /**
      * Durably marks the downloaded snapshot as complete, so that its installation resumes after a crash. Called after
      * {@code RaftCore} has decided to install the snapshot.
      */
-    void publish(boolean keepsLog, Runnable published) {
-        post(() -> {
+    void publishSnapshot(boolean keepsLog, Runnable published) {
+        enqueue(() -> {
             fetch.publish(keepsLog);
             published.run();
         });
     }
 
     void discardSnapshot() {
-        post(fetch::discard);
+        enqueue(fetch::discard);
     }
 
-    void snapshotInstalled() {
-        post(() -> {
+    void onSnapshotInstalled() {
+        enqueue(() -> {
             fetch.onInstalled();
             logFetch.restart();
             scrub.restart(nanoClock.getAsLong());
@@ -119,7 +119,7 @@ final class BulkTransferWorker implements SteppedWorker {
 
     /** Schedules a check for missing or corrupt log entries. */
     void checkLog() {
-        post(() -> logFetch.check(nanoClock.getAsLong()));
+        enqueue(() -> logFetch.scheduleCheck(nanoClock.getAsLong()));
     }
 
     /**
@@ -127,7 +127,7 @@ final class BulkTransferWorker implements SteppedWorker {
      * the argument is 0.
      */
     void scrub(long bytesPerSecond) {
-        post(() -> scrub.startPass(bytesPerSecond, nanoClock.getAsLong()));
+        enqueue(() -> scrub.startPass(bytesPerSecond, nanoClock.getAsLong()));
     }
 
     ScrubStatus scrubStatus() {
@@ -146,7 +146,7 @@ final class BulkTransferWorker implements SteppedWorker {
         return fetch.progress().or(logFetch::progress);
     }
 
-    void post(Task task) {
+    void enqueue(Task task) {
         tasks.add(task);
         wake.signal();
     }
@@ -214,11 +214,11 @@ final class BulkTransferWorker implements SteppedWorker {
     private final class TransportFetchClient implements BulkFetchClient {
         @Override
         public void send(ReplicaId peer, BulkTransferMessages.Request request, CompletionHandler receiver) {
-            var unused = transport.bulk(peer, request).whenComplete((response, failure) -> {
+            var unused = transport.sendBulkRequest(peer, request).whenComplete((response, failure) -> {
                 if (failure != null) {
                     log.debug("bulk call failed peer={} request={} reason={}", peer, request, failure.toString());
                 }
-                post(() -> receiver.receive(Optional.ofNullable(response)));
+                enqueue(() -> receiver.receive(Optional.ofNullable(response)));
             });
         }
 

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 final class ByteRateLimiter {
 
     private final long bytesPerSecond;
-    private long freeNanos;
-    private boolean used;
+    private long nextAllowedNanos;
+    private boolean hasConsumed;
 
     ByteRateLimiter(long bytesPerSecond) {
         if (bytesPerSecond < 1) {
@@ -18,13 +18,13 @@ final class ByteRateLimiter {
 
     /** Records transferred bytes, which delays the next transfer accordingly. */
     void consume(long bytes, long nowNanos) {
-        long from = used && freeNanos - nowNanos > 0 ? freeNanos : nowNanos;
-        used = true;
-        freeNanos = from + (long) ((double) bytes / bytesPerSecond * TimeUnit.SECONDS.toNanos(1));
+        long from = hasConsumed && nextAllowedNanos - nowNanos > 0 ? nextAllowedNanos : nowNanos;
+        hasConsumed = true;
+        nextAllowedNanos = from + (long) ((double) bytes / bytesPerSecond * TimeUnit.SECONDS.toNanos(1));
     }
 
     /** Returns the nanoseconds to wait before the next transfer, or 0. */
     long waitNanos(long nowNanos) {
-        return used ? Math.max(0, freeNanos - nowNanos) : 0;
+        return hasConsumed ? Math.max(0, nextAllowedNanos - nowNanos) : 0;
     }
 }

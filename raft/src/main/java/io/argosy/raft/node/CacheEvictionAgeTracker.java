@@ -9,26 +9,26 @@ import java.util.concurrent.TimeUnit;
  */
 final class CacheEvictionAgeTracker {
 
-    static final long SPAN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    static final long SAMPLE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private long markNanos;
-    private long markIndex;
-    private long oldIndex;
+    private long sampleNanos;
+    private long sampleIndex;
+    private long evictableIndex;
 
     CacheEvictionAgeTracker(long nowNanos) {
-        this.markNanos = nowNanos;
+        this.sampleNanos = nowNanos;
     }
 
     /**
      * Returns the index up to which cached log entries are old enough to evict. This is the log's last index as it was
      * about half a second to one second ago, or 0 shortly after startup.
      */
-    long oldUpTo(long lastIndex, long nowNanos) {
-        if (nowNanos - markNanos >= SPAN_NANOS) {
-            oldIndex = markIndex;
-            markIndex = lastIndex;
-            markNanos = nowNanos;
+    long evictableUpTo(long lastIndex, long nowNanos) {
+        if (nowNanos - sampleNanos >= SAMPLE_INTERVAL_NANOS) {
+            evictableIndex = sampleIndex;
+            sampleIndex = lastIndex;
+            sampleNanos = nowNanos;
         }
-        return oldIndex;
+        return evictableIndex;
     }
 }

@@ -31,14 +31,14 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
      * Whether the worker must run again because its last run left work unfinished. The worker's own {@link #hasWork}
      * may not report such leftover work.
      */
-    private volatile boolean unfinished;
+    private volatile boolean hasMoreWork;
     /**
      * The time at which the worker last finished running. Accessed only by the thread that currently has the right to
      * run the worker.
      */
     private long lastTurnNanos;
     /** The time at which the worker's dedicated thread will wake up on its own, if no other thread wakes it earlier. */
-    private volatile long alarmNanos;
+    private volatile long wakeupNanos;
 
     /**
      * Creates an instance that has no worker to run until {@code setWorker} is called.
@@ -65,7 +65,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
     @Override
     public void signal() {
         SteppedWorker shared = worker;
-        if (shared == null || !signal.isAwaited() || !running.compareAndSet(false, true)) {
+        if (shared == null || !signal.hasWaiter() || !running.compareAndSet(false, true)) {
             return;
         }
         if (nanoClock.getAsLong() - lastTurnNanos < BURST_NANOS) {
@@ -83,7 +83,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
             signal.signal();
             return;
         }
-        boolean sleepsOn = waitNanos > 0 && lastTurnNanos + waitNanos + tickNanos - alarmNanos >= 0;
+        boolean sleepsOn = waitNanos > 0 && lastTurnNanos + waitNanos + tickNanos - wakeupNanos >= 0;
         running.set(false);
         if (!sleepsOn || hasWork()) {
             signal.signal();
@@ -106,14 +106,14 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
             return tickNanos;
         }
         long waitNanos = runStep(shared);
-        alarmNanos = lastTurnNanos + waitNanos;
+        wakeupNanos = lastTurnNanos + waitNanos;
         running.set(false);
         return waitNanos;
     }
 
     private long runStep(SteppedWorker shared) {
         long waitNanos = shared.step();
-        unfinished = waitNanos == 0;
+        hasMoreWork = waitNanos == 0;
         lastTurnNanos = nanoClock.getAsLong();
         return waitNanos > 0 ? Math.max(waitNanos, shared.idleNanos()) : waitNanos;
     }
@@ -121,6 +121,6 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
     @Override
     public boolean hasWork() {
         SteppedWorker shared = worker;
-        return failure != null || (!running.get() && shared != null && (unfinished || shared.hasWork()));
+        return failure != null || (!running.get() && shared != null && (hasMoreWork || shared.hasWork()));
     }
 }

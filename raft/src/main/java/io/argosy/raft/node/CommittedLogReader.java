@@ -26,23 +26,27 @@ final class CommittedLogReader implements LogReader {
 
     private final LogTailCache tail;
     private final RaftLog raftLog;
-    private final Executor readers;
+    private final Executor readExecutor;
     /**
      * Supplies the highest log index that may be read. Later entries are not known to be committed, and may still be
      * replaced.
      */
     private final LongSupplier committedIndex;
 
-    private final Runnable damageFound;
+    private final Runnable onCorruption;
     private final Semaphore readPermits = new Semaphore(WAITING_READS_MAX);
 
     CommittedLogReader(
-            LogTailCache tail, RaftLog raftLog, Executor readers, LongSupplier committedIndex, Runnable damageFound) {
+            LogTailCache tail,
+            RaftLog raftLog,
+            Executor readExecutor,
+            LongSupplier committedIndex,
+            Runnable onCorruption) {
         this.tail = tail;
         this.raftLog = raftLog;
-        this.readers = readers;
+        this.readExecutor = readExecutor;
         this.committedIndex = committedIndex;
-        this.damageFound = damageFound;
+        this.onCorruption = onCorruption;
     }
 
     @Override
@@ -71,13 +75,13 @@ final class CommittedLogReader implements LogReader {
     }
 
     @Override
-    public Optional<LogEntry> cached(long index) {
+    public Optional<LogEntry> cachedEntry(long index) {
         return index > committedIndex.getAsLong() ? Optional.empty() : tail.get(index);
     }
 
     @Override
     public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
-        List<LogEntry> run = tail.run(fromIndex, committedIndex.getAsLong(), bytesMax, Integer.MAX_VALUE);
+        List<LogEntry> run = tail.slice(fromIndex, committedIndex.getAsLong(), bytesMax, Integer.MAX_VALUE);
         if (!run.isEmpty()) {
             return CompletableFuture.completedFuture(run);
         }
@@ -87,7 +91,7 @@ final class CommittedLogReader implements LogReader {
         }
         CompletableFuture<List<LogEntry>> response = new CompletableFuture<>();
         try {
-            readers.execute(() -> {
+            readExecutor.execute(() -> {
                 readPermits.release();
                 try {
                     response.complete(readBlocking(fromIndex, bytesMax));
@@ -104,14 +108,14 @@ final class CommittedLogReader implements LogReader {
 
     @Override
     public List<LogEntry> readBlocking(long fromIndex, int bytesMax) {
-        long committed = committedFor(fromIndex);
-        List<LogEntry> run = tail.run(fromIndex, committed, bytesMax, Integer.MAX_VALUE);
+        long committed = requireCommitted(fromIndex);
+        List<LogEntry> run = tail.slice(fromIndex, committed, bytesMax, Integer.MAX_VALUE);
         return run.isEmpty() ? readFromDisk(fromIndex, committed, bytesMax) : run;
     }
 
     @Override
     public List<LogEntry> readBlocking(long[] indexes, int from, int to, ByteBuffer room) {
-        long committed = committedFor(indexes[from]);
+        long committed = requireCommitted(indexes[from]);
         int committedTo = from + 1;
         while (committedTo < to && indexes[committedTo] <= committed) {
             committedTo++;
@@ -119,7 +123,7 @@ final class CommittedLogReader implements LogReader {
         try {
             return raftLog.read(indexes, from, committedTo, room);
         } catch (CorruptEntryException e) {
-            damageFound.run();
+            onCorruption.run();
             throw e;
         } catch (IOException e) {
             throw new UncheckedIOException("reading entry " + indexes[from] + " failed", e);
@@ -127,7 +131,7 @@ final class CommittedLogReader implements LogReader {
     }
 
     /** Returns the commit index, and throws if the wanted index is beyond it. */
-    private long committedFor(long wanted) {
+    private long requireCommitted(long wanted) {
         long committed = committedIndex.getAsLong();
         if (wanted > committed) {
             throw new NotCommittedException("entry " + wanted + " is after the last committed entry, " + committed);
@@ -145,7 +149,7 @@ final class CommittedLogReader implements LogReader {
             List<LogEntry> read = raftLog.read(fromIndex, bytesMax);
             return read.subList(0, (int) Math.min(read.size(), toIndex - fromIndex + 1));
         } catch (CorruptEntryException e) {
-            damageFound.run();
+            onCorruption.run();
             throw e;
         } catch (IOException e) {
             throw new UncheckedIOException("reading entry " + fromIndex + " failed", e);

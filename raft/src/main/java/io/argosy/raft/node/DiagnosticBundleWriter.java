@@ -33,7 +33,7 @@ final class DiagnosticBundleWriter {
      */
     private static final int BUNDLES_MAX = 16;
 
-    private static final DateTimeFormatter NAME =
+    private static final DateTimeFormatter NAME_FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss-SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     private final Disk disk;
@@ -52,7 +52,7 @@ final class DiagnosticBundleWriter {
      */
     Optional<Path> write(Instant now, String lane, Throwable cause, String state, String inputs) {
         Path all = config.dataDir().toAbsolutePath().resolve(DIRECTORY);
-        Path bundle = all.resolve(NAME.format(now));
+        Path bundle = all.resolve(NAME_FORMAT.format(now));
         try {
             disk.createDirectories(all);
             if (disk.list(all).size() >= BUNDLES_MAX) {

@@ -27,33 +27,33 @@ final class DiskScrubber {
 
     private static final Logger log = LoggerFactory.getLogger(DiskScrubber.class);
 
-    private static final int STRETCH_BYTES = 1 << 20;
+    private static final int STEP_BYTES = 1 << 20;
     /**
      * The minimum rate at which stored data is reread for verification. A small log is therefore verified long before
      * the configured interval ends, and the scrubber idles until the next interval.
      */
     private static final long BYTES_PER_SECOND_MIN = 256 << 10;
 
-    private static final int SHOWN_MAX = 100;
+    private static final int REPORTED_ISSUES_MAX = 100;
 
     private final ReplicaStore store;
     private final StateMachine stateMachine;
     private final RaftConfig.ScrubConfig config;
-    private final Runnable damageFound;
-    private final BiConsumer<RaftLogWriter.DiskAction, Runnable> change;
+    private final Runnable onCorruption;
+    private final BiConsumer<RaftLogWriter.DiskAction, Runnable> writerExecutor;
 
     private Phase phase = Phase.RESTING;
-    private long beginsNanos;
+    private long passStartNanos;
     private long startNanos;
     private ByteRateLimiter rateLimiter = new ByteRateLimiter(1);
-    private Optional<LogVerifier> check = Optional.empty();
+    private Optional<LogVerifier> verifier = Optional.empty();
     private String stateFile = "";
 
     private long completedPasses;
     private long doneBytes;
     private long totalBytes;
-    private long corrupt;
-    private long repaired;
+    private long corruptCount;
+    private long repairedCount;
     /**
      * The ranges of corrupt log entries that are not repaired yet. They are remembered so that the corruption
      * statistics do not count the same range twice.
@@ -67,7 +67,7 @@ final class DiskScrubber {
     /**
      * The state machine's files that were found to be corrupt, as a map from file name to a description of the problem.
      */
-    private final Map<String, String> stateDamage = new TreeMap<>();
+    private final Map<String, String> corruptStateFiles = new TreeMap<>();
 
     private volatile ScrubStatus status = ScrubStatus.NONE;
 
@@ -82,22 +82,22 @@ final class DiskScrubber {
     /**
      * Creates an idle scrubber.
      *
-     * @param change runs a disk action on the log writer thread, and then a completion callback on the scrubber's
+     * @param writerExecutor runs a disk action on the log writer thread, and then a completion callback on the scrubber's
      *     thread
      */
     DiskScrubber(
             ReplicaStore store,
             StateMachine stateMachine,
             RaftConfig.ScrubConfig config,
-            Runnable damageFound,
-            BiConsumer<RaftLogWriter.DiskAction, Runnable> change,
+            Runnable onCorruption,
+            BiConsumer<RaftLogWriter.DiskAction, Runnable> writerExecutor,
             long nowNanos) {
         this.store = store;
         this.stateMachine = stateMachine;
         this.config = config;
-        this.damageFound = damageFound;
-        this.change = change;
-        this.beginsNanos = nowNanos;
+        this.onCorruption = onCorruption;
+        this.writerExecutor = writerExecutor;
+        this.passStartNanos = nowNanos;
     }
 
     /** Returns the latest status. May be called from any thread. */
@@ -113,15 +113,15 @@ final class DiskScrubber {
         if (phase == Phase.SMALL_FILES) {
             return; // No restart is needed: the running scrub is almost done.
         }
-        end(nowNanos);
+        endPass(nowNanos);
         start(bytesPerSecond > 0 ? bytesPerSecond : config.bytesPerSecond(), nowNanos);
     }
 
     private void start(long bytesPerSecond, long nowNanos) {
         startNanos = nowNanos;
         rateLimiter = new ByteRateLimiter(bytesPerSecond);
-        LogVerifier begun = store.beginCheck();
-        check = Optional.of(begun);
+        LogVerifier begun = store.newLogVerifier();
+        verifier = Optional.of(begun);
         totalBytes = begun.totalBytes() + stateMachine.durableBytes();
         doneBytes = 0;
         stateFile = "";
@@ -139,13 +139,13 @@ final class DiskScrubber {
     long step(long nowNanos) throws IOException {
         if (phase == Phase.RESTING) {
             if (count()) {
-                damageFound.run(); // Report corruption that an ordinary log read has found.
+                onCorruption.run(); // Report corruption that an ordinary log read has found.
             }
             if (config.interval().isZero()) {
                 return Long.MAX_VALUE;
             }
-            if (beginsNanos - nowNanos > 0) {
-                return beginsNanos - nowNanos;
+            if (passStartNanos - nowNanos > 0) {
+                return passStartNanos - nowNanos;
             }
             // The first scrub after startup reads at the maximum configured rate, because the disk may have been
             // corrupted while the process was down.
@@ -156,29 +156,29 @@ final class DiskScrubber {
             return phase == Phase.SMALL_FILES ? Long.MAX_VALUE : waitNanos;
         }
         if (phase == Phase.LOG) {
-            readLog(nowNanos);
+            scrubLog(nowNanos);
         } else if (phase == Phase.STATE) {
-            readState(nowNanos);
+            scrubState(nowNanos);
         }
         publishStatus();
         return phase == Phase.SMALL_FILES ? Long.MAX_VALUE : 1;
     }
 
-    private void readLog(long nowNanos) throws IOException {
-        LogVerifier reading = check.orElseThrow();
-        rateLimiter.consume(reading.step(STRETCH_BYTES), nowNanos);
+    private void scrubLog(long nowNanos) throws IOException {
+        LogVerifier reading = verifier.orElseThrow();
+        rateLimiter.consume(reading.step(STEP_BYTES), nowNanos);
         doneBytes = reading.doneBytes();
         if (count()) {
-            damageFound.run();
+            onCorruption.run();
         }
         if (reading.isDone()) {
             phase = Phase.SMALL_FILES;
             List<String> renewed = new ArrayList<>();
-            change.accept(() -> renewed.addAll(store.repairMetadata(reading.badIndexes())), () -> {
+            writerExecutor.accept(() -> renewed.addAll(store.repairMetadata(reading.corruptIndexFiles())), () -> {
                 if (!renewed.isEmpty()) {
                     log.warn("corrupt files were rewritten files={}", renewed);
-                    corrupt += renewed.size();
-                    repaired += renewed.size();
+                    corruptCount += renewed.size();
+                    repairedCount += renewed.size();
                 }
                 phase = Phase.STATE;
                 publishStatus();
@@ -186,7 +186,7 @@ final class DiskScrubber {
         }
     }
 
-    private void readState(long nowNanos) throws IOException {
+    private void scrubState(long nowNanos) throws IOException {
         Optional<StateMachine.CheckedFile> next = stateMachine.checkFileAfter(stateFile);
         if (next.isEmpty()) {
             completedPasses++;
@@ -194,9 +194,9 @@ final class DiskScrubber {
                     "scrub finished bytes={} seconds={} damaged={} repaired={}",
                     totalBytes,
                     (nowNanos - startNanos) / 1_000_000_000,
-                    corrupt,
-                    repaired);
-            end(nowNanos);
+                    corruptCount,
+                    repairedCount);
+            endPass(nowNanos);
             return;
         }
         StateMachine.CheckedFile file = next.get();
@@ -204,29 +204,30 @@ final class DiskScrubber {
         rateLimiter.consume(file.sizeBytes(), nowNanos);
         doneBytes = Math.min(totalBytes, doneBytes + file.sizeBytes());
         Optional<String> problem = file.problem();
-        if (problem.isPresent() && stateDamage.put(file.name(), problem.get()) == null) {
-            corrupt++;
+        if (problem.isPresent() && corruptStateFiles.put(file.name(), problem.get()) == null) {
+            corruptCount++;
             log.error("a state file is corrupt file={} detail={}", file.name(), problem.get());
         }
     }
 
-    private void end(long nowNanos) throws IOException {
-        if (check.isPresent()) {
-            check.get().close();
-            check = Optional.empty();
+    private void endPass(long nowNanos) throws IOException {
+        if (verifier.isPresent()) {
+            verifier.get().close();
+            verifier = Optional.empty();
         }
         if (phase != Phase.RESTING) {
             phase = Phase.RESTING;
             doneBytes = totalBytes;
-            beginsNanos = Math.max(nowNanos + 1, startNanos + config.interval().toNanos());
+            passStartNanos =
+                    Math.max(nowNanos + 1, startNanos + config.interval().toNanos());
             publishStatus();
         }
     }
 
     /** Releases the open files on shutdown. */
     void stop() throws IOException {
-        if (check.isPresent()) {
-            check.get().close();
+        if (verifier.isPresent()) {
+            verifier.get().close();
         }
     }
 
@@ -235,10 +236,10 @@ final class DiskScrubber {
      * verifying.
      */
     void restart(long nowNanos) throws IOException {
-        repaired += stateDamage.size();
-        stateDamage.clear();
+        repairedCount += corruptStateFiles.size();
+        corruptStateFiles.clear();
         if (phase != Phase.SMALL_FILES) {
-            end(nowNanos);
+            endPass(nowNanos);
         }
     }
 
@@ -256,8 +257,8 @@ final class DiskScrubber {
         List<String> wornBefore = degradedFiles;
         long more = now.stream().filter(d -> !overlaps(before, d)).count()
                 + wornNow.stream().filter(w -> !wornBefore.contains(w)).count();
-        corrupt += more;
-        repaired += before.stream().filter(d -> !overlaps(now, d)).count()
+        corruptCount += more;
+        repairedCount += before.stream().filter(d -> !overlaps(now, d)).count()
                 + wornBefore.stream().filter(w -> !wornNow.contains(w)).count();
         unrepairedRanges = now;
         degradedFiles = wornNow;
@@ -272,12 +273,12 @@ final class DiskScrubber {
     private void publishStatus() {
         List<String> open = new ArrayList<>();
         unrepairedRanges.stream()
-                .limit(SHOWN_MAX)
+                .limit(REPORTED_ISSUES_MAX)
                 .map(d -> d.file() + ": entries " + d.fromIndex() + " to " + d.toIndex() + ", " + d.detail())
                 .forEach(open::add);
         degradedFiles.forEach(file -> open.add(file + ": a spare copy of its header or of an end mark"));
-        stateDamage.forEach((name, problem) -> open.add(name + ": " + problem));
+        corruptStateFiles.forEach((name, problem) -> open.add(name + ": " + problem));
         status = new ScrubStatus(
-                phase != Phase.RESTING, completedPasses, doneBytes, totalBytes, corrupt, repaired, open);
+                phase != Phase.RESTING, completedPasses, doneBytes, totalBytes, corruptCount, repairedCount, open);
     }
 }

@@ -5,10 +5,10 @@ package io.argosy.raft.node;
 public interface FatalErrorHandler {
 
     /** Exit code for a disk failure (EX_IOERR in sysexits). */
-    int DISK_FAILED = 74;
+    int EXIT_DISK_FAILED = 74;
 
     /** Exit code for corrupt state files, which the next startup rebuilds (EX_DATAERR in sysexits). */
-    int STATE_DAMAGED = 65;
+    int EXIT_STATE_CORRUPT = 65;
 
     /** Exit code for a violated invariant or an exception from the state machine (EX_SOFTWARE in sysexits). */
     int EXIT_INTERNAL_ERROR = 70;

@@ -39,7 +39,7 @@ final class GroupBootstrapper {
      * The error text for a peer that did not respond during bootstrap. It must not change, because every version of the
      * CLI looks for it to decide to wait for replicas that are still starting.
      */
-    private static final String UNREACHABLE = "did not say what its store is";
+    private static final String UNREACHABLE_TEXT = "did not say what its store is";
 
     private static final Logger log = LoggerFactory.getLogger(GroupBootstrapper.class);
 
@@ -47,19 +47,19 @@ final class GroupBootstrapper {
     private final PeerTransport transport;
     private final Supplier<UUID> uuids;
     private final Supplier<StoreDescription> describeSelf;
-    private final BiFunction<String, Membership, CompletableFuture<Void>> adoptSelf;
+    private final BiFunction<String, Membership, CompletableFuture<Void>> joinLocally;
 
     GroupBootstrapper(
             RaftConfig config,
             PeerTransport transport,
             Supplier<UUID> uuids,
             Supplier<StoreDescription> describeSelf,
-            BiFunction<String, Membership, CompletableFuture<Void>> adoptSelf) {
+            BiFunction<String, Membership, CompletableFuture<Void>> joinLocally) {
         this.config = config;
         this.transport = transport;
         this.uuids = uuids;
         this.describeSelf = describeSelf;
-        this.adoptSelf = adoptSelf;
+        this.joinLocally = joinLocally;
     }
 
     CompletableFuture<UUID> bootstrap() {
@@ -69,7 +69,7 @@ final class GroupBootstrapper {
                     seed,
                     seed.equals(config.self())
                             ? CompletableFuture.completedFuture(describeSelf.get())
-                            : withPeerInError(seed, UNREACHABLE, transport.describeStore(seed)));
+                            : withPeerInError(seed, UNREACHABLE_TEXT, transport.describeStore(seed)));
         }
         return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
                 .thenCompose(all -> {
@@ -80,7 +80,7 @@ final class GroupBootstrapper {
                             .filter(seed -> seed.getValue().membership().isEmpty())
                             .map(Map.Entry::getKey)
                             .toList();
-                    return adoptAll(missing, membership).thenApply(done -> {
+                    return joinAllPeers(missing, membership).thenApply(done -> {
                         log.info(
                                 "group is complete name={} groupUuid={} voters={}",
                                 config.groupName(),
@@ -95,15 +95,15 @@ final class GroupBootstrapper {
      * Finishes an interrupted bootstrap on this replica alone, by storing the initial membership that a peer has. That
      * membership must name this replica's data directory, so a wiped directory cannot take over an old identity.
      */
-    CompletableFuture<Void> finishFrom(ReplicaId source) {
-        return withPeerInError(source, UNREACHABLE, transport.describeStore(source))
+    CompletableFuture<Void> finishFromPeer(ReplicaId source) {
+        return withPeerInError(source, UNREACHABLE_TEXT, transport.describeStore(source))
                 .thenCompose(theirs -> {
                     RaftMember self = describeSelf.get().member();
                     Membership initial = theirs.initialMembership()
                             .filter(membership -> membership.voters().contains(self))
                             .orElseThrow(() -> new BootstrapException(describePeer(source)
                                     + " does not report a group that was created with replica " + self));
-                    return adoptSelf.apply(config.groupName(), initial);
+                    return joinLocally.apply(config.groupName(), initial);
                 });
     }
 
@@ -162,12 +162,12 @@ final class GroupBootstrapper {
     }
 
     /** Makes the configured peers durably store the initial membership, one at a time and in ID order. */
-    private CompletableFuture<Void> adoptAll(List<ReplicaId> missing, Membership membership) {
+    private CompletableFuture<Void> joinAllPeers(List<ReplicaId> missing, Membership membership) {
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
         for (ReplicaId seed : missing) {
             done = done.thenCompose(before -> {
                 CompletableFuture<Void> adopting = seed.equals(config.self())
-                        ? adoptSelf.apply(config.groupName(), membership)
+                        ? joinLocally.apply(config.groupName(), membership)
                         : transport.adoptGroup(seed, config.groupName(), membership);
                 return withPeerInError(seed, "did not adopt group " + membership.groupUuid(), adopting);
             });

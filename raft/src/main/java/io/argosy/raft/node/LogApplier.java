@@ -27,13 +27,13 @@ final class LogApplier implements SteppedWorker {
     private static final Logger log = LoggerFactory.getLogger(LogApplier.class);
 
     private static final int RUN_ENTRIES_MAX = 1024;
-    private static final int RUN_BYTES_MAX = 4 << 20;
+    private static final int BATCH_BYTES_MAX = 4 << 20;
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
     /**
      * How long committed entries accumulate before they are applied as one batch, if no caller is waiting for them.
      * Without this delay, a follower would spend more on applying small batches than on its disk writes.
      */
-    private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private static final long DAMAGE_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long DISK_FULL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -41,7 +41,7 @@ final class LogApplier implements SteppedWorker {
     private final StateMachine stateMachine;
     private final LogTailCache tail;
     private final RaftLog raftLog;
-    private final Runnable damageFound;
+    private final Runnable onCorruption;
     private final WakeupSignal wake;
 
     private AppliedEntryHasher hasher;
@@ -60,7 +60,7 @@ final class LogApplier implements SteppedWorker {
      */
     private volatile boolean batching;
 
-    private volatile boolean finishing;
+    private volatile boolean draining;
     private volatile boolean stopped;
 
     /**
@@ -72,7 +72,7 @@ final class LogApplier implements SteppedWorker {
     /** The applied index at the time when the applier last became idle. */
     private long idleIndex;
 
-    private boolean damageLogged;
+    private boolean corruptionLogged;
     /**
      * The batch of entries that could not be applied because the state machine's disk was full. It is retried before
      * any other entries.
@@ -99,7 +99,7 @@ final class LogApplier implements SteppedWorker {
             long appliedIndex,
             LogTailCache tail,
             RaftLog raftLog,
-            Runnable damageFound,
+            Runnable onCorruption,
             WakeupSignal wake) {
         this.wake = wake;
         this.stateMachine = stateMachine;
@@ -108,17 +108,17 @@ final class LogApplier implements SteppedWorker {
         this.hasher = new AppliedEntryHasher(appliedIndex);
         this.tail = tail;
         this.raftLog = raftLog;
-        this.damageFound = damageFound;
+        this.onCorruption = onCorruption;
     }
 
     // ------------------------------------------------------------------------------------------ for the loop thread
 
     /** Registers an appended proposal, which is completed once the applied entries show whether it was committed. */
-    void await(RaftProposal proposal) {
+    void registerWaiter(RaftProposal proposal) {
         proposals.add(proposal);
     }
 
-    void await(long readIndex, CompletableFuture<Long> response) {
+    void registerWaiter(long readIndex, CompletableFuture<Long> response) {
         reads.add(new PendingRead(readIndex, response));
         awaitedIndex = Math.max(awaitedIndex, readIndex);
         wake.signal();
@@ -137,7 +137,7 @@ final class LogApplier implements SteppedWorker {
      * Removes and returns the oldest uncollected hash of a block of 1,024 applied entries. The event loop collects
      * these hashes to detect divergence between replicas.
      */
-    Optional<HashedWindow> takeWindow() {
+    Optional<HashedWindow> pollHashedWindow() {
         return Optional.ofNullable(windows.poll());
     }
 
@@ -170,8 +170,8 @@ final class LogApplier implements SteppedWorker {
     }
 
     /** Stops the applier once it has applied all committed entries. */
-    void finish() {
-        finishing = true;
+    void drainAndStop() {
+        draining = true;
         wake.signal();
     }
 
@@ -197,19 +197,19 @@ final class LogApplier implements SteppedWorker {
         }
         long target = targetIndex;
         if (appliedIndex < target) {
-            return applyRun(target);
+            return applyNextBatch(target);
         }
-        if (!completeReads() && finishing) {
+        if (!completeReads() && draining) {
             return ENDED;
         }
         batching = appliedIndex > idleIndex && appliedIndex > awaitedIndex;
         idleIndex = appliedIndex;
-        return batching ? GATHER_NANOS : IDLE_NANOS;
+        return batching ? LINGER_NANOS : IDLE_NANOS;
     }
 
     @Override
     public boolean hasWork() {
-        return finishing || stopped || restore != null || (!waitsForDisk && (mayApply() || readIsDue()));
+        return draining || stopped || restore != null || (!waitsForDisk && (mayApply() || readIsDue()));
     }
 
     private boolean mayApply() {
@@ -234,14 +234,14 @@ final class LogApplier implements SteppedWorker {
         hasher = new AppliedEntryHasher(due.index);
         retryBatch = List.of();
         appliedIndex = due.index;
-        damageLogged = false;
+        corruptionLogged = false;
         log.info("state restored from a snapshot appliedIndex={}", due.index);
         due.onRestored.run();
     }
 
     /** Applies one batch, and returns the nanoseconds until the next step. */
-    private long applyRun(long target) {
-        List<LogEntry> run = retryBatch.isEmpty() ? nextRun(target) : retryBatch;
+    private long applyNextBatch(long target) {
+        List<LogEntry> run = retryBatch.isEmpty() ? nextBatch(target) : retryBatch;
         if (run.isEmpty()) {
             return retryAfter(DAMAGE_RETRY_NANOS);
         }
@@ -272,28 +272,28 @@ final class LogApplier implements SteppedWorker {
      * {@code ENDED} instead, which stops the applier.
      */
     private long retryAfter(long nanos) {
-        return finishing ? ENDED : nanos;
+        return draining ? ENDED : nanos;
     }
 
-    private List<LogEntry> nextRun(long target) {
-        List<LogEntry> run = tail.run(appliedIndex + 1, target, RUN_BYTES_MAX, RUN_ENTRIES_MAX);
-        return run.isEmpty() ? readRun(target) : run;
+    private List<LogEntry> nextBatch(long target) {
+        List<LogEntry> run = tail.slice(appliedIndex + 1, target, BATCH_BYTES_MAX, RUN_ENTRIES_MAX);
+        return run.isEmpty() ? readBatch(target) : run;
     }
 
-    private List<LogEntry> readRun(long target) {
+    private List<LogEntry> readBatch(long target) {
         long from = appliedIndex + 1;
         try {
-            List<LogEntry> read = raftLog.read(from, RUN_BYTES_MAX);
+            List<LogEntry> read = raftLog.read(from, BATCH_BYTES_MAX);
             int usable = (int) Math.min(read.size(), target - from + 1);
             return read.subList(0, usable);
         } catch (CorruptEntryException e) {
             // A corrupt entry is never skipped (R32, R42). The replica continues to acknowledge and vote, but applies
             // nothing until the entry is repaired.
-            if (!damageLogged) {
+            if (!corruptionLogged) {
                 log.error("cannot apply an entry that is corrupt on this disk index={}", from, e);
-                damageLogged = true;
+                corruptionLogged = true;
             }
-            damageFound.run();
+            onCorruption.run();
             waitsForDisk = true;
             return List.of();
         } catch (IOException e) {

@@ -106,7 +106,7 @@ final class LogTailCache {
      *
      * @return the entries, or an empty list if the first one is not cached
      */
-    List<LogEntry> run(long fromIndex, long toIndex, long runBytesMax, int countMax) {
+    List<LogEntry> slice(long fromIndex, long toIndex, long runBytesMax, int countMax) {
         Optional<LogEntry> first = get(fromIndex);
         if (first.isEmpty() || fromIndex > toIndex) {
             return List.of();

@@ -47,7 +47,7 @@ final class MissingLogFetcher {
 
     private Phase phase = Phase.IDLE;
     private long requestId;
-    private Optional<ReplacementSegment> patch = Optional.empty();
+    private Optional<ReplacementSegment> replacement = Optional.empty();
     private List<ReplicaId> sources = List.of();
     private int source;
     /**
@@ -61,7 +61,7 @@ final class MissingLogFetcher {
      * The peers that responded that they cannot provide the entry at {@code failedIndex}, because it is trimmed,
      * corrupt or beyond the end of their log.
      */
-    private final Set<ReplicaId> lackedBy = new HashSet<>();
+    private final Set<ReplicaId> peersLackingEntry = new HashSet<>();
 
     private boolean prepending;
     /**
@@ -81,12 +81,12 @@ final class MissingLogFetcher {
     private boolean prependingStuck;
 
     private long fetchedBytes;
-    private boolean trimmedElsewhere;
+    private boolean trimmedOnPeer;
     /**
      * Whether the replacement segment covers only the later part of the corrupt segment, because no replica has the
      * earlier entries any more.
      */
-    private boolean shortened;
+    private boolean rangeShortened;
 
     private long dueNanos;
     private boolean scheduled;
@@ -115,16 +115,16 @@ final class MissingLogFetcher {
         long committedIndex();
 
         /** Returns the lowest log index whose entry the state machine still needs to read. */
-        long neededFromIndex();
+        long firstNeededIndex();
 
         /**
          * Returns the highest index that may be trimmed: the state machine has durably applied it, and no peer that is
          * downloading a snapshot needs it.
          */
-        long droppableIndex();
+        long trimmableIndex();
 
         /** Runs {@code action} on the log writer thread, and then {@code done} on the fetcher's own thread. */
-        void change(RaftLogWriter.DiskAction action, Runnable done);
+        void runOnWriter(RaftLogWriter.DiskAction action, Runnable done);
 
         /**
          * Reports that the first log entry of the given range cannot be repaired. The local copy of that entry is
@@ -157,7 +157,7 @@ final class MissingLogFetcher {
     }
 
     /** Schedules a check for missing or corrupt entries. */
-    void check(long nowNanos) {
+    void scheduleCheck(long nowNanos) {
         if (phase == Phase.IDLE) {
             scheduled = true;
             dueNanos = nowNanos;
@@ -181,7 +181,7 @@ final class MissingLogFetcher {
                 return waitNanos;
             }
             if (phase == Phase.LOCATING) {
-                locate();
+                fetchSegmentStart();
             } else {
                 fetchEntries();
             }
@@ -194,24 +194,24 @@ final class MissingLogFetcher {
         sources = replica.peers();
         source = 0;
         fetchedBytes = 0;
-        trimmedElsewhere = false;
+        trimmedOnPeer = false;
         failures = 0;
-        lackedBy.clear();
-        shortened = false;
-        Optional<IndexRange> range = raftLog.patchRanges().stream()
+        peersLackingEntry.clear();
+        rangeShortened = false;
+        Optional<IndexRange> range = raftLog.repairRanges().stream()
                 .filter(r -> !failedRanges.contains(r))
                 .findFirst();
         if (range.isPresent()) {
             prepending = false;
             file = range.get();
-            rewrite(file);
-        } else if (isActiveCorrupt()) {
+            rewriteRange(file);
+        } else if (isActiveSegmentCorrupt()) {
             phase = Phase.INSERTING;
-            replica.change(() -> unlessFull(store::sealCorrupt), () -> {
+            replica.runOnWriter(() -> runUnlessDiskFull(store::rollIfCorrupt), () -> {
                 phase = Phase.IDLE;
-                retryLater(isActiveCorrupt() ? RETRY_NANOS : 0);
+                retryLater(isActiveSegmentCorrupt() ? RETRY_NANOS : 0);
             });
-        } else if (!prependingStuck && raftLog.firstIndex() > Math.max(1, replica.neededFromIndex())) {
+        } else if (!prependingStuck && raftLog.firstIndex() > Math.max(1, replica.firstNeededIndex())) {
             prepending = true;
             phase = Phase.LOCATING;
         } else if (prependingStuck || !failedRanges.isEmpty()) {
@@ -221,7 +221,7 @@ final class MissingLogFetcher {
         }
     }
 
-    private void rewrite(IndexRange range) throws IOException {
+    private void rewriteRange(IndexRange range) throws IOException {
         targetRange = range;
         if (raftLog.isPrevTermKnown(range.from())) {
             start(range, termAt(range.from() - 1));
@@ -234,14 +234,14 @@ final class MissingLogFetcher {
      * Returns whether the segment that is currently being appended to is corrupt. That segment must be closed for
      * appends (sealed) before it can be rewritten.
      */
-    private boolean isActiveCorrupt() {
-        List<IndexRange> ranges = raftLog.patchRanges();
+    private boolean isActiveSegmentCorrupt() {
+        List<IndexRange> ranges = raftLog.repairRanges();
         return raftLog.corruptRanges().stream()
                 .anyMatch(d -> ranges.stream().noneMatch(r -> r.from() <= d.toIndex() && d.toIndex() <= r.to()));
     }
 
     /** Runs the action on the log writer thread. A full disk is only logged, and the repair is retried later. */
-    private static void unlessFull(RaftLogWriter.DiskAction action) throws IOException {
+    private static void runUnlessDiskFull(RaftLogWriter.DiskAction action) throws IOException {
         try {
             action.run();
         } catch (DiskFullException e) {
@@ -255,7 +255,7 @@ final class MissingLogFetcher {
                 range.from(),
                 range.to(),
                 prepending ? "older log entries are missing on this replica" : "entries or headers are corrupt");
-        patch = Optional.of(store.beginPatch(range, prevTerm));
+        replacement = Optional.of(store.beginReplacement(range, prevTerm));
         phase = Phase.FILLING;
     }
 
@@ -266,7 +266,7 @@ final class MissingLogFetcher {
     private void fetchPrevTerm() {
         IndexRange range = targetRange;
         send(new ReadLog(range.from(), range.to(), BulkTransferMessages.PART_BYTES_MAX), first -> {
-            if (first.entries().isEmpty() || !isCertain(first.entries().get(0), first.committedIndex())) {
+            if (first.entries().isEmpty() || !isEntryVerified(first.entries().get(0), first.committedIndex())) {
                 nextSource(range.from(), "the peer's entry cannot be verified to be the same entry");
                 return;
             }
@@ -283,14 +283,14 @@ final class MissingLogFetcher {
      * Asks a peer for what is needed to start a new segment file. A repair needs the term of the entry before the
      * segment. Extending the log backward also needs the index at which the peer's segment starts.
      */
-    private void locate() {
+    private void fetchSegmentStart() {
         if (!prepending) {
             fetchPrevTerm();
             return;
         }
         long last = raftLog.firstIndex() - 1;
         send(new ReadLog(last, last, 1), part -> {
-            long from = Math.max(1, Math.max(part.firstIndex(), replica.neededFromIndex()));
+            long from = Math.max(1, Math.max(part.firstIndex(), replica.firstNeededIndex()));
             if (from > last || last > part.committedIndex()) {
                 nextSource(last, "the peer does not have this range of the log");
                 return;
@@ -307,9 +307,9 @@ final class MissingLogFetcher {
     }
 
     private void fetchEntries() throws IOException {
-        ReplacementSegment filling = patch.orElseThrow();
+        ReplacementSegment filling = replacement.orElseThrow();
         if (filling.isComplete()) {
-            insert(filling);
+            insertSegment(filling);
             return;
         }
         long next = filling.nextIndex();
@@ -324,11 +324,11 @@ final class MissingLogFetcher {
             } catch (TrimmedException | IllegalArgumentException e) {
                 // The segment under repair was trimmed or truncated. Stop now instead of finishing the slow,
                 // rate-limited fetch, because the log would reject the replacement segment anyway.
-                abandon("the log was trimmed or truncated during the fetch");
+                abandonFetch("the log was trimmed or truncated during the fetch");
                 return;
             }
         }
-        long last = prepending ? filling.range().to() : corruptTo(next);
+        long last = prepending ? filling.range().to() : corruptRangeEnd(next);
         send(new ReadLog(next, last, BulkTransferMessages.PART_BYTES_MAX), this::appendFetched);
     }
 
@@ -336,21 +336,21 @@ final class MissingLogFetcher {
         return raftLog.corruptRanges().stream().anyMatch(d -> d.fromIndex() <= index && index <= d.toIndex());
     }
 
-    private long corruptTo(long index) {
+    private long corruptRangeEnd(long index) {
         long to = index;
         for (CorruptRange d : raftLog.corruptRanges()) {
             if (d.fromIndex() <= index && d.toIndex() >= to) {
                 to = d.toIndex();
             }
         }
-        return Math.min(to, patch.orElseThrow().range().to());
+        return Math.min(to, replacement.orElseThrow().range().to());
     }
 
     private void appendFetched(BulkTransferMessages.LogChunk part) throws IOException {
-        ReplacementSegment filling = patch.orElseThrow();
+        ReplacementSegment filling = replacement.orElseThrow();
         int certain = 0;
         for (LogEntry entry : part.entries()) {
-            if (entry.index() != filling.nextIndex() + certain || !isCertain(entry, part.committedIndex())) {
+            if (entry.index() != filling.nextIndex() + certain || !isEntryVerified(entry, part.committedIndex())) {
                 break;
             }
             fetchedBytes += entry.frameBytes();
@@ -365,7 +365,7 @@ final class MissingLogFetcher {
                 prepending ? "older log" : "damaged entries", sources.get(source), fetchedBytes, 0));
     }
 
-    private boolean isCertain(LogEntry entry, long committedThere) {
+    private boolean isEntryVerified(LogEntry entry, long committedThere) {
         long index = entry.index();
         return (index <= committedThere && index <= replica.committedIndex())
                 || (raftLog.termKnown(index) && termAt(index) == entry.term());
@@ -378,7 +378,7 @@ final class MissingLogFetcher {
 
     private void send(ReadLog request, ChunkHandler receiver) {
         if (source >= sources.size()) {
-            abandonFor("there is no other replica");
+            deferSegment("there is no other replica");
             return;
         }
         Phase before = phase;
@@ -408,10 +408,10 @@ final class MissingLogFetcher {
     private void onRejected(long index, Reason reason) {
         trackFailuresOf(index);
         if (reason == Reason.TRIMMED) {
-            trimmedElsewhere = true;
+            trimmedOnPeer = true;
         }
         if (reason == Reason.TRIMMED || reason == Reason.DAMAGED || reason == Reason.NEVER_HAD) {
-            lackedBy.add(sources.get(source));
+            peersLackingEntry.add(sources.get(source));
         }
     }
 
@@ -423,7 +423,7 @@ final class MissingLogFetcher {
         if (failedIndex != index) {
             failedIndex = index;
             failures = 0;
-            lackedBy.clear();
+            peersLackingEntry.clear();
         }
     }
 
@@ -443,13 +443,13 @@ final class MissingLogFetcher {
             if (canDropEntry()) {
                 dropEntry();
             } else {
-                abandonFor("no replica could provide the entries");
+                deferSegment("no replica could provide the entries");
             }
         }
     }
 
     private long nextIndex() {
-        return patch.map(ReplacementSegment::nextIndex).orElse(targetRange.from());
+        return replacement.map(ReplacementSegment::nextIndex).orElse(targetRange.from());
     }
 
     /**
@@ -459,11 +459,11 @@ final class MissingLogFetcher {
     private boolean canDropEntry() {
         long index = nextIndex();
         return !prepending
-                && trimmedElsewhere
+                && trimmedOnPeer
                 && failedIndex == index
-                && lackedBy.containsAll(sources)
-                && index < replica.neededFromIndex()
-                && targetRange.to() <= replica.droppableIndex()
+                && peersLackingEntry.containsAll(sources)
+                && index < replica.firstNeededIndex()
+                && targetRange.to() <= replica.trimmableIndex()
                 && targetRange.to() <= replica.committedIndex();
     }
 
@@ -474,14 +474,14 @@ final class MissingLogFetcher {
     private void dropEntry() throws IOException {
         long index = nextIndex();
         long to = targetRange.to();
-        long from = Math.max(index + 1, replica.neededFromIndex());
+        long from = Math.max(index + 1, replica.firstNeededIndex());
         log.warn(
                 "a corrupt entry is dropped because no replica has a copy: the log now starts after it index={}",
                 index);
         reset();
         if (from > to) {
             phase = Phase.INSERTING;
-            replica.change(() -> raftLog.trim(to), () -> {
+            replica.runOnWriter(() -> raftLog.trim(to), () -> {
                 phase = Phase.IDLE;
                 if (raftLog.firstIndex() > to) {
                     replica.onTrimmed();
@@ -493,15 +493,15 @@ final class MissingLogFetcher {
             });
             return;
         }
-        shortened = true;
-        rewrite(new IndexRange(from, to));
+        rangeShortened = true;
+        rewriteRange(new IndexRange(from, to));
     }
 
-    private void insert(ReplacementSegment filled) throws IOException {
+    private void insertSegment(ReplacementSegment filled) throws IOException {
         filled.seal();
         phase = Phase.INSERTING;
         boolean[] inserted = new boolean[1];
-        boolean trims = shortened;
+        boolean trims = rangeShortened;
         boolean[] trimmed = new boolean[1];
         RaftLogWriter.DiskAction into = () -> {
             if (trims) {
@@ -509,9 +509,9 @@ final class MissingLogFetcher {
                 raftLog.trim(filled.range().to());
                 trimmed[0] = raftLog.firstIndex() > before;
             }
-            inserted[0] = store.insert(filled);
+            inserted[0] = store.insertSegment(filled);
         };
-        replica.change(() -> unlessFull(into), () -> {
+        replica.runOnWriter(() -> runUnlessDiskFull(into), () -> {
             boolean done = inserted[0];
             reset();
             if (trimmed[0]) {
@@ -523,7 +523,7 @@ final class MissingLogFetcher {
             } else {
                 log.info("the log changed while one of its files was being rewritten, or the rewritten file does"
                         + " not match the log");
-                skip();
+                markRangeFailed();
             }
         });
     }
@@ -532,15 +532,15 @@ final class MissingLogFetcher {
      * Gives up on the segment that is being fetched for now, so that other segments are repaired first. The segment is
      * retried later.
      */
-    private void abandonFor(String reason) {
-        if (trimmedElsewhere && !prepending) {
+    private void deferSegment(String reason) {
+        if (trimmedOnPeer && !prepending) {
             replica.onUnrepairable(new IndexRange(nextIndex(), targetRange.to()));
         }
-        abandon(reason);
-        skip();
+        abandonFetch(reason);
+        markRangeFailed();
     }
 
-    private void skip() {
+    private void markRangeFailed() {
         if (prepending) {
             prependingStuck = true;
         } else {
@@ -549,7 +549,7 @@ final class MissingLogFetcher {
         retryLater(0);
     }
 
-    private void abandon(String reason) {
+    private void abandonFetch(String reason) {
         log.warn("missing log entries cannot be fetched for now reason={}", reason);
         reset();
         retryLater(RETRY_NANOS);
@@ -560,7 +560,7 @@ final class MissingLogFetcher {
         if (phase == Phase.IDLE) {
             retryLater(RETRY_NANOS); // The disk may have been too full to even start a fetch, so retry later.
         } else if (phase != Phase.INSERTING) {
-            abandon("disk full");
+            abandonFetch("disk full");
         }
     }
 
@@ -573,16 +573,16 @@ final class MissingLogFetcher {
     }
 
     private void reset() {
-        if (patch.isPresent()) {
+        if (replacement.isPresent()) {
             try {
-                patch.get().close();
+                replacement.get().close();
             } catch (IOException e) {
                 // This failure is harmless, because leftover temporary files are deleted before the next replacement
                 // segment is built.
                 log.debug("closing a temporary log file failed", e);
             }
         }
-        patch = Optional.empty();
+        replacement = Optional.empty();
         phase = Phase.IDLE;
         progress = Optional.empty();
     }

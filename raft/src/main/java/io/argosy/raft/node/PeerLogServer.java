@@ -23,17 +23,17 @@ final class PeerLogServer {
 
     private final RaftLog raftLog;
     private final LongSupplier committedIndex;
-    private final Runnable damageFound;
+    private final Runnable onCorruption;
 
     /**
      * Creates the server.
      *
      * @param committedIndex supplies the highest index that is committed and locally durable
      */
-    PeerLogServer(RaftLog raftLog, LongSupplier committedIndex, Runnable damageFound) {
+    PeerLogServer(RaftLog raftLog, LongSupplier committedIndex, Runnable onCorruption) {
         this.raftLog = raftLog;
         this.committedIndex = committedIndex;
-        this.damageFound = damageFound;
+        this.onCorruption = onCorruption;
     }
 
     BulkTransferMessages.Response read(BulkTransferMessages.ReadLog request) {
@@ -55,7 +55,7 @@ final class PeerLogServer {
         } catch (TrimmedException e) {
             return new BulkTransferMessages.Rejected(Reason.TRIMMED, String.valueOf(e.getMessage()));
         } catch (CorruptEntryException e) {
-            damageFound.run();
+            onCorruption.run();
             return new BulkTransferMessages.Rejected(Reason.DAMAGED, String.valueOf(e.getMessage()));
         } catch (IOException | IllegalArgumentException e) {
             log.warn("cannot read log for a peer request={}", request, e);

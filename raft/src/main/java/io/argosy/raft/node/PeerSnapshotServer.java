@@ -31,7 +31,7 @@ final class PeerSnapshotServer {
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** The maximum age of a snapshot that is reused for a new request. */
-    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long REUSE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     private static final long NOTHING_PINNED = Long.MAX_VALUE;
 
@@ -39,8 +39,8 @@ final class PeerSnapshotServer {
     private final ReplicaStore store;
     private Optional<OutgoingSnapshot> current = Optional.empty();
     private long id;
-    private long takenNanos;
-    private long usedNanos;
+    private long createdNanos;
+    private long lastReadNanos;
     private volatile long pinnedIndex = NOTHING_PINNED;
 
     PeerSnapshotServer(StateMachine stateMachine, ReplicaStore store) {
@@ -65,7 +65,7 @@ final class PeerSnapshotServer {
     BulkTransferMessages.Response open(LongSupplier nanoClock) {
         // The log is trimmed past a snapshot that all peers have passed. Such a snapshot is of no use to another peer.
         if (current.isEmpty()
-                || nanoClock.getAsLong() - takenNanos > FRESH_NANOS
+                || nanoClock.getAsLong() - createdNanos > REUSE_WINDOW_NANOS
                 || store.log().firstIndex() - 1 > pinnedIndex) {
             releaseSnapshot();
             if (!store.log().corruptRanges().isEmpty()) {
@@ -85,9 +85,9 @@ final class PeerSnapshotServer {
                 releaseSnapshot();
                 return new Rejected(Reason.LATER, "taking a snapshot failed: " + e.getMessage());
             }
-            takenNanos = nanoClock.getAsLong();
+            createdNanos = nanoClock.getAsLong();
         }
-        usedNanos = nanoClock.getAsLong();
+        lastReadNanos = nanoClock.getAsLong();
         return new BulkTransferMessages.OpenedSnapshot(
                 id, current.orElseThrow().manifest().encode());
     }
@@ -119,7 +119,7 @@ final class PeerSnapshotServer {
         if (current.isEmpty() || request.snapshot() != id) {
             return new Rejected(Reason.GONE, "snapshot " + request.snapshot() + " no longer exists on this replica");
         }
-        usedNanos = nowNanos;
+        lastReadNanos = nowNanos;
         try {
             ByteBuffer bytes = current.get().read(request.file(), request.offset(), request.bytes());
             return new BulkTransferMessages.SnapshotChunk(bytes, LogEntry.crcOf(bytes));
@@ -136,10 +136,10 @@ final class PeerSnapshotServer {
      * called again.
      */
     long step(long nowNanos) {
-        if (current.isPresent() && nowNanos - usedNanos > IDLE_NANOS) {
+        if (current.isPresent() && nowNanos - lastReadNanos > IDLE_NANOS) {
             releaseSnapshot();
         }
-        return current.isPresent() ? Math.max(1, usedNanos + IDLE_NANOS - nowNanos + 1) : Long.MAX_VALUE;
+        return current.isPresent() ? Math.max(1, lastReadNanos + IDLE_NANOS - nowNanos + 1) : Long.MAX_VALUE;
     }
 
     void releaseSnapshot() {

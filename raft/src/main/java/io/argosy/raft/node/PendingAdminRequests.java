@@ -27,7 +27,7 @@ final class PendingAdminRequests {
 
     private record PendingChange(long index, long term, CompletableFuture<RaftAdminResult> response) {}
 
-    private record PendingTransfer(ReplicaId target, long untilNanos, CompletableFuture<RaftAdminResult> response) {}
+    private record PendingTransfer(ReplicaId target, long deadlineNanos, CompletableFuture<RaftAdminResult> response) {}
 
     PendingAdminRequests(RaftCore core, long transferNanosMax) {
         this.core = core;
@@ -54,9 +54,9 @@ final class PendingAdminRequests {
     /** Completes the requests whose outcome is known. Called at the end of each event loop iteration. */
     void completeFinished(long nowNanos) {
         if (!changes.isEmpty()) {
-            changes.removeIf(this::isDecided);
+            changes.removeIf(this::tryComplete);
         }
-        if (transfer.isPresent() && isDecided(transfer.get(), nowNanos)) {
+        if (transfer.isPresent() && tryComplete(transfer.get(), nowNanos)) {
             transfer = Optional.empty();
         }
     }
@@ -65,7 +65,7 @@ final class PendingAdminRequests {
      * Completes the membership change if its outcome is known. While the term is unchanged, no other entry can replace
      * the change, so it has succeeded once its index is committed.
      */
-    private boolean isDecided(PendingChange change) {
+    private boolean tryComplete(PendingChange change) {
         if (core.term() == change.term && core.commitIndex() >= change.index) {
             change.response.complete(new RaftAdminResult.Done());
             return true;
@@ -77,7 +77,7 @@ final class PendingAdminRequests {
         return false;
     }
 
-    private boolean isDecided(PendingTransfer begun, long nowNanos) {
+    private boolean tryComplete(PendingTransfer begun, long nowNanos) {
         Optional<ReplicaId> leader = core.leader();
         if (core.role() == RaftRole.LEADER) {
             if (core.transferTarget().isPresent()) {
@@ -95,7 +95,7 @@ final class PendingAdminRequests {
                     Reason.NO_ANSWER,
                     "replica " + leader.get() + " was elected instead of " + begun.target
                             + ": repeat the transfer if you need that replica as the leader")));
-        } else if (nowNanos - begun.untilNanos >= 0) {
+        } else if (nowNanos - begun.deadlineNanos >= 0) {
             begun.response.complete(new RaftAdminResult.Unknown());
         } else {
             return false;

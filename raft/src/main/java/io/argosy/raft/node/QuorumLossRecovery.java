@@ -106,7 +106,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
                 if (!disk.exists(directory.resolve("identity"))) {
                     throw new IllegalArgumentException(directory + " is not the data directory of a replica");
                 }
-                DiskReplicaStore store = DiskReplicaStore.openStepped(disk, directory, storage, UUID::randomUUID);
+                DiskReplicaStore store = DiskReplicaStore.openWithoutThread(disk, directory, storage, UUID::randomUUID);
                 try {
                     all.openStores.add(new OpenStore(store, survivor(directory, store, applied.of(directory))));
                 } catch (IOException | RuntimeException e) {
@@ -124,12 +124,12 @@ public final class QuorumLossRecovery implements AutoCloseable {
     private static SurvivingReplica survivor(Path directory, DiskReplicaStore store, long appliedIndex)
             throws IOException {
         RestoredRaftState restored =
-                store.restored(Math.max(appliedIndex, store.log().firstIndex() - 1));
+                store.restoredState(Math.max(appliedIndex, store.log().firstIndex() - 1));
         Membership membership = restored.membership()
                 .orElseThrow(() -> new IllegalArgumentException(directory + " holds a store that belongs to no group"))
                 .membership();
         RaftMember self = membership.members().stream()
-                .filter(member -> member.isStore(store.storeUuid()))
+                .filter(member -> member.hasStoreUuid(store.storeUuid()))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(directory + " holds store " + store.storeUuid()
                         + ", which is not a member of its group: it was removed, or never added"));
@@ -241,14 +241,14 @@ public final class QuorumLossRecovery implements AutoCloseable {
                     + " left: omit the other replicas and add them again afterwards");
         }
         List<ReplicaId> retired =
-                Stream.concat(before.retired().stream(), dead.stream()).toList();
-        long term = highest(SurvivingReplica::term) + 1;
-        long epoch = highest(SurvivingReplica::recoveryEpoch) + 1;
+                Stream.concat(before.retiredIds().stream(), dead.stream()).toList();
+        long term = maxOverSurvivors(SurvivingReplica::term) + 1;
+        long epoch = maxOverSurvivors(SurvivingReplica::recoveryEpoch) + 1;
         return new RecoveryPlan(
                 source, new Membership(before.groupUuid(), left, learners, retired, before.flush()), term, epoch);
     }
 
-    private long highest(ToLongFunction<SurvivingReplica> value) {
+    private long maxOverSurvivors(ToLongFunction<SurvivingReplica> value) {
         return survivors().stream().mapToLong(value).max().orElseThrow();
     }
 
@@ -261,7 +261,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
             store.store.saveHardState(state);
         }
         for (OpenStore store : openStores) {
-            store.store.beginEpoch(plan.recoveryEpoch());
+            store.store.raiseRecoveryEpoch(plan.recoveryEpoch());
         }
         for (OpenStore store : openStores) {
             if (store.survivor.equals(plan.source())) {
@@ -270,7 +270,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
                         index, plan.term(), EntryType.CONFIG, plan.membership().encode());
                 store.store.log().append(List.of(entry));
                 store.store.log().sync();
-                store.store.maintain();
+                store.store.runMaintenance();
             }
         }
     }

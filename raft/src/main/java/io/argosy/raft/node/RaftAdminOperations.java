@@ -61,7 +61,7 @@ final class RaftAdminOperations implements AdminOperations {
         if (members.isRetired(id) || members.member(id).isPresent()) {
             // The replica ID is taken or was used before. Submit the change anyway, without contacting the new replica,
             // so that RaftCore produces the rejection. The all-zero UUID is a placeholder.
-            return change(
+            return changeMembership(
                     new MembershipChange.AddLearner(members.member(id).orElse(new RaftMember(id, new UUID(0, 0)))));
         }
         try {
@@ -71,7 +71,7 @@ final class RaftAdminOperations implements AdminOperations {
         }
         return transport
                 .describeStore(id)
-                .thenCompose(found -> adopt(id, peerAddress, services, found, members, founding.get()))
+                .thenCompose(found -> joinLearner(id, peerAddress, services, found, members, founding.get()))
                 .exceptionallyCompose(failure -> rejected(
                         Reason.UNREACHABLE,
                         "cannot reach replica " + id + " at " + peerAddress + " (" + describe(failure)
@@ -92,7 +92,7 @@ final class RaftAdminOperations implements AdminOperations {
         return String.valueOf(last.getMessage());
     }
 
-    private CompletableFuture<RaftAdminResult> adopt(
+    private CompletableFuture<RaftAdminResult> joinLearner(
             ReplicaId id,
             String peerAddress,
             String services,
@@ -118,17 +118,17 @@ final class RaftAdminOperations implements AdminOperations {
         CompletableFuture<Void> adopted = group.isPresent()
                 ? CompletableFuture.completedFuture(null)
                 : transport.adoptGroup(id, config.groupName(), founding);
-        return adopted.thenCompose(done -> change(new MembershipChange.AddLearner(member)));
+        return adopted.thenCompose(done -> changeMembership(new MembershipChange.AddLearner(member)));
     }
 
     @Override
     public CompletableFuture<RaftAdminResult> promote(ReplicaId id) {
-        return change(new MembershipChange.Promote(id));
+        return changeMembership(new MembershipChange.Promote(id));
     }
 
     @Override
     public CompletableFuture<RaftAdminResult> remove(ReplicaId id) {
-        return change(new MembershipChange.Remove(id));
+        return changeMembership(new MembershipChange.Remove(id));
     }
 
     @Override
@@ -137,13 +137,13 @@ final class RaftAdminOperations implements AdminOperations {
     }
 
     @Override
-    public CompletableFuture<RaftAdminResult> changeFlush(RaftConfig.FlushMode flush) {
-        return change(new MembershipChange.ChangeFlush(flush));
+    public CompletableFuture<RaftAdminResult> changeFlushMode(RaftConfig.FlushMode flush) {
+        return changeMembership(new MembershipChange.ChangeFlush(flush));
     }
 
     @Override
     public CompletableFuture<RaftAdminResult> setPriority(ReplicaId id, int priority) {
-        return change(new MembershipChange.SetPriority(id, priority));
+        return changeMembership(new MembershipChange.SetPriority(id, priority));
     }
 
     @Override
@@ -151,7 +151,7 @@ final class RaftAdminOperations implements AdminOperations {
         return submit(response -> new RaftLoopEvent.Transfer(to, response));
     }
 
-    private CompletableFuture<RaftAdminResult> change(MembershipChange change) {
+    private CompletableFuture<RaftAdminResult> changeMembership(MembershipChange change) {
         return submit(response -> new RaftLoopEvent.Change(change, response));
     }
 

@@ -23,11 +23,12 @@ import java.util.Locale;
 final class RaftInputRingBuffer {
 
     /** The number of inputs that are kept. */
-    static final int INPUTS = 10_000;
+    static final int CAPACITY = 10_000;
 
-    private static final int WORDS = 8;
+    private static final int LONGS_PER_INPUT = 8;
 
-    private static final List<Class<?>> OTHERS = List.of(RaftLoopEvent.RareEvent.class.getPermittedSubclasses());
+    private static final List<Class<?>> RARE_EVENT_TYPES =
+            List.of(RaftLoopEvent.RareEvent.class.getPermittedSubclasses());
 
     private static final List<Kind> KINDS = List.of(Kind.values());
 
@@ -55,7 +56,7 @@ final class RaftInputRingBuffer {
         PEER_UNREACHABLE,
         PEER_LOST,
         LOG_READ("session", "entries"),
-        /** An infrequent event, identified by its position in {@link RaftInputRingBuffer#OTHERS}. */
+        /** An infrequent event, identified by its position in {@link RaftInputRingBuffer#RARE_EVENT_TYPES}. */
         OTHER,
         PERSISTED("sequence"),
         APPLIED("index"),
@@ -68,7 +69,7 @@ final class RaftInputRingBuffer {
         }
     }
 
-    private final long[] words = new long[INPUTS * WORDS];
+    private final long[] buffer = new long[CAPACITY * LONGS_PER_INPUT];
     private long count;
 
     void input(RaftLoopEvent input, long nowNanos) {
@@ -89,7 +90,7 @@ final class RaftInputRingBuffer {
             setValues(read.session(), read.entries().size(), 0, 0, 0, 0);
             append(Kind.LOG_READ, read.peer().value(), nowNanos);
         } else {
-            append(Kind.OTHER, 0, nowNanos, OTHERS.indexOf(input.getClass()));
+            append(Kind.OTHER, 0, nowNanos, RARE_EVENT_TYPES.indexOf(input.getClass()));
         }
     }
 
@@ -102,7 +103,7 @@ final class RaftInputRingBuffer {
     }
 
     void recordRole(boolean leading, long term, int leader, long lastIndex, long commitIndex, long nowNanos) {
-        setValues(flag(leading), term, leader, lastIndex, commitIndex, 0);
+        setValues(toBit(leading), term, leader, lastIndex, commitIndex, 0);
         append(Kind.ROLE, 0, nowNanos);
     }
 
@@ -112,22 +113,22 @@ final class RaftInputRingBuffer {
             setValues(m.term(), m.prevIndex(), m.prevTerm(), m.commitIndex(), m.session(), entries);
             append(Kind.APPEND_REQUEST, from, nowNanos);
         } else if (message instanceof AppendResponse m) {
-            setValues(m.term(), flag(m.rejected()), m.index(), m.hintTerm(), m.hintIndex(), m.appliedIndex());
+            setValues(m.term(), toBit(m.rejected()), m.index(), m.hintTerm(), m.hintIndex(), m.appliedIndex());
             append(Kind.APPEND_RESPONSE, from, nowNanos);
         } else if (message instanceof Heartbeat m) {
-            setValues(m.term(), m.commitIndex(), m.readRound(), m.session(), m.windowEnd(), m.windowHash());
+            setValues(m.term(), m.commitIndex(), m.readRound(), m.session(), m.hashWindowEnd(), m.windowHash());
             append(Kind.HEARTBEAT, from, nowNanos);
         } else if (message instanceof HeartbeatResponse m) {
-            long diskSlow = flag(m.diskSlow());
-            setValues(m.term(), m.readRound(), m.durableIndex(), m.appliedIndex(), diskSlow, m.completeFrom());
+            long diskSlow = toBit(m.diskSlow());
+            setValues(m.term(), m.readRound(), m.durableIndex(), m.appliedIndex(), diskSlow, m.completeFromIndex());
             append(Kind.HEARTBEAT_RESPONSE, from, nowNanos);
         } else if (message instanceof VoteRequest m) {
             long reason = m.transfer() ? 1 : m.leaderLost() ? 2 : 0;
-            setValues(m.term(), m.lastIndex(), m.lastTerm(), flag(m.preVote()), reason, flag(m.backfilling()));
+            setValues(m.term(), m.lastIndex(), m.lastTerm(), toBit(m.preVote()), reason, toBit(m.backfilling()));
             append(Kind.VOTE_REQUEST, from, nowNanos);
         } else if (message instanceof VoteResponse m) {
             int rejection = m.rejection().ordinal();
-            setValues(m.term(), flag(m.granted()), flag(m.preVote()), rejection, 0, 0);
+            setValues(m.term(), toBit(m.granted()), toBit(m.preVote()), rejection, 0, 0);
             append(Kind.VOTE_RESPONSE, from, nowNanos);
         } else if (message instanceof TimeoutNow m) {
             append(Kind.TIMEOUT_NOW, from, nowNanos, m.term());
@@ -141,7 +142,7 @@ final class RaftInputRingBuffer {
         }
     }
 
-    private static long flag(boolean set) {
+    private static long toBit(boolean set) {
         return set ? 1 : 0;
     }
 
@@ -150,13 +151,13 @@ final class RaftInputRingBuffer {
      * then call {@code append} to complete the slot.
      */
     private void setValues(long a, long b, long c, long d, long e, long f) {
-        int at = (int) (count % INPUTS) * WORDS;
-        words[at + 2] = a;
-        words[at + 3] = b;
-        words[at + 4] = c;
-        words[at + 5] = d;
-        words[at + 6] = e;
-        words[at + 7] = f;
+        int at = (int) (count % CAPACITY) * LONGS_PER_INPUT;
+        buffer[at + 2] = a;
+        buffer[at + 3] = b;
+        buffer[at + 4] = c;
+        buffer[at + 5] = d;
+        buffer[at + 6] = e;
+        buffer[at + 7] = f;
     }
 
     private void append(Kind kind, int from, long nowNanos, long onlyValue) {
@@ -165,9 +166,9 @@ final class RaftInputRingBuffer {
     }
 
     private void append(Kind kind, int from, long nowNanos) {
-        int at = (int) (count % INPUTS) * WORDS;
-        words[at] = nowNanos;
-        words[at + 1] = (long) kind.ordinal() << 32 | from;
+        int at = (int) (count % CAPACITY) * LONGS_PER_INPUT;
+        buffer[at] = nowNanos;
+        buffer[at + 1] = (long) kind.ordinal() << 32 | from;
         count++;
     }
 
@@ -183,20 +184,21 @@ final class RaftInputRingBuffer {
      */
     String lines(long nowNanos) {
         StringBuilder out = new StringBuilder();
-        for (long i = Math.max(0, count - INPUTS); i < count; i++) {
-            int at = (int) (i % INPUTS) * WORDS;
-            Kind kind = KINDS.get((int) (words[at + 1] >>> 32));
-            int from = (int) words[at + 1];
-            out.append(String.format(Locale.ROOT, "%,.3f ms ", (words[at] - nowNanos) / 1e6))
+        for (long i = Math.max(0, count - CAPACITY); i < count; i++) {
+            int at = (int) (i % CAPACITY) * LONGS_PER_INPUT;
+            Kind kind = KINDS.get((int) (buffer[at + 1] >>> 32));
+            int from = (int) buffer[at + 1];
+            out.append(String.format(Locale.ROOT, "%,.3f ms ", (buffer[at] - nowNanos) / 1e6))
                     .append(kind);
             if (from > 0) {
                 out.append(" from=").append(new ReplicaId(from));
             }
             if (kind == Kind.OTHER) {
-                out.append(' ').append(OTHERS.get((int) words[at + 2]).getSimpleName());
+                out.append(' ')
+                        .append(RARE_EVENT_TYPES.get((int) buffer[at + 2]).getSimpleName());
             }
             for (int v = 0; v < kind.valueNames.size(); v++) {
-                out.append(' ').append(kind.valueNames.get(v)).append('=').append(words[at + 2 + v]);
+                out.append(' ').append(kind.valueNames.get(v)).append('=').append(buffer[at + 2 + v]);
             }
             out.append('\n');
         }

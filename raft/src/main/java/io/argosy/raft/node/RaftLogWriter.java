@@ -81,7 +81,7 @@ final class RaftLogWriter implements SteppedWorker {
     private final AtomicLong queuedBytes = new AtomicLong();
     private volatile long maxBytes;
     private final long reserveBytes;
-    private final long slowNanos;
+    private final long slowThresholdNanos;
 
     private volatile long persistedSequence;
     /** The start time of the running write or fsync, or 0 if there is none. A clock value of 0 is stored as 1. */
@@ -95,17 +95,17 @@ final class RaftLogWriter implements SteppedWorker {
     private volatile long overdraftBytes;
 
     private volatile boolean diskFull;
-    private volatile boolean finishing;
+    private volatile boolean draining;
     private volatile boolean stopped;
     private volatile boolean leader;
 
     /** Whether this Raft group is configured for asynchronous flush, which acknowledges entries before fsync (D3). */
-    private volatile boolean async;
+    private volatile boolean asyncFlush;
     /**
      * Whether asynchronous flush is currently in effect. A change of the requested mode, {@code async}, is copied here
      * at the start of the next batch of writes.
      */
-    private boolean asyncNow;
+    private boolean asyncFlushActive;
 
     /**
      * The size of the log entries that were acknowledged but are not fsynced yet, which is nonzero only with
@@ -115,7 +115,7 @@ final class RaftLogWriter implements SteppedWorker {
 
     private long nextSyncNanos;
     private long nextSpaceCheckNanos;
-    private long slowestNanos;
+    private long slowestIoNanos;
     private long nextSlowLineNanos;
 
     /** Callbacks to the event loop, invoked on the writer thread. */
@@ -137,7 +137,7 @@ final class RaftLogWriter implements SteppedWorker {
         record Trim(long upToIndex) implements WriterTask {}
 
         /** An infrequent change to the store, such as a repair or a snapshot installation. */
-        record StoreChange(DiskAction action, Runnable done) implements WriterTask {}
+        record StoreChange(DiskAction action, Runnable onDone) implements WriterTask {}
     }
 
     @FunctionalInterface
@@ -161,7 +161,7 @@ final class RaftLogWriter implements SteppedWorker {
         this.raftLog = store.log();
         this.transport = transport;
         this.nanoClock = nanoClock;
-        this.slowNanos = config.timing().electionMin().toNanos() / 2;
+        this.slowThresholdNanos = config.timing().electionMin().toNanos() / 2;
         this.nextSlowLineNanos = nanoClock.getAsLong();
         this.events = events;
         long usable = disk.usableBytes(config.dataDir());
@@ -194,8 +194,8 @@ final class RaftLogWriter implements SteppedWorker {
      * Enables or disables asynchronous flush, which acknowledges entries before they are fsynced. Takes effect with the
      * next batch of writes.
      */
-    void async(boolean wanted) {
-        async = wanted;
+    void setAsyncFlush(boolean wanted) {
+        asyncFlush = wanted;
     }
 
     /**
@@ -206,7 +206,7 @@ final class RaftLogWriter implements SteppedWorker {
         leader = isLeader;
     }
 
-    void adopt(String groupName, Membership membership, long recoveryEpoch, CompletableFuture<Void> response) {
+    void joinGroup(String groupName, Membership membership, long recoveryEpoch, CompletableFuture<Void> response) {
         queue.add(new WriterTask.JoinGroup(groupName, membership, recoveryEpoch, response));
         wake.signal();
     }
@@ -220,7 +220,7 @@ final class RaftLogWriter implements SteppedWorker {
      * Runs a change to the store, such as a repair, on the writer thread between two batches of log writes. Then calls
      * {@code done} on the same thread.
      */
-    void change(DiskAction action, Runnable done) {
+    void submitStoreChange(DiskAction action, Runnable done) {
         queue.add(new WriterTask.StoreChange(action, done));
         wake.signal();
     }
@@ -262,8 +262,8 @@ final class RaftLogWriter implements SteppedWorker {
     }
 
     /** Stops the writer once all queued tasks are done. */
-    void finish() {
-        finishing = true;
+    void drainAndStop() {
+        draining = true;
         wake.signal();
     }
 
@@ -283,7 +283,7 @@ final class RaftLogWriter implements SteppedWorker {
         if (selectWork()) {
             return performWork();
         }
-        if (finishing) {
+        if (draining) {
             sync();
             while (!writes.isEmpty() && !stopped) {
                 performWrites();
@@ -303,7 +303,7 @@ final class RaftLogWriter implements SteppedWorker {
 
     @Override
     public boolean hasWork() {
-        return finishing || stopped || (!diskFull && !queue.isEmpty());
+        return draining || stopped || (!diskFull && !queue.isEmpty());
     }
 
     /** Selects the work for the next {@link #performWork}. Returns false if there is none. */
@@ -319,7 +319,7 @@ final class RaftLogWriter implements SteppedWorker {
                 sync();
             }
             if (nextTask instanceof WriterTask.Write || nextTask instanceof WriterTask.JoinGroup) {
-                ioBegins();
+                onIoStart();
             }
         }
         return !writes.isEmpty() || nextTask != null;
@@ -337,9 +337,9 @@ final class RaftLogWriter implements SteppedWorker {
         WriterTask task = nextTask;
         nextTask = null;
         if (task instanceof WriterTask.Write) {
-            batchIsDurable();
+            onBatchDurable();
         } else if (task instanceof WriterTask.JoinGroup adopt) {
-            adopt(adopt);
+            joinGroup(adopt);
         } else if (task instanceof WriterTask.Trim trim) {
             disk(() -> raftLog.trim(trim.upToIndex));
             disk(this::checkSpace);
@@ -347,7 +347,7 @@ final class RaftLogWriter implements SteppedWorker {
         } else if (task instanceof WriterTask.StoreChange change) {
             disk(change.action);
             disk(this::checkSpace);
-            change.done.run();
+            change.onDone.run();
         }
         return 0;
     }
@@ -381,16 +381,16 @@ final class RaftLogWriter implements SteppedWorker {
             HardState toSave = hardState.get();
             writes.add(() -> store.saveHardState(toSave));
         }
-        if (async != asyncNow) {
-            boolean allowed = async;
-            asyncNow = allowed;
-            writes.add(() -> store.allowUnsynced(allowed));
+        if (asyncFlush != asyncFlushActive) {
+            boolean allowed = asyncFlush;
+            asyncFlushActive = allowed;
+            writes.add(() -> store.allowUnsyncedAcks(allowed));
         }
         List<LogEntry> entries = merge(requests);
         if (!entries.isEmpty()) {
             raftLog.allowDirectIo(!leader);
             writes.add(() -> raftLog.append(entries));
-            if (!asyncNow) {
+            if (!asyncFlushActive) {
                 writes.add(raftLog::sync);
             } else {
                 if (unsyncedBytes == 0) {
@@ -401,7 +401,7 @@ final class RaftLogWriter implements SteppedWorker {
         }
     }
 
-    private void batchIsDurable() {
+    private void onBatchDurable() {
         writableBytes.addAndGet(-batchBytes);
         queuedBytes.addAndGet(-batchBytes);
         // Publish the sequence number of the last durable write before sending the messages that waited for it. A
@@ -462,16 +462,16 @@ final class RaftLogWriter implements SteppedWorker {
             try {
                 // When a write is retried on a full disk, keep the start time of the first attempt, so that the disk is
                 // reported as stalled.
-                long begun = diskFull ? ioSinceNanos : ioBegins();
+                long begun = diskFull ? ioSinceNanos : onIoStart();
                 write.run();
-                ioEnds(begun);
+                onIoEnd(begun);
                 writes.remove();
                 if (diskFull) {
                     log.warn("disk has free space again, log writes resume directory={}", config.dataDir());
                     diskFull = false;
                 }
             } catch (DiskFullException e) {
-                if (deletedSpares()) {
+                if (deleteSpareSegments()) {
                     continue;
                 }
                 if (!diskFull) {
@@ -481,11 +481,11 @@ final class RaftLogWriter implements SteppedWorker {
                             e.getMessage());
                     diskFull = true;
                 }
-                if (finishing) {
+                if (draining) {
                     // Stopping is safe, because the unwritten entries were not acknowledged.
                     stopped = true;
                 } else {
-                    releaseVotes();
+                    sendQueuedVotes();
                 }
                 return false;
             } catch (IOException e) {
@@ -495,9 +495,9 @@ final class RaftLogWriter implements SteppedWorker {
         return false;
     }
 
-    private boolean deletedSpares() {
+    private boolean deleteSpareSegments() {
         try {
-            return raftLog.deleteSpares();
+            return raftLog.deleteSpareSegments();
         } catch (IOException e) {
             throw new DiskFailure("deleting files in " + config.dataDir() + " failed", e);
         }
@@ -507,7 +507,7 @@ final class RaftLogWriter implements SteppedWorker {
      * Sends the queued vote responses even though the disk is full. A vote requires only a write to the term and vote
      * file, whose space is preallocated.
      */
-    private void releaseVotes() {
+    private void sendQueuedVotes() {
         List<WriterTask> waiting = new ArrayList<>(dequeuedTasks);
         for (WriterTask task = queue.poll(); task != null; task = queue.poll()) {
             waiting.add(task);
@@ -549,11 +549,11 @@ final class RaftLogWriter implements SteppedWorker {
                 write.sizeBytes);
     }
 
-    private void adopt(WriterTask.JoinGroup adopt) {
-        long begun = ioBegins();
+    private void joinGroup(WriterTask.JoinGroup adopt) {
+        long begun = onIoStart();
         try {
             store.joinGroup(adopt.groupName, adopt.membership, adopt.recoveryEpoch);
-            ioEnds(begun);
+            onIoEnd(begun);
             events.onJoined(adopt.membership, adopt.response);
         } catch (IllegalStateException | DiskFullException e) {
             ioSinceNanos = 0;
@@ -575,25 +575,25 @@ final class RaftLogWriter implements SteppedWorker {
         }
     }
 
-    private long ioBegins() {
+    private long onIoStart() {
         long now = nanoClock.getAsLong();
         ioSinceNanos = now == 0 ? 1 : now;
         return now;
     }
 
-    private void ioEnds(long startNanos) {
+    private void onIoEnd(long startNanos) {
         ioSinceNanos = 0;
         long now = nanoClock.getAsLong();
-        slowestNanos = Math.max(slowestNanos, now - startNanos);
-        if (slowestNanos > slowNanos && now - nextSlowLineNanos >= 0) {
+        slowestIoNanos = Math.max(slowestIoNanos, now - startNanos);
+        if (slowestIoNanos > slowThresholdNanos && now - nextSlowLineNanos >= 0) {
             log.warn(
                     "slow disk: a write or fsync took longer than half an election timeout slowestMillis={} directory={}",
-                    TimeUnit.NANOSECONDS.toMillis(slowestNanos),
+                    TimeUnit.NANOSECONDS.toMillis(slowestIoNanos),
                     config.dataDir());
-            slowestNanos = 0;
+            slowestIoNanos = 0;
             nextSlowLineNanos = now + SLOW_LINE_NANOS;
-        } else if (slowestNanos <= slowNanos) {
-            slowestNanos = 0;
+        } else if (slowestIoNanos <= slowThresholdNanos) {
+            slowestIoNanos = 0;
         }
     }
 
@@ -601,7 +601,7 @@ final class RaftLogWriter implements SteppedWorker {
         nextSpaceCheckNanos = nanoClock.getAsLong() + SPACE_CHECK_NANOS;
         long logBytes = raftLog.sizeBytes();
         long free = disk.usableBytes(config.dataDir());
-        if (free - reserveBytes < RESERVE_BYTES_MAX && raftLog.deleteSpares()) {
+        if (free - reserveBytes < RESERVE_BYTES_MAX && raftLog.deleteSpareSegments()) {
             free = disk.usableBytes(config.dataDir());
         }
         long writable = Math.min(maxBytes - logBytes, free - reserveBytes);

@@ -37,9 +37,9 @@ public final class RaftServer implements RaftNode {
 
     private static final Logger log = LoggerFactory.getLogger(RaftServer.class);
 
-    private static final String WRITER = "log-writer";
-    private static final String APPLIER = "applier";
-    private static final String BULK = "bulk";
+    private static final String WRITER_THREAD = "log-writer";
+    private static final String APPLIER_THREAD = "applier";
+    private static final String BULK_THREAD = "bulk";
     private static final long JOIN_MILLIS = 10_000;
     private static final long HALT_DELAY_MILLIS = 5_000;
 
@@ -47,7 +47,7 @@ public final class RaftServer implements RaftNode {
     private final ReplicaStore store;
     private final PeerTransport transport;
     private final RaftEnvironment environment;
-    private final ExecutorService readers;
+    private final ExecutorService readExecutor;
     private final WorkerThreadSignal loopSignal = new WorkerThreadSignal();
     private final CallerRunsWorker loop;
     private final WorkerThreadSignal writerSignal = new WorkerThreadSignal();
@@ -105,20 +105,21 @@ public final class RaftServer implements RaftNode {
         this.store = store;
         this.transport = transport;
         this.environment = environment;
-        this.readers = Executors.newFixedThreadPool(config.limits().readerThreads(), task -> thread("reader", task));
+        this.readExecutor =
+                Executors.newFixedThreadPool(config.limits().readerThreads(), task -> thread("reader", task));
         this.loop = new CallerRunsWorker(
                 loopSignal, environment.nanoClock(), config.timing().tick().toNanos());
-        var lanes = new ReplicaEventLoop.WorkerSignals(loop, writerSignal, applierSignal, bulkSignal, readers);
+        var lanes = new ReplicaEventLoop.WorkerSignals(loop, writerSignal, applierSignal, bulkSignal, readExecutor);
         this.replica = new ReplicaEventLoop(config, disk, store, stateMachine, transport, environment, lanes);
     }
 
     private void startWorkers() {
         replica.start();
-        start(WRITER, writerSignal, replica.writer());
-        start(APPLIER, applierSignal, replica.applier());
-        start(BULK, bulkSignal, replica.bulk());
+        start(WRITER_THREAD, writerSignal, replica.writer());
+        start(APPLIER_THREAD, applierSignal, replica.applier());
+        start(BULK_THREAD, bulkSignal, replica.bulk());
         loop.setWorker(replica);
-        start(ReplicaEventLoop.LOOP, loopSignal, loop);
+        start(ReplicaEventLoop.LOOP_THREAD, loopSignal, loop);
     }
 
     private void start(String name, WorkerThreadSignal signal, SteppedWorker lane) {
@@ -253,12 +254,13 @@ public final class RaftServer implements RaftNode {
     }
 
     /** Returns how much longer this replica avoids leadership because of {@link #drain}, or zero if it does not. */
-    public Duration remainingDrain() {
-        return Duration.ofNanos(replica.drainedNanos(environment.nanoClock().getAsLong()));
+    public Duration remainingDrainTime() {
+        return Duration.ofNanos(
+                replica.remainingDrainNanos(environment.nanoClock().getAsLong()));
     }
 
     /** Changes {@link RaftConfig.StorageConfig#maxBytes()}. The change takes effect within a second. */
-    public void limitLog(long maxBytes) {
+    public void setLogSizeLimit(long maxBytes) {
         replica.writer().limit(maxBytes);
     }
 
@@ -286,14 +288,14 @@ public final class RaftServer implements RaftNode {
             handOver();
         }
         replica.stepDownAndStop();
-        boolean ended = join(ReplicaEventLoop.LOOP, JOIN_MILLIS);
+        boolean ended = joinThreads(ReplicaEventLoop.LOOP_THREAD, JOIN_MILLIS);
         replica.bulk().stop();
-        ended &= join(BULK, JOIN_MILLIS);
-        replica.writer().finish();
-        ended &= join(WRITER, JOIN_MILLIS);
-        replica.applier().finish();
-        ended &= join(APPLIER, applierMillis);
-        readers.shutdown();
+        ended &= joinThreads(BULK_THREAD, JOIN_MILLIS);
+        replica.writer().drainAndStop();
+        ended &= joinThreads(WRITER_THREAD, JOIN_MILLIS);
+        replica.applier().drainAndStop();
+        ended &= joinThreads(APPLIER_THREAD, applierMillis);
+        readExecutor.shutdown();
         transport.close();
         replica.failPending();
         if (!ended) {
@@ -333,7 +335,7 @@ public final class RaftServer implements RaftNode {
         }
     }
 
-    private boolean join(String name, long millis) {
+    private boolean joinThreads(String name, long millis) {
         try {
             for (Thread thread : threads) {
                 if (thread.getName().startsWith("raft-" + name + "-")) {

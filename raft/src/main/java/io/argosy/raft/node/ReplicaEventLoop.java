@@ -76,7 +76,7 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     private static final Logger log = LoggerFactory.getLogger(ReplicaEventLoop.class);
 
-    static final String LOOP = "loop";
+    static final String LOOP_THREAD = "loop";
 
     private static final int INBOX_PROPOSALS_MAX = 1 << 16;
     private static final int INBOX_MESSAGES_MAX = 1 << 16;
@@ -100,7 +100,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final CacheEvictionAgeTracker cacheAges;
     private final RaftLogWriter writer;
     private final LogApplier applier;
-    private final Executor readers;
+    private final Executor readExecutor;
     private final CommittedLogReader reads;
     private final GroupBootstrapper bootstrapper;
     private final BulkTransferWorker bulk;
@@ -130,7 +130,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final RecentMaximum longestPause;
 
     private boolean stopping;
-    private boolean flushDiffers;
+    private boolean flushModeMismatch;
     /**
      * The term and index of the last entry that this replica may have acknowledged but has since lost. It is remembered
      * here so that each such loss is logged only once.
@@ -145,18 +145,18 @@ final class ReplicaEventLoop implements SteppedWorker {
     /** A downloaded snapshot that cannot be installed until a pending write of the term and vote file is durable. */
     private Optional<SnapshotManifest> deferredSnapshot = Optional.empty();
     /** Whether the log on disk has been trimmed, but {@code RaftCore} has not been told yet. */
-    private boolean trimAhead;
+    private boolean trimUnreported;
 
     private volatile CoreSnapshot view;
     private volatile Optional<Membership> membership;
     private volatile boolean voter;
-    private volatile boolean rejecting;
+    private volatile boolean rejectsWrites;
     private volatile OptionalLong drainedUntilNanos = OptionalLong.empty();
     private volatile boolean closing;
     private volatile boolean loopEnded;
     private volatile Optional<String> failure = Optional.empty();
     private final AtomicBoolean failed = new AtomicBoolean();
-    private final AtomicLong trimmedTo = new AtomicLong();
+    private final AtomicLong trimmedIndex = new AtomicLong();
 
     /**
      * An immutable copy of the role, term and indexes in {@code RaftCore}, which the event loop publishes for other
@@ -175,10 +175,10 @@ final class ReplicaEventLoop implements SteppedWorker {
     /**
      * The signals that wake the event loop and each worker thread, and the thread pool that reads the log.
      *
-     * @param readers the executor for disk reads, which may reject tasks
+     * @param readExecutor the executor for disk reads, which may reject tasks
      */
     record WorkerSignals(
-            WakeupSignal loop, WakeupSignal writer, WakeupSignal applier, WakeupSignal bulk, Executor readers) {}
+            WakeupSignal loop, WakeupSignal writer, WakeupSignal applier, WakeupSignal bulk, Executor readExecutor) {}
 
     /**
      * Restores the replica from its store.
@@ -196,7 +196,7 @@ final class ReplicaEventLoop implements SteppedWorker {
             WorkerSignals lanes)
             throws IOException {
         this.wake = lanes.loop();
-        this.readers = lanes.readers();
+        this.readExecutor = lanes.readExecutor();
         this.config = config;
         this.diagnostics = new DiagnosticBundleWriter(disk, config);
         this.self = config.self();
@@ -221,7 +221,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         // If the log no longer has the entries that the state machine must apply next, the state machine has lost data
         // and needs a snapshot.
         this.stateLost = durablyApplied < raftLog.firstIndex() - 1;
-        RestoredRaftState restored = store.restored(Math.max(durablyApplied, raftLog.firstIndex() - 1));
+        RestoredRaftState restored = store.restoredState(Math.max(durablyApplied, raftLog.firstIndex() - 1));
         this.highestLogEnd = restored.hardState().highestLogEnd();
         this.membership = restored.membership().map(IndexedMembership::membership);
         this.voter = membership.filter(this::isVoterIn).isPresent();
@@ -248,10 +248,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         this.appliedIndex = durablyApplied;
         this.tail = new LogTailCache(limits.tailCacheBytes());
         this.cacheAges = new CacheEvictionAgeTracker(now);
-        this.applier = new LogApplier(stateMachine, durablyApplied, tail, raftLog, this::damageFound, lanes.applier());
+        this.applier = new LogApplier(stateMachine, durablyApplied, tail, raftLog, this::onCorruption, lanes.applier());
         this.writer = new RaftLogWriter(
                 config, disk, store, transport, environment.nanoClock(), new WriterCallbacks(), lanes.writer());
-        membership.ifPresent(this::followFlush);
+        membership.ifPresent(this::applyFlushMode);
         if (restored.hardState().highestLogEnd().isUnknown()) {
             log.warn(
                     "this machine restarted with unsynced entries: the replica will not vote until a leader"
@@ -261,9 +261,13 @@ final class ReplicaEventLoop implements SteppedWorker {
                     restored.hardState().term(),
                     restored.lastIndex());
         }
-        this.reads = new CommittedLogReader(tail, raftLog, readers, applier::targetIndex, this::damageFound);
+        this.reads = new CommittedLogReader(tail, raftLog, readExecutor, applier::targetIndex, this::onCorruption);
         this.bootstrapper = new GroupBootstrapper(
-                config, transport, environment.uuids(), this::describe, (group, members) -> adopt(group, members, 0));
+                config,
+                transport,
+                environment.uuids(),
+                this::describe,
+                (group, members) -> joinGroup(group, members, 0));
         this.requests = new PendingAdminRequests(core, 2 * timing.electionMax().toNanos());
         this.adminOperations = new RaftAdminOperations(config, store, transport, this::status, this::enqueue);
         this.bulk = new BulkTransferWorker(
@@ -271,12 +275,12 @@ final class ReplicaEventLoop implements SteppedWorker {
                 stateMachine,
                 transport,
                 environment.nanoClock(),
-                new PeerLogServer(raftLog, applier::targetIndex, this::damageFound),
+                new PeerLogServer(raftLog, applier::targetIndex, this::onCorruption),
                 limits.catchupBytesPerSecond(),
                 config.storage().scrub(),
                 manifest -> enqueue(new RaftLoopEvent.SnapshotComplete(manifest)),
                 new FetcherCallbacks(),
-                this::damageFound,
+                this::onCorruption,
                 lanes.bulk());
         this.view = captureView();
         core.onCorruption(corruptRanges());
@@ -288,7 +292,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                     durablyApplied,
                     raftLog.firstIndex(),
                     self);
-            core.needSnapshot(raftLog.firstIndex() - 1);
+            core.requestSnapshot(raftLog.firstIndex() - 1);
         }
     }
 
@@ -301,7 +305,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         for (RaftStatus.CorruptRange damage : raftLog.corruptRanges()) {
             completeFrom = Math.max(completeFrom, damage.toIndex() + 1);
         }
-        core.setLogRange(completeFrom, stateMachine.neededFromIndex());
+        core.setLogRange(completeFrom, stateMachine.firstNeededIndex());
     }
 
     private List<LostEntryRange> corruptRanges() {
@@ -312,7 +316,8 @@ final class ReplicaEventLoop implements SteppedWorker {
                         damage.fromIndex(),
                         damage.toIndex(),
                         raftLog.termKnown(damage.fromIndex()) && raftLog.termKnown(damage.toIndex()),
-                        raftLog.hasUncertainRanges(damage.fromIndex()) && raftLog.hasUncertainRanges(damage.toIndex())))
+                        raftLog.hasPossiblyTornRanges(damage.fromIndex())
+                                && raftLog.hasPossiblyTornRanges(damage.toIndex())))
                 .toList();
     }
 
@@ -336,13 +341,13 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
 
         @Override
-        public long neededFromIndex() {
-            return stateLost ? Long.MAX_VALUE : stateMachine.neededFromIndex();
+        public long firstNeededIndex() {
+            return stateLost ? Long.MAX_VALUE : stateMachine.firstNeededIndex();
         }
 
         @Override
-        public void change(RaftLogWriter.DiskAction action, Runnable done) {
-            writer.change(action, () -> bulk.post(done::run));
+        public void runOnWriter(RaftLogWriter.DiskAction action, Runnable done) {
+            writer.submitStoreChange(action, () -> bulk.enqueue(done::run));
         }
 
         @Override
@@ -356,8 +361,8 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
 
         @Override
-        public long droppableIndex() {
-            return ReplicaEventLoop.this.droppableIndex();
+        public long trimmableIndex() {
+            return ReplicaEventLoop.this.trimmableIndex();
         }
 
         @Override
@@ -450,7 +455,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     void setRejectsWrites(boolean rejects) {
-        rejecting = rejects;
+        rejectsWrites = rejects;
     }
 
     void drain(long forNanos) {
@@ -461,7 +466,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * Returns the remaining nanoseconds for which this replica avoids leadership on an operator's request, or 0 if it
      * does not.
      */
-    long drainedNanos(long nowNanos) {
+    long remainingDrainNanos(long nowNanos) {
         return Math.max(0, drainedUntilNanos.orElse(nowNanos) - nowNanos);
     }
 
@@ -505,7 +510,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     CompletableFuture<Void> finishBootstrap(ReplicaId source) {
-        return bootstrapper.finishFrom(source);
+        return bootstrapper.finishFromPeer(source);
     }
 
     AdminOperations operations() {
@@ -521,12 +526,12 @@ final class ReplicaEventLoop implements SteppedWorker {
      * application has reported that it rejects writes (R35).
      */
     private boolean isOutOfSpace() {
-        return writer.isFull() || rejecting || !stateMachine.hasSpace();
+        return writer.isFull() || rejectsWrites || !stateMachine.hasSpace();
     }
 
     /** Returns whether the log lacks older entries that the state machine still needs to read (D2). */
     private boolean isBackfilling() {
-        return membership.isPresent() && raftLog.firstIndex() > Math.max(1, stateMachine.neededFromIndex());
+        return membership.isPresent() && raftLog.firstIndex() > Math.max(1, stateMachine.firstNeededIndex());
     }
 
     /**
@@ -534,14 +539,14 @@ final class ReplicaEventLoop implements SteppedWorker {
      * (D11). So are the entries after a snapshot that a peer is downloading, because that peer needs them next.
      */
     void trim(long upToIndex) {
-        long bounded = Math.min(upToIndex, droppableIndex());
-        if (bounded > trimmedTo.get()) {
-            trimmedTo.accumulateAndGet(bounded, Math::max);
+        long bounded = Math.min(upToIndex, trimmableIndex());
+        if (bounded > trimmedIndex.get()) {
+            trimmedIndex.accumulateAndGet(bounded, Math::max);
             writer.trim(bounded);
         }
     }
 
-    private long droppableIndex() {
+    private long trimmableIndex() {
         return Math.min(stateMachine.durableAppliedIndex(), pinnedIndex());
     }
 
@@ -562,12 +567,12 @@ final class ReplicaEventLoop implements SteppedWorker {
         inbox.add(input);
         wake.signal();
         if (loopEnded) {
-            drainAfterEnd();
+            rejectQueuedEvents();
         }
     }
 
     /** Notifies the event loop that a disk read may have found corruption. */
-    void damageFound() {
+    void onCorruption() {
         enqueue(new RaftLoopEvent.DamageFound());
     }
 
@@ -575,23 +580,23 @@ final class ReplicaEventLoop implements SteppedWorker {
         return new StoreDescription(new RaftMember(self, store.storeUuid()), membership, store.initialMembership());
     }
 
-    private CompletableFuture<Void> adopt(String groupName, Membership adopted, long recoveryEpoch) {
+    private CompletableFuture<Void> joinGroup(String groupName, Membership adopted, long recoveryEpoch) {
         CompletableFuture<Void> response = new CompletableFuture<>();
         if (!groupName.equals(config.groupName())) {
             response.completeExceptionally(new IllegalStateException(
                     "replica " + self + " is configured for group " + config.groupName() + ", not " + groupName));
-        } else if (adopted.hasOtherStore(self, store.storeUuid())) {
+        } else if (adopted.hasStoreMismatch(self, store.storeUuid())) {
             response.completeExceptionally(new IllegalStateException("replica " + self + " is store "
                     + store.storeUuid() + ", and its id belongs to another store in " + adopted));
         } else {
-            writer.adopt(groupName, adopted, recoveryEpoch, response);
+            writer.joinGroup(groupName, adopted, recoveryEpoch, response);
         }
         return response;
     }
 
     private final class TransportListener implements PeerListener {
         @Override
-        public void received(ReplicaId from, RaftMessage message) {
+        public void onMessage(ReplicaId from, RaftMessage message) {
             int bytes = MESSAGE_OVERHEAD_BYTES;
             if (message instanceof RaftMessage.AppendRequest append) {
                 for (LogEntry entry : append.entries()) {
@@ -608,22 +613,22 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
 
         @Override
-        public void peerReset(ReplicaId peer, long session) {
+        public void onPeerReset(ReplicaId peer, long session) {
             enqueue(new RaftLoopEvent.PeerStateChanged(peer, RaftLoopEvent.PeerEvent.RESET, session));
         }
 
         @Override
-        public void peerUnreachable(ReplicaId peer) {
+        public void onPeerUnreachable(ReplicaId peer) {
             enqueue(new RaftLoopEvent.PeerStateChanged(peer, RaftLoopEvent.PeerEvent.UNREACHABLE, 0));
         }
 
         @Override
-        public void peerLost(ReplicaId peer) {
+        public void onPeerLost(ReplicaId peer) {
             enqueue(new RaftLoopEvent.PeerStateChanged(peer, RaftLoopEvent.PeerEvent.LOST, 0));
         }
 
         @Override
-        public CompletableFuture<BulkTransferMessages.Response> bulk(
+        public CompletableFuture<BulkTransferMessages.Response> onBulkRequest(
                 ReplicaId from, BulkTransferMessages.Request request) {
             return bulk.serve(from, request);
         }
@@ -635,7 +640,7 @@ final class ReplicaEventLoop implements SteppedWorker {
 
         @Override
         public CompletableFuture<Void> adoptGroup(String groupName, Membership adopted, long recoveryEpoch) {
-            return adopt(groupName, adopted, recoveryEpoch);
+            return joinGroup(groupName, adopted, recoveryEpoch);
         }
     }
 
@@ -667,7 +672,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     public long step() {
         if (stopping || failed.get()) {
             loopEnded = true;
-            drainAfterEnd();
+            rejectQueuedEvents();
             return ENDED;
         }
         long now = environment.nanoClock().getAsLong();
@@ -690,8 +695,8 @@ final class ReplicaEventLoop implements SteppedWorker {
             long writeNanos = writer.oldestPendingNanos(now);
             longestWrite.record(writeNanos, now);
             longestPause.record(now - nextTickNanos, now);
-            core.diskHealth(writeNanos, now);
-            core.diskFull(isOutOfSpace() || transport.hasWrongClock() || drainedNanos(now) > 0);
+            core.onDiskLatency(writeNanos, now);
+            core.setDiskFull(isOutOfSpace() || transport.hasWrongClock() || remainingDrainNanos(now) > 0);
             evictOldEntries(now);
             nextTickNanos = now + tickNanos;
         }
@@ -714,7 +719,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     }
 
     private void evictOldEntries(long now) {
-        long old = Math.min(cacheAges.oldUpTo(core.lastIndex(), now), core.durableIndex());
+        long old = Math.min(cacheAges.evictableUpTo(core.lastIndex(), now), core.durableIndex());
         tail.dropUpTo(old);
         core.evictUpTo(old);
     }
@@ -725,21 +730,21 @@ final class ReplicaEventLoop implements SteppedWorker {
             persistedSequence = persisted;
             inputs.recordPersisted(persisted, now);
             core.onPersisted(persisted);
-            deferredSnapshot.ifPresent(this::decideOn);
+            deferredSnapshot.ifPresent(this::maybeInstallSnapshot);
         }
         long applied = applier.appliedIndex();
         // Do not report the applied index to RaftCore during a snapshot installation. The index may then already be the
         // snapshot's, which is beyond the entries that RaftCore knows.
-        if (applied != appliedIndex && !core.isInstalling()) {
+        if (applied != appliedIndex && !core.isInstallingSnapshot()) {
             appliedIndex = applied;
             inputs.recordApplied(applied, now);
             core.onApplied(applied);
-            for (var window = applier.takeWindow(); window.isPresent(); window = applier.takeWindow()) {
-                core.windowApplied(window.get().endIndex(), window.get().hash());
+            for (var window = applier.pollHashedWindow(); window.isPresent(); window = applier.pollHashedWindow()) {
+                core.onAppliedHash(window.get().endIndex(), window.get().hash());
             }
         }
-        if (trimAhead) {
-            followTrim();
+        if (trimUnreported) {
+            reportTrim();
         }
     }
 
@@ -758,14 +763,14 @@ final class ReplicaEventLoop implements SteppedWorker {
             core.requestRead(context);
         } else if (input instanceof RaftLoopEvent.PeerStateChanged peer) {
             switch (peer.event()) {
-                case RESET -> core.peerReset(peer.peer(), peer.session());
-                case UNREACHABLE -> core.peerUnreachable(peer.peer());
-                case LOST -> core.peerLost(peer.peer(), now);
+                case RESET -> core.onPeerReset(peer.peer(), peer.session());
+                case UNREACHABLE -> core.onPeerUnreachable(peer.peer());
+                case LOST -> core.onPeerLost(peer.peer(), now);
             }
         } else if (input instanceof RaftLoopEvent.LogReadCompleted read) {
-            core.logRead(read.peer(), read.session(), read.entries());
+            core.onLogRead(read.peer(), read.session(), read.entries());
         } else if (input instanceof RaftLoopEvent.RareEvent other) {
-            stepOther(other, now);
+            handleRareEvent(other, now);
         } else {
             throw new AssertionError(input);
         }
@@ -776,7 +781,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         if (proposed instanceof RaftCore.ProposalDecision.Accepted accepted) {
             proposal.index = accepted.index();
             proposal.term = accepted.term();
-            applier.await(proposal);
+            applier.registerWaiter(proposal);
         } else if (proposed instanceof RaftCore.ProposalDecision.NotLeader notLeader) {
             proposal.listener.accept(new ProposeResult.NotLeader(notLeader.leader()));
         } else if (proposed instanceof RaftCore.ProposalDecision.Busy busy) {
@@ -786,11 +791,11 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
     }
 
-    private void stepOther(RaftLoopEvent.RareEvent input, long now) {
+    private void handleRareEvent(RaftLoopEvent.RareEvent input, long now) {
         if (input instanceof RaftLoopEvent.Adopted adopted) {
             if (membership.isEmpty()) {
                 core.onJoined(adopted.membership(), now);
-                followFlush(adopted.membership());
+                applyFlushMode(adopted.membership());
                 onReconfigured(adopted.membership());
                 log.info(
                         "adopted into a group replica={} group={} membership={}",
@@ -800,8 +805,8 @@ final class ReplicaEventLoop implements SteppedWorker {
             }
             adopted.response().complete(null);
         } else if (input instanceof RaftLoopEvent.Trimmed) {
-            followTrim();
-            followLog();
+            reportTrim();
+            reportLogState();
         } else if (input instanceof RaftLoopEvent.DamageFound) {
             if (!raftLog.corruptRanges().isEmpty()) {
                 // Log only a summary, because RaftLog has already logged each corrupt range.
@@ -811,24 +816,24 @@ final class ReplicaEventLoop implements SteppedWorker {
                         self,
                         raftLog.corruptRanges().size());
             }
-            followLog();
+            reportLogState();
             bulk.checkLog();
         } else if (input instanceof RaftLoopEvent.LogRepaired) {
             core.onPrepended(raftLog.firstIndex(), raftLog.terms());
-            followLog();
+            reportLogState();
             if (raftLog.corruptRanges().isEmpty()) {
                 log.info("the log is complete replica={} firstIndex={}", self, raftLog.firstIndex());
             }
         } else if (input instanceof RaftLoopEvent.Unrepairable found) {
-            needSnapshotPast(found.entries());
+            requestSnapshotPast(found.entries());
         } else if (input instanceof RaftLoopEvent.SnapshotComplete complete) {
-            decideOn(complete.manifest());
+            maybeInstallSnapshot(complete.manifest());
         } else if (input instanceof RaftLoopEvent.StateRestored restored) {
             // The state machine has restored the snapshot, so queue a task on the log writer that adjusts the log to
             // match. No earlier append can run after that task, because the queue is FIFO and RaftCore has accepted no
             // entries since the snapshot installation began.
             SnapshotManifest manifest = restored.manifest();
-            writer.change(
+            writer.submitStoreChange(
                     () -> {
                         if (restored.keepsLog()) {
                             store.keepLog(manifest);
@@ -839,7 +844,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                     },
                     () -> enqueue(new RaftLoopEvent.SnapshotTakenOver(manifest, restored.keepsLog())));
         } else if (input instanceof RaftLoopEvent.SnapshotTakenOver taken) {
-            onInstalled(taken.manifest(), taken.keepsLog());
+            onSnapshotInstalled(taken.manifest(), taken.keepsLog());
         } else if (input instanceof RaftLoopEvent.Change change) {
             requests.track(core.changeMembership(change.change(), now), change.response(), now);
         } else if (input instanceof RaftLoopEvent.Judge asked) {
@@ -858,10 +863,10 @@ final class ReplicaEventLoop implements SteppedWorker {
      * Tells the Raft core that the log on disk was trimmed. The report is postponed during a snapshot installation, and
      * until the core knows that all trimmed entries are applied.
      */
-    private void followTrim() {
+    private void reportTrim() {
         long first = raftLog.firstIndex();
-        trimAhead = core.isInstalling() || first > appliedIndex + 1;
-        if (!trimAhead) {
+        trimUnreported = core.isInstallingSnapshot() || first > appliedIndex + 1;
+        if (!trimUnreported) {
             core.onTrimmed(first);
         }
     }
@@ -871,7 +876,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * may run concurrently, so the corrupt ranges are read first and the terms and memberships second. In the opposite
      * order, a just-repaired entry could be reported as intact but with its outdated term or membership.
      */
-    private void followLog() {
+    private void reportLogState() {
         List<LostEntryRange> lost = corruptRanges();
         core.onRepaired(raftLog.terms(), raftLog.memberships());
         core.onCorruption(lost);
@@ -884,7 +889,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * repaired only as a whole, so later corrupt entries in the range cannot be repaired either. They may block the
      * state machine even if the first entry is already applied.
      */
-    private void needSnapshotPast(IndexRange entries) {
+    private void requestSnapshotPast(IndexRange entries) {
         long appliedHere = applier.appliedIndex();
         OptionalLong blocking = raftLog.corruptRanges().stream()
                 .filter(damage -> damage.toIndex() > appliedHere && damage.toIndex() >= entries.from())
@@ -898,12 +903,12 @@ final class ReplicaEventLoop implements SteppedWorker {
                             + " index={} replica={}",
                     blocking.getAsLong(),
                     self);
-            core.needSnapshot(blocking.getAsLong());
+            core.requestSnapshot(blocking.getAsLong());
         }
     }
 
-    private void decideOn(SnapshotManifest manifest) {
-        RaftCore.SnapshotAction install = core.beginInstall(manifest.index(), manifest.term());
+    private void maybeInstallSnapshot(SnapshotManifest manifest) {
+        RaftCore.SnapshotAction install = core.beginSnapshotInstall(manifest.index(), manifest.term());
         deferredSnapshot = install == RaftCore.SnapshotAction.NOT_YET ? Optional.of(manifest) : Optional.empty();
         if (deferredSnapshot.isPresent()) {
             return;
@@ -915,7 +920,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         }
         log.info("installing a snapshot index={} term={} install={}", manifest.index(), manifest.term(), install);
         boolean keepsLog = install == RaftCore.SnapshotAction.STATE_ONLY;
-        bulk.publish(
+        bulk.publishSnapshot(
                 keepsLog,
                 () -> applier.restore(
                         store.snapshotDirectory(),
@@ -923,19 +928,19 @@ final class ReplicaEventLoop implements SteppedWorker {
                         () -> enqueue(new RaftLoopEvent.StateRestored(manifest, keepsLog))));
     }
 
-    private void onInstalled(SnapshotManifest manifest, boolean keepsLog) {
+    private void onSnapshotInstalled(SnapshotManifest manifest, boolean keepsLog) {
         stateLost = false;
         if (keepsLog) {
-            core.installedState(manifest.index());
-            followLog();
+            core.onStateInstalled(manifest.index());
+            reportLogState();
         } else {
             tail.resetAfter(manifest.index());
-            core.onInstalled(manifest.index(), manifest.term(), manifest.config());
+            core.onSnapshotInstalled(manifest.index(), manifest.term(), manifest.config());
         }
         applier.applyUpTo(manifest.index(), true);
         reportLogRange();
         appliedIndex = manifest.index();
-        bulk.snapshotInstalled();
+        bulk.onSnapshotInstalled();
         view = captureView();
         log.info(
                 "a snapshot is installed, the log continues after it index={} term={} replica={}",
@@ -951,18 +956,18 @@ final class ReplicaEventLoop implements SteppedWorker {
     private void performEffects(RaftOutput effects) {
         // Apply a changed flush mode before queuing the writes, so that the membership entry that turns off
         // asynchronous flush is itself fsynced.
-        effects.membership().ifPresent(config -> followFlush(config.membership()));
+        effects.membership().ifPresent(config -> applyFlushMode(config.membership()));
         if (effects.persist().isPresent()) {
             PersistRequest persist = effects.persist().get();
             if (persist.truncateFrom().isPresent()) {
                 tail.truncateFrom(persist.truncateFrom().getAsLong());
             }
             tail.add(persist.entries(), core.durableIndex());
-            persist.hardState().ifPresent(this::logLoss);
+            persist.hardState().ifPresent(this::logLostEntries);
             writer.setLeader(core.role() == RaftRole.LEADER);
             writer.persist(persist);
         }
-        for (OutboundMessage outbound : effects.sendNow()) {
+        for (OutboundMessage outbound : effects.immediateMessages()) {
             transport.send(outbound.to(), outbound.message());
         }
         if (!stateLost) {
@@ -971,13 +976,13 @@ final class ReplicaEventLoop implements SteppedWorker {
         for (RaftOutput.ReadReady ready : effects.readsReady()) {
             CompletableFuture<Long> response = waitingReads.remove(ready.context());
             if (response != null) {
-                applier.await(ready.index(), response);
+                applier.registerWaiter(ready.index(), response);
             }
         }
-        for (long context : effects.readsFailed()) {
+        for (long context : effects.failedReads()) {
             CompletableFuture<Long> response = waitingReads.remove(context);
             if (response != null) {
-                response.completeExceptionally(notLeading());
+                response.completeExceptionally(notLeaderException());
             }
         }
         effects.membership().ifPresent(config -> onReconfigured(config.membership()));
@@ -985,10 +990,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         for (RaftOutput.LogRead read : effects.logReads()) {
             readForFollower(read);
         }
-        effects.fetchSnapshot().ifPresent(bulk::fetchSnapshot);
+        effects.snapshotSource().ifPresent(bulk::fetchSnapshot);
     }
 
-    private void logLoss(HardState next) {
+    private void logLostEntries(HardState next) {
         if (!next.highestLogEnd().equals(LogEnd.NONE) && !next.highestLogEnd().equals(highestLogEnd)) {
             log.error(
                     "entries that this replica may have acknowledged are missing: its disk lost them, or its"
@@ -1004,10 +1009,10 @@ final class ReplicaEventLoop implements SteppedWorker {
         highestLogEnd = next.highestLogEnd();
     }
 
-    private void followFlush(Membership inForce) {
-        writer.async(inForce.isAsync());
-        if (!flushDiffers && inForce.flush() != config.storage().flush()) {
-            flushDiffers = true;
+    private void applyFlushMode(Membership inForce) {
+        writer.setAsyncFlush(inForce.isAsync());
+        if (!flushModeMismatch && inForce.flush() != config.storage().flush()) {
+            flushModeMismatch = true;
             log.warn(
                     "the group's flush mode is {}, but this replica is configured with {}: the group's mode"
                             + " applies, change it with 'argosy raft flush' replica={}",
@@ -1023,7 +1028,7 @@ final class ReplicaEventLoop implements SteppedWorker {
             return;
         }
         CountDownLatch synced = new CountDownLatch(1);
-        writer.change(raftLog::sync, synced::countDown);
+        writer.submitStoreChange(raftLog::sync, synced::countDown);
         try {
             while (!synced.await(SYNC_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (failed.get() || closing) {
@@ -1052,7 +1057,7 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     private boolean isVoterIn(Membership inForce) {
         return inForce.voter(self)
-                .filter(member -> member.isStore(store.storeUuid()))
+                .filter(member -> member.hasStoreUuid(store.storeUuid()))
                 .isPresent();
     }
 
@@ -1094,13 +1099,13 @@ final class ReplicaEventLoop implements SteppedWorker {
     private void readForFollower(RaftOutput.LogRead read) {
         long durable = core.durableIndex();
         long from = read.fromIndex();
-        List<LogEntry> run = tail.run(from, core.lastIndex(), read.bytesMax(), Integer.MAX_VALUE);
+        List<LogEntry> run = tail.slice(from, core.lastIndex(), read.bytesMax(), Integer.MAX_VALUE);
         if (!run.isEmpty()) {
-            core.logRead(read.peer(), read.session(), run);
+            core.onLogRead(read.peer(), read.session(), run);
             return;
         }
         try {
-            readers.execute(() -> {
+            readExecutor.execute(() -> {
                 List<LogEntry> entries = List.of();
                 try {
                     entries = reads.readFromDisk(from, durable, read.bytesMax());
@@ -1126,7 +1131,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 List.copyOf(core.peers()));
     }
 
-    private NotLeaderException notLeading() {
+    private NotLeaderException notLeaderException() {
         return new NotLeaderException("replica " + self + " is not the leader of group " + config.groupName());
     }
 
@@ -1136,7 +1141,7 @@ final class ReplicaEventLoop implements SteppedWorker {
      * Fails the inputs that the stopped event loop will not process. Called by the loop when it ends, and by any thread
      * that queues an input afterwards.
      */
-    private void drainAfterEnd() {
+    private void rejectQueuedEvents() {
         List<RaftLoopEvent> late = new ArrayList<>();
         List<CompletableFuture<Long>> openReads;
         List<CompletableFuture<RaftAdminResult>> openRequests;
@@ -1151,7 +1156,7 @@ final class ReplicaEventLoop implements SteppedWorker {
             openRequests = requests.removeAll();
         }
         late.forEach(this::reject);
-        openReads.forEach(response -> response.completeExceptionally(notLeading()));
+        openReads.forEach(response -> response.completeExceptionally(notLeaderException()));
         openRequests.forEach(response -> response.complete(new RaftAdminResult.Unknown()));
     }
 
@@ -1159,7 +1164,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         if (input instanceof RaftProposal proposal) {
             proposal.listener.accept(new ProposeResult.NotLeader(Optional.empty()));
         } else if (input instanceof RaftLoopEvent.ReadIndexRequested read) {
-            read.response().completeExceptionally(notLeading());
+            read.response().completeExceptionally(notLeaderException());
         } else if (input instanceof RaftLoopEvent.Adopted adopted) {
             // Report success: joining the group is already durable, although the stopped event loop will not act on it.
             adopted.response().complete(null);
@@ -1182,9 +1187,9 @@ final class ReplicaEventLoop implements SteppedWorker {
         if (first) {
             stop(lane, cause);
         }
-        if (lane.equals(LOOP)) {
+        if (lane.equals(LOOP_THREAD)) {
             loopEnded = true;
-            drainAfterEnd();
+            rejectQueuedEvents();
         }
         return first;
     }
@@ -1205,16 +1210,16 @@ final class ReplicaEventLoop implements SteppedWorker {
         clearLeader();
         environment
                 .fatalErrors()
-                .failed(disk ? FatalErrorHandler.DISK_FAILED : FatalErrorHandler.EXIT_INTERNAL_ERROR, cause);
+                .failed(disk ? FatalErrorHandler.EXIT_DISK_FAILED : FatalErrorHandler.EXIT_INTERNAL_ERROR, cause);
         // Reached only in tests. In production, the failure hook has halted the process.
-        stopLanes();
+        stopWorkers();
     }
 
     /** Stops the replica like a crash, without logging. Unwritten data is lost. May be called from any thread. */
     void kill() {
         if (failed.compareAndSet(false, true)) {
             clearLeader();
-            stopLanes();
+            stopWorkers();
         }
     }
 
@@ -1230,7 +1235,7 @@ final class ReplicaEventLoop implements SteppedWorker {
                 view.peers());
     }
 
-    private void stopLanes() {
+    private void stopWorkers() {
         writer.stop();
         applier.stop();
         bulk.stop();
@@ -1270,7 +1275,7 @@ final class ReplicaEventLoop implements SteppedWorker {
 
     /** Fails all pending requests. Called after all workers have stopped. */
     void failPending() {
-        applier.failPending(notLeading());
+        applier.failPending(notLeaderException());
         writer.failPending(response -> response.completeExceptionally(new IllegalStateException("closed")));
     }
 }

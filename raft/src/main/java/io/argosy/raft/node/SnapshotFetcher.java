@@ -32,16 +32,16 @@ final class SnapshotFetcher {
     private final ReplicaStore store;
     private final BulkFetchClient fetchClient;
     private final ByteRateLimiter rateLimiter;
-    private final Consumer<SnapshotManifest> complete;
+    private final Consumer<SnapshotManifest> onComplete;
 
     private Phase phase = Phase.IDLE;
     private Optional<ReplicaId> source = Optional.empty();
     private Optional<IncomingSnapshot> incoming = Optional.empty();
     private long snapshotId;
-    private boolean waiting;
+    private boolean awaitingResponse;
     private long attempt;
     private long dueNanos;
-    private long progressNanos;
+    private long lastProgressNanos;
     private volatile Optional<CatchUpProgress> progress = Optional.empty();
 
     private enum Phase {
@@ -55,17 +55,17 @@ final class SnapshotFetcher {
     /**
      * Creates an idle fetcher.
      *
-     * @param complete receives each verified snapshot, and must later trigger {@link #publish} or {@link #discard}
+     * @param onComplete receives each verified snapshot, and must later trigger {@link #publish} or {@link #discard}
      */
     SnapshotFetcher(
             ReplicaStore store,
             BulkFetchClient fetchClient,
             ByteRateLimiter rateLimiter,
-            Consumer<SnapshotManifest> complete) {
+            Consumer<SnapshotManifest> onComplete) {
         this.store = store;
         this.fetchClient = fetchClient;
         this.rateLimiter = rateLimiter;
-        this.complete = complete;
+        this.onComplete = onComplete;
     }
 
     /** Returns the progress of the current download. May be called from any thread. */
@@ -79,12 +79,12 @@ final class SnapshotFetcher {
                 || (phase != Phase.IDLE && source.filter(leader::equals).isPresent())) {
             return;
         }
-        end();
+        reset();
         log.info("fetching a snapshot from={}", leader);
         phase = Phase.OPENING;
         source = Optional.of(leader);
         dueNanos = nowNanos;
-        progressNanos = nowNanos;
+        lastProgressNanos = nowNanos;
     }
 
     /** Performs the pending work, and returns the nanoseconds until the next step. */
@@ -92,27 +92,27 @@ final class SnapshotFetcher {
         if (phase != Phase.OPENING && phase != Phase.RECEIVING) {
             return Long.MAX_VALUE;
         }
-        if (nowNanos - progressNanos > TIMEOUT_NANOS) {
+        if (nowNanos - lastProgressNanos > TIMEOUT_NANOS) {
             log.warn("no snapshot data received, giving up until the snapshot is offered again from={}", source);
             discard();
             return Long.MAX_VALUE;
         }
         long waitNanos = Math.max(dueNanos - nowNanos, rateLimiter.waitNanos(nowNanos));
-        if (waiting || waitNanos > 0) {
-            return waiting ? TIMEOUT_NANOS : waitNanos;
+        if (awaitingResponse || waitNanos > 0) {
+            return awaitingResponse ? TIMEOUT_NANOS : waitNanos;
         }
         if (phase == Phase.OPENING) {
             send(new BulkTransferMessages.OpenSnapshot(), response -> onOpened(response, fetchClient.nowNanos()));
         } else {
-            Optional<FileChunk> part = incoming.orElseThrow().next(BulkTransferMessages.PART_BYTES_MAX);
+            Optional<FileChunk> part = incoming.orElseThrow().nextChunk(BulkTransferMessages.PART_BYTES_MAX);
             if (part.isPresent()) {
                 FileChunk wanted = part.get();
                 send(
                         new BulkTransferMessages.ReadSnapshot(
                                 snapshotId, wanted.file(), wanted.offset(), wanted.bytes()),
-                        response -> received(wanted, response, fetchClient.nowNanos()));
+                        response -> onChunk(wanted, response, fetchClient.nowNanos()));
             } else {
-                check();
+                verifySnapshot();
             }
         }
         return TIMEOUT_NANOS;
@@ -120,12 +120,12 @@ final class SnapshotFetcher {
 
     private void send(BulkTransferMessages.Request request, BulkFetchClient.ResponseHandler receiver) {
         long asked = ++attempt;
-        waiting = true;
+        awaitingResponse = true;
         fetchClient.send(source.orElseThrow(), request, response -> {
             if (asked != attempt) {
                 return; // Stale response: the download was restarted.
             }
-            waiting = false;
+            awaitingResponse = false;
             if (response.isEmpty()) {
                 dueNanos = fetchClient.nowNanos() + RETRY_NANOS;
             } else {
@@ -141,7 +141,7 @@ final class SnapshotFetcher {
                 snapshotId = opened.id();
                 incoming = Optional.of(store.receiveSnapshot(manifest.get()));
                 phase = Phase.RECEIVING;
-                progressNanos = nowNanos;
+                lastProgressNanos = nowNanos;
                 updateProgress();
                 return;
             }
@@ -150,11 +150,11 @@ final class SnapshotFetcher {
         dueNanos = nowNanos + RETRY_NANOS;
     }
 
-    private void received(FileChunk wanted, BulkTransferMessages.Response response, long nowNanos) throws IOException {
+    private void onChunk(FileChunk wanted, BulkTransferMessages.Response response, long nowNanos) throws IOException {
         if (response instanceof BulkTransferMessages.SnapshotChunk part) {
             rateLimiter.consume(part.bytes().remaining(), nowNanos);
             if (incoming.orElseThrow().write(wanted, part.bytes(), part.crc())) {
-                progressNanos = nowNanos;
+                lastProgressNanos = nowNanos;
                 updateProgress();
                 return;
             }
@@ -168,11 +168,11 @@ final class SnapshotFetcher {
         dueNanos = nowNanos + RETRY_NANOS;
     }
 
-    private void check() throws IOException {
+    private void verifySnapshot() throws IOException {
         IncomingSnapshot whole = incoming.orElseThrow();
         if (whole.verify()) {
             phase = Phase.HANDED_OVER;
-            complete.accept(whole.manifest());
+            onComplete.accept(whole.manifest());
         } else {
             log.error("a snapshot does not match its manifest, fetching it again from={}", source);
             discard();
@@ -204,7 +204,7 @@ final class SnapshotFetcher {
 
     /** Resets the fetcher after the snapshot was installed and its files were deleted. */
     void onInstalled() {
-        end();
+        reset();
     }
 
     /** Deletes the downloaded files and resets the fetcher. */
@@ -213,7 +213,7 @@ final class SnapshotFetcher {
             incoming.get().close();
         }
         store.discardSnapshot();
-        end();
+        reset();
     }
 
     /** Aborts the download because the disk is full. The leader offers a snapshot again later. */
@@ -223,9 +223,9 @@ final class SnapshotFetcher {
         }
     }
 
-    private void end() {
+    private void reset() {
         attempt++;
-        waiting = false;
+        awaitingResponse = false;
         phase = Phase.IDLE;
         source = Optional.empty();
         incoming = Optional.empty();

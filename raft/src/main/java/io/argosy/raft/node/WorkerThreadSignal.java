@@ -29,7 +29,7 @@ final class WorkerThreadSignal implements SteppedWorker.WakeupSignal {
      * Returns whether the worker thread is parked or about to park. Call this only after enqueuing the new work, so
      * that a worker that is not parked is certain to see that work.
      */
-    boolean isAwaited() {
+    boolean hasWaiter() {
         VarHandle.fullFence();
         return waiter != null;
     }

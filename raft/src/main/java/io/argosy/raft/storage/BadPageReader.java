@@ -17,7 +17,7 @@ final class BadPageReader {
      * @return the number of unreadable pages
      * @throws IOException if the file cannot be read at all, or the original failure if the thread was interrupted
      */
-    static int readAround(Disk.PositionalReader file, ByteBuffer target, long position, IOException failure)
+    static int readSkippingBadPages(Disk.PositionalReader file, ByteBuffer target, long position, IOException failure)
             throws IOException {
         if (Thread.currentThread().isInterrupted()) {
             throw failure;

@@ -8,13 +8,13 @@ final class CorruptRanges {
 
     private CorruptRanges() {}
 
-    static void cutFrom(List<CorruptRange> corruptRanges, long index) {
+    static void truncateFrom(List<CorruptRange> corruptRanges, long index) {
         corruptRanges.removeIf(d -> d.fromIndex() >= index);
         corruptRanges.replaceAll(
                 d -> d.toIndex() < index ? d : new CorruptRange(d.file(), d.fromIndex(), index - 1, d.detail()));
     }
 
-    static void cutBelow(List<CorruptRange> corruptRanges, long index) {
+    static void trimBelow(List<CorruptRange> corruptRanges, long index) {
         corruptRanges.removeIf(d -> d.toIndex() < index);
         corruptRanges.replaceAll(
                 d -> d.fromIndex() >= index ? d : new CorruptRange(d.file(), index, d.toIndex(), d.detail()));

@@ -21,14 +21,14 @@ import java.util.Optional;
  */
 final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
 
-    static final long PART_BYTES = 16 << 20;
+    static final long REGION_BYTES = 16 << 20;
 
     /**
      * Once this many bytes of one 16 MiB region of the file were read with direct I/O, the region is read through the
      * page cache instead. Reading more than the region's size implies several readers, which benefit from caching. The
      * threshold is 25 % above that size, because a single reader's reads can overlap.
      */
-    private static final long COLD_BYTES = PART_BYTES + PART_BYTES / 4;
+    private static final long COLD_BYTES = REGION_BYTES + REGION_BYTES / 4;
 
     /**
      * Reads below this size always use the page cache, because checking whether their data is cached costs too much.
@@ -42,12 +42,12 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
      */
     private static final int BLOCK_BYTES = 4096;
 
-    private static final Path THREAD_IO = Path.of("/proc/thread-self/io");
-    private static final String FROM_DISKS = "read_bytes:";
+    private static final Path THREAD_IO_STATS = Path.of("/proc/thread-self/io");
+    private static final String READ_BYTES_FIELD = "read_bytes:";
 
     /** Checks whether the page at a file position is in the page cache. */
     interface PageCacheProbe {
-        boolean holds(long position) throws IOException;
+        boolean isCached(long position) throws IOException;
     }
 
     /** Returns a thread-local aligned buffer for direct reads of up to {@code bytes}. */
@@ -58,18 +58,18 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
 
     private final ThreadLocal<ByteBuffer> buffers;
     private final PageCacheProbe pageCache;
-    private final Optional<ReopeningReadChannel> direct;
+    private final Optional<ReopeningReadChannel> directChannel;
 
     /**
      * For each 16 MiB region of the file, the number of bytes left to read before choosing again between direct I/O and
      * the page cache. The sign gives the current choice: positive for direct I/O, negative for the page cache.
      */
-    private final Map<Long, Long> budgets = new HashMap<>();
+    private final Map<Long, Long> budgetsByRegion = new HashMap<>();
 
     DirectIoFileReader(Path file, ThreadLocal<ByteBuffer> buffers, PageCacheProbe pageCache) throws IOException {
         this.buffers = buffers;
         this.pageCache = pageCache;
-        this.direct = openDirect(file, buffers.get().clear().limit(BLOCK_BYTES));
+        this.directChannel = openDirect(file, buffers.get().clear().limit(BLOCK_BYTES));
     }
 
     /**
@@ -112,13 +112,13 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
      * if those are unavailable, in which case all data appears to be in the page cache.
      */
     private static long bytesFromDisks() throws IOException {
-        if (!Files.isReadable(THREAD_IO)) {
+        if (!Files.isReadable(THREAD_IO_STATS)) {
             return 0;
         }
-        return Files.readAllLines(THREAD_IO).stream()
-                .filter(line -> line.startsWith(FROM_DISKS))
+        return Files.readAllLines(THREAD_IO_STATS).stream()
+                .filter(line -> line.startsWith(READ_BYTES_FIELD))
                 .mapToLong(line ->
-                        Long.parseLong(line.substring(FROM_DISKS.length()).strip()))
+                        Long.parseLong(line.substring(READ_BYTES_FIELD.length()).strip()))
                 .sum();
     }
 
@@ -126,22 +126,22 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
      * Returns whether this read should use direct I/O instead of the page cache. The choice is made per 16 MiB region
      * of the file, based on how much all readers together have read from it. This read is added to that count.
      */
-    synchronized boolean shouldBypass(long position, int bytes) throws IOException {
-        if (direct.isEmpty()) {
+    synchronized boolean shouldBypassCache(long position, int bytes) throws IOException {
+        if (directChannel.isEmpty()) {
             return false;
         }
-        long part = position / PART_BYTES;
-        long budget = budgets.getOrDefault(part, 0L);
+        long part = position / REGION_BYTES;
+        long budget = budgetsByRegion.getOrDefault(part, 0L);
         if (budget == 0) {
             // Decide whether this 16 MiB region is cached by testing its last byte. Its first bytes may be cached only
             // because of readahead from the previous region.
-            budget = pageCache.holds((part + 1) * PART_BYTES - 1) ? -PART_BYTES : COLD_BYTES;
+            budget = pageCache.isCached((part + 1) * REGION_BYTES - 1) ? -REGION_BYTES : COLD_BYTES;
         }
         if (budget < 0) {
-            budgets.put(part, Math.min(0, budget + bytes));
+            budgetsByRegion.put(part, Math.min(0, budget + bytes));
             return false;
         }
-        budgets.put(part, budget > bytes ? budget - bytes : -PART_BYTES);
+        budgetsByRegion.put(part, budget > bytes ? budget - bytes : -REGION_BYTES);
         return true;
     }
 
@@ -151,7 +151,7 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
         ByteBuffer room = buffers.get().clear();
         int wanted = Math.min(target.remaining(), room.capacity() - 2 * BLOCK_BYTES);
         room.limit((skipped + wanted + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES);
-        int count = Math.min(direct.orElseThrow().read(room, position - skipped) - skipped, wanted);
+        int count = Math.min(directChannel.orElseThrow().read(room, position - skipped) - skipped, wanted);
         if (count <= 0) {
             return -1;
         }
@@ -161,8 +161,8 @@ final class DirectIoFileReader implements Disk.PositionalReader, Closeable {
 
     @Override
     public void close() throws IOException {
-        if (direct.isPresent()) {
-            direct.get().close();
+        if (directChannel.isPresent()) {
+            directChannel.get().close();
         }
     }
 }

@@ -74,7 +74,7 @@ public interface Disk {
         long sizeBytes() throws IOException;
 
         /** Like {@link #read}, for data that is unlikely to be read again soon and need not be cached. */
-        default int readOnce(ByteBuffer target, long position) throws IOException {
+        default int readUncached(ByteBuffer target, long position) throws IOException {
             return read(target, position);
         }
 

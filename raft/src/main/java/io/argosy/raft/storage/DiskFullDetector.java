@@ -27,14 +27,14 @@ final class DiskFullDetector {
      */
     private static final String PROBE_FILE = "trial" + LogSegment.SUFFIX + AtomicFile.TEMP_SUFFIX;
 
-    private final Optional<String> fullText;
+    private final Optional<String> diskFullMessage;
 
-    DiskFullDetector(Optional<String> fullText) {
-        this.fullText = fullText;
+    DiskFullDetector(Optional<String> diskFullMessage) {
+        this.diskFullMessage = diskFullMessage;
     }
 
     static DiskFullDetector ofThisSystem() {
-        return new DiskFullDetector(Files.isWritable(FULL_DEVICE) ? failureOfWriting(FULL_DEVICE) : Optional.empty());
+        return new DiskFullDetector(Files.isWritable(FULL_DEVICE) ? probeWriteError(FULL_DEVICE) : Optional.empty());
     }
 
     /**
@@ -47,7 +47,7 @@ final class DiskFullDetector {
             return true;
         }
         Optional<String> text = textOf(failure);
-        return text.isPresent() && (text.equals(fullText) || text.equals(failureOfOneMoreBlock(directory)));
+        return text.isPresent() && (text.equals(diskFullMessage) || text.equals(failureOfOneMoreBlock(directory)));
     }
 
     /**
@@ -60,7 +60,7 @@ final class DiskFullDetector {
             Files.deleteIfExists(trial);
             Files.createFile(trial);
             try {
-                return failureOfWriting(trial);
+                return probeWriteError(trial);
             } finally {
                 Files.delete(trial);
             }
@@ -69,7 +69,7 @@ final class DiskFullDetector {
         }
     }
 
-    private static Optional<String> failureOfWriting(Path file) {
+    private static Optional<String> probeWriteError(Path file) {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             channel.write(ByteBuffer.allocate(BLOCK_BYTES));
             return Optional.empty();

@@ -27,7 +27,7 @@ public final class DiskReplicaStore implements ReplicaStore {
 
     private static final Logger logger = LoggerFactory.getLogger(DiskReplicaStore.class);
 
-    private static final UUID NO_BOOT = new UUID(0, 0);
+    private static final UUID NO_BOOT_ID = new UUID(0, 0);
 
     private final Disk disk;
     private final Path directory;
@@ -73,9 +73,9 @@ public final class DiskReplicaStore implements ReplicaStore {
 
     /**
      * Opens the store like {@link #open}, but starts no background maintenance thread. The caller, such as the
-     * simulator, must call {@link #maintain} instead.
+     * simulator, must call {@link #runMaintenance} instead.
      */
-    public static DiskReplicaStore openStepped(
+    public static DiskReplicaStore openWithoutThread(
             Disk disk, Path directory, RaftConfig.StorageConfig config, Supplier<UUID> uuids) throws IOException {
         return open(disk, directory, config, uuids, false);
     }
@@ -86,7 +86,7 @@ public final class DiskReplicaStore implements ReplicaStore {
         disk.createDirectories(directory);
         Closeable lock = disk.lock(directory);
         try {
-            FileNameDigitMigration.restore(disk, directory);
+            FileNameDigitMigration.migrate(disk, directory);
             SegmentedLog.LogDirectory files = new SegmentedLog.LogDirectory(
                     disk,
                     directory,
@@ -114,17 +114,17 @@ public final class DiskReplicaStore implements ReplicaStore {
                             SegmentHeader.PreviousSegment.NONE,
                             publishedSnapshot.get().config())
                     : SegmentedLog.open(files, publishedSnapshot);
-            if (hardState.unsyncedSince().isPresent() && !disk.bootId().equals(hardState.unsyncedSince())) {
+            if (hardState.unsyncedBootId().isPresent() && !disk.bootId().equals(hardState.unsyncedBootId())) {
                 // The machine has restarted while the log was being written without fsync. Record that acknowledged
                 // entries may have been lost (D3).
-                hardState.save(hardState.state().withUnknownEnd());
+                hardState.save(hardState.state().withUnknownLogEnd());
             }
-            if (hardState.unsyncedSince().isPresent()) {
+            if (hardState.unsyncedBootId().isPresent()) {
                 hardState.unsyncedSince(Optional.empty()); // Opening the log has fsynced its contents.
             }
             DiskReplicaStore store = new DiskReplicaStore(
                     disk, directory, lock, identity.get(), hardState, log, publishedSnapshot, attended);
-            store.finishAdoption();
+            store.finishGroupJoin();
             store.initialMembership().ifPresent(log::addInitialMembership);
             return store;
         } catch (IOException | RuntimeException e) {
@@ -146,7 +146,7 @@ public final class DiskReplicaStore implements ReplicaStore {
                     || name.endsWith(LogSegment.INDEX_SUFFIX)
                     || name.endsWith(SpareSegmentPool.SUFFIX)) {
                 throw new CorruptStoreException(
-                        directory.resolve(StoreIdentity.NAME)
+                        directory.resolve(StoreIdentity.FILE_NAME)
                                 + " is missing, but the directory contains a log: restore the file, or use an empty directory.");
             }
         }
@@ -155,7 +155,7 @@ public final class DiskReplicaStore implements ReplicaStore {
             try (Disk.DiskFile file = disk.open(first, false)) {
                 if (file.sizeBytes() > SegmentHeader.BYTES) {
                     throw new CorruptStoreException(
-                            directory.resolve(StoreIdentity.NAME)
+                            directory.resolve(StoreIdentity.FILE_NAME)
                                     + " is missing, but the directory contains a log: restore the file, or use an empty directory.");
                 }
             }
@@ -213,14 +213,14 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     @Override
-    public void allowUnsynced(boolean allowed) throws IOException {
+    public void allowUnsyncedAcks(boolean allowed) throws IOException {
         try {
             if (!allowed) {
                 log.sync();
             }
             // Store the machine's boot ID while fsync is skipped, so that the next startup can detect a reboot. If the
             // system has no boot ID, store a placeholder, so that every restart of the replica counts as a reboot.
-            hardState.unsyncedSince(allowed ? Optional.of(disk.bootId().orElse(NO_BOOT)) : Optional.empty());
+            hardState.unsyncedSince(allowed ? Optional.of(disk.bootId().orElse(NO_BOOT_ID)) : Optional.empty());
         } catch (IOException e) {
             throw log.fail(e);
         }
@@ -232,11 +232,11 @@ public final class DiskReplicaStore implements ReplicaStore {
      * effort, because this write can fail too.
      */
     private void recordThatMoreMayBeLost() {
-        if (hardState.unsyncedSince().isEmpty()) {
+        if (hardState.unsyncedBootId().isEmpty()) {
             return;
         }
         try {
-            hardState.unsyncedSince(Optional.of(NO_BOOT));
+            hardState.unsyncedSince(Optional.of(NO_BOOT_ID));
         } catch (IOException e) {
             logger.error(
                     "cannot record that unsynced entries may be lost: replace this replica directory={}", directory, e);
@@ -249,7 +249,7 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     @Override
-    public RestoredRaftState restored(long appliedIndex) throws IOException {
+    public RestoredRaftState restoredState(long appliedIndex) throws IOException {
         log.markLostUpTo(appliedIndex, "applied by the state machine, but not in the log");
         // Save the newest Raft memberships to the file that backs them up. This is safe only now that recovery has
         // determined where the log ends. Until then, the file's old contents were needed to replace lost membership
@@ -276,7 +276,7 @@ public final class DiskReplicaStore implements ReplicaStore {
      * majority. Replicas with an older epoch can no longer communicate with this one. Must be called only while the
      * replica is stopped.
      */
-    public void beginEpoch(long recoveryEpoch) throws IOException {
+    public void raiseRecoveryEpoch(long recoveryEpoch) throws IOException {
         if (recoveryEpoch <= identity.recoveryEpoch()) {
             throw new IllegalArgumentException(
                     "recovery epoch " + recoveryEpoch + " after " + identity.recoveryEpoch());
@@ -308,14 +308,14 @@ public final class DiskReplicaStore implements ReplicaStore {
         StoreIdentity adopted = new StoreIdentity(identity.storeUuid(), Optional.of(adoption), recoveryEpoch);
         adopted.save(disk, directory);
         identity = adopted;
-        finishAdoption();
+        finishGroupJoin();
     }
 
     /**
      * Completes joining a Raft group: if the log is still empty, writes the initial membership as entry 1. That
      * membership is taken from the identity file. Also called at startup, in case a crash interrupted the join.
      */
-    private void finishAdoption() throws IOException {
+    private void finishGroupJoin() throws IOException {
         if (identity.joinedGroup().isEmpty() || log.lastIndex() > 0) {
             return;
         }
@@ -355,22 +355,22 @@ public final class DiskReplicaStore implements ReplicaStore {
     }
 
     @Override
-    public ReplacementSegment beginPatch(IndexRange range, long prevTerm) throws IOException {
+    public ReplacementSegment beginReplacement(IndexRange range, long prevTerm) throws IOException {
         return log.beginPatch(range, prevTerm);
     }
 
     @Override
-    public boolean insert(ReplacementSegment patch) throws IOException {
+    public boolean insertSegment(ReplacementSegment patch) throws IOException {
         return log.insert(patch);
     }
 
     @Override
-    public void sealCorrupt() throws IOException {
-        log.sealCorrupt();
+    public void rollIfCorrupt() throws IOException {
+        log.rollIfCorrupt();
     }
 
     @Override
-    public LogVerifier beginCheck() {
+    public LogVerifier newLogVerifier() {
         return new LogVerifier(log);
     }
 
@@ -379,20 +379,20 @@ public final class DiskReplicaStore implements ReplicaStore {
         List<String> renewed = new ArrayList<>(log.rewriteIndexes(indexes));
         if (!identity.matchesFile(disk, directory)) {
             identity.save(disk, directory);
-            renewed.add(StoreIdentity.NAME);
+            renewed.add(StoreIdentity.FILE_NAME);
         }
         try {
             if (hardState.repairIfCorrupt()) {
-                renewed.add(HardStateFile.NAME);
+                renewed.add(HardStateFile.FILE_NAME);
             }
         } catch (IOException e) {
             throw log.fail(e);
         }
         if (log.repairMark()) {
-            renewed.add(DurableLogEndMark.NAME);
+            renewed.add(DurableLogEndMark.FILE_NAME);
         }
         if (log.repairMemberships()) {
-            renewed.add(MembershipFile.NAME);
+            renewed.add(MembershipFile.FILE_NAME);
         }
         return renewed;
     }
@@ -419,7 +419,7 @@ public final class DiskReplicaStore implements ReplicaStore {
      * preallocates one chunk of the active segment, and shrinks a trimmed segment file that is not needed for reuse.
      * Must not run concurrently with writes.
      */
-    public void maintain() throws IOException {
+    public void runMaintenance() throws IOException {
         if (!log.markSaved()) {
             log.saveMark();
         }
@@ -433,8 +433,8 @@ public final class DiskReplicaStore implements ReplicaStore {
                 hardState;
                 log) {
             // try-with-resources closes in reverse order, even after a failure, so the directory lock is released last.
-            if (hardState.unsyncedSince().isPresent() && log.isHealthy()) {
-                allowUnsynced(false);
+            if (hardState.unsyncedBootId().isPresent() && log.isHealthy()) {
+                allowUnsyncedAcks(false);
             }
         }
     }

@@ -12,8 +12,8 @@ import java.util.Optional;
  * @param segmentIndex the first index of the segment that contains the checkpoint
  * @param epoch the random ID of that segment
  * @param truncations a summary of the log truncations recorded in that segment
- * @param doubtFrom the first index of a range of corrupt entries that may be torn writes, although they lie before the
- *     checkpoint. The range ends at {@code doubtTo}. The value is 0 if there is no such range
+ * @param possiblyTornFrom the first index of a range of corrupt entries that may be torn writes, although they lie before the
+ *     checkpoint. The range ends at {@code possiblyTornTo}. The value is 0 if there is no such range
  */
 record DurableLogEndMark(
         long firstIndex,
@@ -23,10 +23,10 @@ record DurableLogEndMark(
         long lastIndex,
         long lastTerm,
         SegmentRecordHeader.TruncationSummary truncations,
-        long doubtFrom,
-        long doubtTo) {
+        long possiblyTornFrom,
+        long possiblyTornTo) {
 
-    static final String NAME = "tailmark";
+    static final String FILE_NAME = "tailmark";
     static final int MAGIC = 0x4152474D;
     private static final int VALUE_BYTES = 48 + SegmentRecordHeader.TruncationSummary.BYTES;
     private static final int VALUE_BYTES_DOUBT = VALUE_BYTES + 16;
@@ -40,8 +40,8 @@ record DurableLogEndMark(
                 .putLong(lastIndex)
                 .putLong(lastTerm);
         truncations.encode(out);
-        if (doubtFrom != 0) {
-            out.putLong(doubtFrom).putLong(doubtTo);
+        if (possiblyTornFrom != 0) {
+            out.putLong(possiblyTornFrom).putLong(possiblyTornTo);
         }
         return out.flip();
     }

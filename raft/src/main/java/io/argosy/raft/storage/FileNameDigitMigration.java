@@ -20,7 +20,7 @@ public final class FileNameDigitMigration {
 
     private static final Logger log = LoggerFactory.getLogger(FileNameDigitMigration.class);
 
-    private static final Pattern NUMBERED = Pattern.compile("[0-9]{10,}\\.(log|index|spare|filters)(\\.tmp)?");
+    private static final Pattern NUMBERED_FILE = Pattern.compile("[0-9]{10,}\\.(log|index|spare|filters)(\\.tmp)?");
 
     private FileNameDigitMigration() {}
 
@@ -31,13 +31,13 @@ public final class FileNameDigitMigration {
      * @throws CorruptStoreException if a segment exists under both forms of its name, because only one of the two files
      *     belongs to the log
      */
-    public static void restore(Disk disk, Path directory) throws IOException {
+    public static void migrate(Disk disk, Path directory) throws IOException {
         List<String> names = disk.list(directory);
         Set<String> taken = new HashSet<>(names);
         boolean changed = false;
         for (String name : names) {
             String plain = toAsciiDigits(name);
-            if (plain.equals(name) || !NUMBERED.matcher(plain).matches()) {
+            if (plain.equals(name) || !NUMBERED_FILE.matcher(plain).matches()) {
                 continue;
             }
             Path from = path(directory, name);

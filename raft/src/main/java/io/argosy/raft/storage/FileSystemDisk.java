@@ -44,7 +44,7 @@ public final class FileSystemDisk implements Disk {
 
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
-    private static final char REPLACEMENT = '\uFFFD';
+    private static final char REPLACEMENT_CHAR = '\uFFFD';
 
     private static final DiskFullDetector DISK_FULL_DETECTOR = DiskFullDetector.ofThisSystem();
 
@@ -52,7 +52,7 @@ public final class FileSystemDisk implements Disk {
     private final HighWriteRateDetector appendRate;
     private final DirectIoWriteChannel.Opener directOpener;
     private final AtomicBoolean fallbackLogged = new AtomicBoolean();
-    private final ThreadLocal<ByteBuffer> coldRooms = DirectIoFileReader.buffers(READ_BYTES_MAX);
+    private final ThreadLocal<ByteBuffer> directReadBuffers = DirectIoFileReader.buffers(READ_BYTES_MAX);
 
     public FileSystemDisk() {
         this(DISK_FULL_DETECTOR);
@@ -106,7 +106,7 @@ public final class FileSystemDisk implements Disk {
     /** Returns the file name decoded as UTF-8. In an ASCII locale, Java would replace all non-ASCII characters. */
     private static String name(Path file) {
         String name = String.valueOf(file.getFileName());
-        if (name.indexOf(REPLACEMENT) < 0) {
+        if (name.indexOf(REPLACEMENT_CHAR) < 0) {
             return name;
         }
         String path = file.toUri().getPath();
@@ -223,7 +223,7 @@ public final class FileSystemDisk implements Disk {
          * The file size as last seen through this object. The real size may be larger if the file is also open
          * elsewhere. Accessed only by the writing thread.
          */
-        private long knownBytes;
+        private long knownSizeBytes;
         /** Whether the size changed since the last fsync, so that metadata must be synced too. Writer thread only. */
         private boolean resized = true;
 
@@ -231,7 +231,7 @@ public final class FileSystemDisk implements Disk {
             this.file = file;
             this.writeChannel = channel;
             this.reads = new ReopeningReadChannel(file, StandardOpenOption.READ);
-            this.knownBytes = channel.size();
+            this.knownSizeBytes = channel.size();
         }
 
         @Override
@@ -255,11 +255,11 @@ public final class FileSystemDisk implements Disk {
         }
 
         @Override
-        public int readOnce(ByteBuffer target, long position) throws IOException {
+        public int readUncached(ByteBuffer target, long position) throws IOException {
             if (target.remaining() >= DirectIoFileReader.READ_BYTES_MIN) {
                 try {
-                    DirectIoFileReader past = cold();
-                    if (past.shouldBypass(position, Math.min(target.remaining(), READ_BYTES_MAX))) {
+                    DirectIoFileReader past = directReader();
+                    if (past.shouldBypassCache(position, Math.min(target.remaining(), READ_BYTES_MAX))) {
                         return past.read(target, position);
                     }
                 } catch (IOException e) {
@@ -273,13 +273,13 @@ public final class FileSystemDisk implements Disk {
          * Returns the reader that bypasses the page cache, creating it on first use. Synchronized so that no reader is
          * created after this file is closed.
          */
-        private synchronized DirectIoFileReader cold() throws IOException {
+        private synchronized DirectIoFileReader directReader() throws IOException {
             if (closed) {
                 throw new ClosedChannelException();
             }
             if (directReader.isEmpty()) {
-                directReader =
-                        Optional.of(new DirectIoFileReader(file, coldRooms, DirectIoFileReader.pageCacheOf(reads)));
+                directReader = Optional.of(
+                        new DirectIoFileReader(file, directReadBuffers, DirectIoFileReader.pageCacheOf(reads)));
             }
             return directReader.get();
         }
@@ -309,22 +309,22 @@ public final class FileSystemDisk implements Disk {
         }
 
         private void beforeWriteUpTo(long end) throws IOException {
-            if (end > knownBytes) {
+            if (end > knownSizeBytes) {
                 long before = writeChannel.size();
                 resized |= end > before;
-                knownBytes = Math.max(before, end);
+                knownSizeBytes = Math.max(before, end);
             }
         }
 
         @Override
         public OptionalInt directBlockBytes(long appendBytes) {
-            if (!appendRate.isHighAfter(appendBytes) || appendBytes < DIRECT_BYTES_MIN || bufferedOnly) {
+            if (!appendRate.recordAndCheckRate(appendBytes) || appendBytes < DIRECT_BYTES_MIN || bufferedOnly) {
                 return OptionalInt.empty();
             }
             try {
                 return OptionalInt.of(direct().blockBytes());
             } catch (IOException e) {
-                fallBack(e);
+                disableDirectIo(e);
                 return OptionalInt.empty();
             }
         }
@@ -358,13 +358,13 @@ public final class FileSystemDisk implements Disk {
                     blocks.position(blocks.limit());
                     return;
                 } catch (IOException e) {
-                    fallBack(e);
+                    disableDirectIo(e);
                 }
             }
             write(new ByteBuffer[] {blocks}, 1, position);
         }
 
-        private void fallBack(IOException cause) {
+        private void disableDirectIo(IOException cause) {
             bufferedOnly = true;
             if (!fallbackLogged.getAndSet(true)) {
                 log.info(
@@ -393,7 +393,7 @@ public final class FileSystemDisk implements Disk {
             } catch (IOException e) {
                 throw classify(e, file, "truncate " + file);
             }
-            knownBytes = Math.min(knownBytes, sizeBytes);
+            knownSizeBytes = Math.min(knownSizeBytes, sizeBytes);
             resized = true;
         }
 

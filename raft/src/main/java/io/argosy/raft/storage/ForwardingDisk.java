@@ -92,8 +92,8 @@ public abstract class ForwardingDisk implements Disk {
         }
 
         @Override
-        public int readOnce(ByteBuffer target, long position) throws IOException {
-            return file.readOnce(target, position);
+        public int readUncached(ByteBuffer target, long position) throws IOException {
+            return file.readUncached(target, position);
         }
 
         @Override

@@ -18,7 +18,7 @@ import java.util.UUID;
  */
 final class HardStateFile implements Closeable {
 
-    static final String NAME = "hardstate";
+    static final String FILE_NAME = "hardstate";
     private static final int MAGIC = 0x41524748;
     private static final int VALUE_BYTES = 12;
     private static final int VALUE_BYTES_REACHED = VALUE_BYTES + 16;
@@ -30,19 +30,19 @@ final class HardStateFile implements Closeable {
      * The machine's boot ID, which is stored while log entries are acknowledged before fsync, and is otherwise empty. A
      * different boot ID at startup shows that the machine has rebooted, so those entries may be lost.
      */
-    private Optional<UUID> unsyncedSince;
+    private Optional<UUID> unsyncedBootId;
 
     private HardStateFile(TwoSlotFile file, SlotValue saved) {
         this.file = file;
         this.state = saved.state;
-        this.unsyncedSince = saved.unsyncedSince;
+        this.unsyncedBootId = saved.unsyncedBootId;
     }
 
-    private record SlotValue(HardState state, Optional<UUID> unsyncedSince) {}
+    private record SlotValue(HardState state, Optional<UUID> unsyncedBootId) {}
 
     static HardStateFile create(Disk disk, Path directory) throws IOException {
         HardStateFile result = new HardStateFile(
-                TwoSlotFile.create(disk, directory.resolve(NAME), MAGIC, TwoSlotFile.SLOT_BYTES),
+                TwoSlotFile.create(disk, directory.resolve(FILE_NAME), MAGIC, TwoSlotFile.SLOT_BYTES),
                 new SlotValue(HardState.INITIAL, Optional.empty()));
         result.write(HardState.INITIAL);
         return result;
@@ -55,7 +55,7 @@ final class HardStateFile implements Closeable {
      *     vote could vote twice and elect two leaders (R3)
      */
     static HardStateFile open(Disk disk, Path directory) throws IOException {
-        Path path = directory.resolve(NAME);
+        Path path = directory.resolve(FILE_NAME);
         if (!disk.exists(path)) {
             throw new CorruptStoreException(
                     path + " is missing: this replica has lost the record of its vote and must not start. Restore the"
@@ -100,8 +100,8 @@ final class HardStateFile implements Closeable {
      * Returns the machine's boot ID at the time when the log began to be written without fsync, or empty if all log
      * writes are fsynced.
      */
-    synchronized Optional<UUID> unsyncedSince() {
-        return unsyncedSince;
+    synchronized Optional<UUID> unsyncedBootId() {
+        return unsyncedBootId;
     }
 
     /**
@@ -109,7 +109,7 @@ final class HardStateFile implements Closeable {
      * fsynced. The next startup uses it to detect a reboot, which may have lost unsynced entries.
      */
     synchronized void unsyncedSince(Optional<UUID> boot) throws IOException {
-        unsyncedSince = boot;
+        unsyncedBootId = boot;
         write(state);
     }
 
@@ -126,7 +126,7 @@ final class HardStateFile implements Closeable {
      * they were rewritten.
      */
     synchronized boolean repairIfCorrupt() throws IOException {
-        if (file.isAsWritten()) {
+        if (file.areSlotsIntact()) {
             return false;
         }
         write(state);
@@ -137,11 +137,11 @@ final class HardStateFile implements Closeable {
         ByteBuffer value = ByteBuffer.allocate(VALUE_BYTES_BOOT)
                 .putLong(next.term())
                 .putInt(next.votedFor().map(ReplicaId::value).orElse(0));
-        if (!next.highestLogEnd().equals(LogEnd.NONE) || unsyncedSince.isPresent()) {
+        if (!next.highestLogEnd().equals(LogEnd.NONE) || unsyncedBootId.isPresent()) {
             value.putLong(next.highestLogEnd().term())
                     .putLong(next.highestLogEnd().index());
         }
-        unsyncedSince.ifPresent(
+        unsyncedBootId.ifPresent(
                 boot -> value.putLong(boot.getMostSignificantBits()).putLong(boot.getLeastSignificantBits()));
         value.flip();
         file.saveBoth(value);

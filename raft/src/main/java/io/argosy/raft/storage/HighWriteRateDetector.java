@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 public final class HighWriteRateDetector {
 
     static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-    static final long HIGH_BYTES = 16 << 20;
+    static final long THRESHOLD_BYTES = 16 << 20;
 
     /**
      * How long the write rate still counts as high after it last reached the threshold, so that a short stall does not
@@ -33,14 +33,14 @@ public final class HighWriteRateDetector {
      * Records that this many bytes are being written now, and returns whether the write rate is, or recently was, at
      * least 64 MiB/s.
      */
-    public synchronized boolean isHighAfter(long bytes) {
+    public synchronized boolean recordAndCheckRate(long bytes) {
         long nowNanos = nanoClock.getAsLong();
         if (nowNanos - windowStartNanos >= WINDOW_NANOS) {
             windowStartNanos = nowNanos;
             windowBytes = 0;
         }
         windowBytes += bytes;
-        if (windowBytes >= HIGH_BYTES) {
+        if (windowBytes >= THRESHOLD_BYTES) {
             highUntilNanos = nowNanos + HOLD_NANOS;
         }
         return nowNanos - highUntilNanos < 0;

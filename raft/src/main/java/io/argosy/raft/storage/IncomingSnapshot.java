@@ -18,7 +18,7 @@ public final class IncomingSnapshot implements Closeable {
     static final String MANIFEST = "snapshot.manifest";
     private static final String KEEPS_LOG = "snapshot.keeps-log";
 
-    private static final int CHECK_BYTES = 1 << 20;
+    private static final int VERIFY_BUFFER_BYTES = 1 << 20;
 
     private final Disk disk;
     private final Path dataDir;
@@ -26,7 +26,7 @@ public final class IncomingSnapshot implements Closeable {
     private int current;
     private long offset;
     private long receivedBytes;
-    private Optional<Disk.DiskFile> open = Optional.empty();
+    private Optional<Disk.DiskFile> openFile = Optional.empty();
 
     /** The next chunk to request from the peer. */
     public record FileChunk(int file, long offset, int bytes) {}
@@ -103,14 +103,14 @@ public final class IncomingSnapshot implements Closeable {
     }
 
     /** Returns the next chunk to request, or empty once the download is complete. */
-    public Optional<FileChunk> next(int bytesMax) throws IOException {
+    public Optional<FileChunk> nextChunk(int bytesMax) throws IOException {
         while (current < manifest.files().size()) {
             SnapshotFile file = manifest.files().get(current);
             if (offset < file.sizeBytes()) {
                 return Optional.of(new FileChunk(current, offset, (int) Math.min(bytesMax, file.sizeBytes() - offset)));
             }
-            if (open.isEmpty()) {
-                open = Optional.of(disk.open(path(file), true)); // Creates an empty file.
+            if (openFile.isEmpty()) {
+                openFile = Optional.of(disk.open(path(file), true)); // Creates an empty file.
             }
             finishFile();
         }
@@ -118,7 +118,7 @@ public final class IncomingSnapshot implements Closeable {
     }
 
     /**
-     * Writes the chunk that {@link #next} returned.
+     * Writes the chunk that {@link #nextChunk} returned.
      *
      * @param crc the sender's CRC-32C of the bytes
      * @return false, without writing, if this is not the expected chunk or its checksum does not match
@@ -131,20 +131,20 @@ public final class IncomingSnapshot implements Closeable {
             return false;
         }
         SnapshotFile file = manifest.files().get(current);
-        if (open.isEmpty()) {
-            open = Optional.of(disk.open(path(file), true));
+        if (openFile.isEmpty()) {
+            openFile = Optional.of(disk.open(path(file), true));
         }
-        open.get().write(new ByteBuffer[] {bytes.duplicate()}, 1, offset);
+        openFile.get().write(new ByteBuffer[] {bytes.duplicate()}, 1, offset);
         offset += part.bytes();
         receivedBytes += part.bytes();
         return true;
     }
 
     private void finishFile() throws IOException {
-        try (Disk.DiskFile file = open.orElseThrow()) {
+        try (Disk.DiskFile file = openFile.orElseThrow()) {
             file.force();
         }
-        open = Optional.empty();
+        openFile = Optional.empty();
         current++;
         offset = 0;
     }
@@ -171,7 +171,7 @@ public final class IncomingSnapshot implements Closeable {
     static int crcOf(Disk.DiskFile file) throws IOException {
         Checksums checksums = new Checksums();
         checksums.reset();
-        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(CHECK_BYTES, file.sizeBytes() + 1));
+        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(VERIFY_BUFFER_BYTES, file.sizeBytes() + 1));
         for (long at = 0; ; ) {
             int count = file.readFully(buffer.clear(), at);
             if (count == 0) {
@@ -223,9 +223,9 @@ public final class IncomingSnapshot implements Closeable {
      */
     @Override
     public void close() throws IOException {
-        if (open.isPresent()) {
-            open.get().close();
-            open = Optional.empty();
+        if (openFile.isPresent()) {
+            openFile.get().close();
+            openFile = Optional.empty();
         }
     }
 }

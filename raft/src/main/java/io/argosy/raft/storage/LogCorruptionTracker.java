@@ -24,7 +24,7 @@ final class LogCorruptionTracker {
      * The ranges of corrupt entries whose Raft terms are still known for certain. A range is removed when the log is
      * truncated there.
      */
-    private volatile List<CorruptRange> termsKnown;
+    private volatile List<CorruptRange> knownTermRanges;
     /**
      * The corrupt ranges that may be torn writes, because there is no evidence that they were ever fsynced. This list
      * only shrinks.
@@ -39,7 +39,7 @@ final class LogCorruptionTracker {
 
     LogCorruptionTracker(LogRecovery.RecoveredLog found) {
         this.corruptRanges = List.copyOf(found.corruptRanges());
-        this.termsKnown = List.copyOf(found.termsKnown());
+        this.knownTermRanges = List.copyOf(found.knownTermRanges());
         this.possiblyTorn = List.copyOf(found.possiblyTorn());
     }
 
@@ -47,7 +47,7 @@ final class LogCorruptionTracker {
         return corruptRanges;
     }
 
-    boolean hasDamage(LogSegment segment) {
+    boolean hasCorruption(LogSegment segment) {
         return corruptRanges.stream()
                 .anyMatch(d -> d.toIndex() >= segment.firstIndex() && d.fromIndex() <= segment.lastIndex);
     }
@@ -57,10 +57,10 @@ final class LogCorruptionTracker {
      * could not be recovered.
      */
     boolean termKnown(long index) {
-        return !CorruptRanges.covers(corruptRanges, index) || CorruptRanges.covers(termsKnown, index);
+        return !CorruptRanges.covers(corruptRanges, index) || CorruptRanges.covers(knownTermRanges, index);
     }
 
-    boolean isDoubtful(long index) {
+    boolean isPossiblyTorn(long index) {
         return CorruptRanges.covers(possiblyTorn, index) && CorruptRanges.covers(corruptRanges, index);
     }
 
@@ -68,17 +68,17 @@ final class LogCorruptionTracker {
      * Returns whether startup recovery found a corrupt entry in the range that may be a torn write. The result may
      * still be true after that entry has been repaired.
      */
-    boolean hasDoubt(long from, long to) {
+    boolean hasPossiblyTorn(long from, long to) {
         return CorruptRanges.covers(possiblyTorn, from, to);
     }
 
     /** Returns the first index of the corrupt entries that may be torn writes, or 0 if there are none. */
-    long doubtFrom() {
+    long possiblyTornFrom() {
         return possiblyTorn.stream().mapToLong(CorruptRange::fromIndex).min().orElse(0);
     }
 
     /** Returns the last index of the corrupt entries that may be torn writes, or 0 if there are none. */
-    long doubtTo() {
+    long possiblyTornTo() {
         return possiblyTorn.stream().mapToLong(CorruptRange::toIndex).max().orElse(0);
     }
 
@@ -96,15 +96,15 @@ final class LogCorruptionTracker {
                         found.fromIndex(),
                         found.toIndex(),
                         found.detail());
-                corruptRanges = edited(corruptRanges, list -> list.add(found));
+                corruptRanges = editedCopy(corruptRanges, list -> list.add(found));
                 return;
             }
         }
     }
 
-    synchronized void knowTerms(CorruptRange known) {
-        if (!termsKnown.contains(known)) {
-            termsKnown = edited(termsKnown, list -> list.add(known));
+    synchronized void markTermsKnown(CorruptRange known) {
+        if (!knownTermRanges.contains(known)) {
+            knownTermRanges = editedCopy(knownTermRanges, list -> list.add(known));
         }
     }
 
@@ -112,26 +112,26 @@ final class LogCorruptionTracker {
      * Forgets the corruption at and after the index at which the log was truncated, because new entries will take those
      * indexes.
      */
-    synchronized void forgetFrom(long index) {
-        corruptRanges = edited(corruptRanges, list -> CorruptRanges.cutFrom(list, index));
-        termsKnown = edited(termsKnown, list -> CorruptRanges.cutFrom(list, index));
-        possiblyTorn = edited(possiblyTorn, list -> CorruptRanges.cutFrom(list, index));
+    synchronized void clearFrom(long index) {
+        corruptRanges = editedCopy(corruptRanges, list -> CorruptRanges.truncateFrom(list, index));
+        knownTermRanges = editedCopy(knownTermRanges, list -> CorruptRanges.truncateFrom(list, index));
+        possiblyTorn = editedCopy(possiblyTorn, list -> CorruptRanges.truncateFrom(list, index));
     }
 
-    synchronized void forgetBelow(long index) {
-        corruptRanges = edited(corruptRanges, list -> CorruptRanges.cutBelow(list, index));
+    synchronized void clearBelow(long index) {
+        corruptRanges = editedCopy(corruptRanges, list -> CorruptRanges.trimBelow(list, index));
     }
 
     /** Clears the corruption in a range that was repaired. */
-    synchronized void forgetDamage(long from, long to) {
-        corruptRanges = edited(corruptRanges, list -> CorruptRanges.remove(list, from, to));
+    synchronized void clearCorruption(long from, long to) {
+        corruptRanges = editedCopy(corruptRanges, list -> CorruptRanges.remove(list, from, to));
     }
 
-    synchronized void forgetDoubt(long from, long to) {
-        possiblyTorn = edited(possiblyTorn, list -> CorruptRanges.remove(list, from, to));
+    synchronized void clearPossiblyTorn(long from, long to) {
+        possiblyTorn = editedCopy(possiblyTorn, list -> CorruptRanges.remove(list, from, to));
     }
 
-    private static List<CorruptRange> edited(List<CorruptRange> old, Consumer<List<CorruptRange>> edit) {
+    private static List<CorruptRange> editedCopy(List<CorruptRange> old, Consumer<List<CorruptRange>> edit) {
         List<CorruptRange> list = new ArrayList<>(old);
         edit.accept(list);
         return List.copyOf(list);

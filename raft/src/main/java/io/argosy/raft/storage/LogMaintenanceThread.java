@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log's background thread. Within {@link #TURN_MILLIS} of an fsync, it saves the {@link DurableLogEndMark}, which records
+ * The log's background thread. Within {@link #INTERVAL_MILLIS} of an fsync, it saves the {@link DurableLogEndMark}, which records
  * how far the log is durable. It also preallocates zeroed space, and deletes trimmed segment files that are not needed
  * for reuse. It sleeps while idle. If it fails, the log accepts no more writes.
  */
@@ -20,7 +20,7 @@ final class LogMaintenanceThread implements Runnable {
      * The delay between an fsync of the log waking this idle thread and the thread saving its checkpoint of how far the
      * log is durable ({@link DurableLogEndMark}).
      */
-    private static final int LAG_MILLIS = 5;
+    private static final int WAKE_DELAY_MILLIS = 5;
 
     /**
      * The interval between rounds of background work while the log is being written. Each round saves a checkpoint and
@@ -29,7 +29,7 @@ final class LogMaintenanceThread implements Runnable {
      * <p>Measured: a 5 ms interval raised the median fsync latency by a third. A 20 ms interval raised the p99 send
      * latency by a third, with three replicas on one disk.
      */
-    private static final int TURN_MILLIS = 100;
+    private static final int INTERVAL_MILLIS = 100;
 
     private final SegmentedLog segments;
     private final Thread thread;
@@ -63,7 +63,7 @@ final class LogMaintenanceThread implements Runnable {
     public void run() {
         try {
             while (!closed) {
-                boolean more = prepareSpace();
+                boolean more = preallocate();
                 if (!segments.markSaved()) {
                     segments.saveMark();
                     more = true;
@@ -76,7 +76,7 @@ final class LogMaintenanceThread implements Runnable {
         }
     }
 
-    private boolean prepareSpace() throws IOException {
+    private boolean preallocate() throws IOException {
         try {
             return segments.prepareSpace();
         } catch (DiskFullException e) {
@@ -87,7 +87,7 @@ final class LogMaintenanceThread implements Runnable {
 
     private void pause(boolean more) {
         if (more) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(TURN_MILLIS));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(INTERVAL_MILLIS));
             return;
         }
         idle = true;
@@ -96,7 +96,7 @@ final class LogMaintenanceThread implements Runnable {
         }
         idle = false;
         if (!closed) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LAG_MILLIS));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(WAKE_DELAY_MILLIS));
         }
     }
 

@@ -22,7 +22,7 @@ final class LogRecovery {
      * At startup, this many of the log's newest durable bytes are fully verified. For older records, only the headers
      * are read.
      */
-    private static final long CHECKED_BYTES = 64L << 20;
+    private static final long VERIFIED_TAIL_BYTES = 64L << 20;
 
     private final SegmentedLog.LogDirectory files;
     private final Disk disk;
@@ -34,9 +34,9 @@ final class LogRecovery {
     private final List<TermStart> terms = new ArrayList<>();
     private final List<IndexedMembership> memberships = new ArrayList<>();
     private final List<CorruptRange> corruptRanges = new ArrayList<>();
-    private final List<CorruptRange> termsKnown = new ArrayList<>();
+    private final List<CorruptRange> knownTermRanges = new ArrayList<>();
     private final List<CorruptRange> possiblyTorn = new ArrayList<>();
-    private final List<SegmentFile> leftovers = new ArrayList<>();
+    private final List<SegmentFile> staleSegments = new ArrayList<>();
     private long firstIndex;
     private long nextIndex;
     private boolean writable;
@@ -44,7 +44,7 @@ final class LogRecovery {
      * A summary of the last readable segment recovered so far. If recovery has to start a new segment, the summary goes
      * into that segment's header to link it to its predecessor.
      */
-    private SegmentHeader.PreviousSegment last = SegmentHeader.PreviousSegment.NONE;
+    private SegmentHeader.PreviousSegment previousSegment = SegmentHeader.PreviousSegment.NONE;
 
     /**
      * Prepares to recover the log in the given directory.
@@ -68,7 +68,7 @@ final class LogRecovery {
             List<TermStart> terms,
             List<IndexedMembership> memberships,
             List<CorruptRange> corruptRanges,
-            List<CorruptRange> termsKnown,
+            List<CorruptRange> knownTermRanges,
             List<CorruptRange> possiblyTorn,
             long firstIndex,
             long lastIndex) {}
@@ -76,8 +76,8 @@ final class LogRecovery {
     /** A segment file found in the directory. The header is empty if both copies are unreadable. */
     private record SegmentFile(String name, long firstIndex, Optional<SegmentHeader> header) {}
 
-    static TwoSlotFile openTail(SegmentedLog.LogDirectory files) throws IOException {
-        Path path = files.directory().resolve(DurableLogEndMark.NAME);
+    static TwoSlotFile openLogEndMark(SegmentedLog.LogDirectory files) throws IOException {
+        Path path = files.directory().resolve(DurableLogEndMark.FILE_NAME);
         if (files.disk().exists(path)) {
             TwoSlotFile tail = TwoSlotFile.open(files.disk(), path, DurableLogEndMark.MAGIC, TwoSlotFile.SLOT_BYTES);
             if (tail.value().isPresent()) {
@@ -95,7 +95,7 @@ final class LogRecovery {
     }
 
     RecoveredLog run() throws IOException {
-        List<SegmentFile> all = candidates();
+        List<SegmentFile> all = listSegmentFiles();
         firstIndex = mark.map(DurableLogEndMark::firstIndex)
                 .orElse(all.isEmpty() ? 1 : all.get(0).firstIndex());
         nextIndex = firstIndex;
@@ -103,11 +103,11 @@ final class LogRecovery {
         for (int i = 0; i < all.size() && !truncated; i++) {
             truncated = recoverSegment(all, i);
             if (truncated) {
-                leftovers.addAll(all.subList(i + 1, all.size()));
+                staleSegments.addAll(all.subList(i + 1, all.size()));
             }
         }
         if (!truncated) {
-            checkMark();
+            detectMissingTail();
         }
         restoreLostConfigs();
         if (!writable) {
@@ -116,7 +116,9 @@ final class LogRecovery {
         // An earlier startup may have marked some corrupt entries as possible torn writes, which were perhaps never
         // fsynced. Keep that mark. Data written since then does not prove that those entries were ever durable.
         mark.ifPresent(m -> corruptRanges.stream()
-                .filter(d -> m.doubtFrom() != 0 && d.fromIndex() >= m.doubtFrom() && d.toIndex() <= m.doubtTo())
+                .filter(d -> m.possiblyTornFrom() != 0
+                        && d.fromIndex() >= m.possiblyTornFrom()
+                        && d.toIndex() <= m.possiblyTornTo())
                 .filter(d -> !possiblyTorn.contains(d))
                 .forEach(possiblyTorn::add));
         corruptRanges.forEach(d -> log.error(
@@ -129,11 +131,11 @@ final class LogRecovery {
             terms.add(new TermStart(firstIndex - 1, 0));
         }
         return new RecoveredLog(
-                segments, terms, memberships, corruptRanges, termsKnown, possiblyTorn, firstIndex, nextIndex - 1);
+                segments, terms, memberships, corruptRanges, knownTermRanges, possiblyTorn, firstIndex, nextIndex - 1);
     }
 
     /** Lists all segment files in order, and cleans up after an interrupted trim or segment creation. */
-    private List<SegmentFile> candidates() throws IOException {
+    private List<SegmentFile> listSegmentFiles() throws IOException {
         List<String> names = new ArrayList<>();
         boolean cleaned = false;
         for (String name : disk.list(directory)) {
@@ -165,14 +167,14 @@ final class LogRecovery {
             try (Disk.DiskFile file = disk.open(directory.resolve(names.get(i)), false)) {
                 Optional<SegmentHeader> header = SegmentHeader.read(file).filter(h -> h.firstIndex() == first);
                 if (rewrite.isPresent() && header.isPresent()) {
-                    SegmentDurabilityRewriter.finish(
+                    SegmentDurabilityRewriter.resumeRewrite(
                             rewrite.get(), file, header.get().epoch());
                 }
                 result.add(new SegmentFile(names.get(i), first, header));
             }
         }
-        if (disk.exists(directory.resolve(SegmentDurabilityRewriter.NAME))) {
-            SegmentDurabilityRewriter.discard(disk, directory);
+        if (disk.exists(directory.resolve(SegmentDurabilityRewriter.BACKUP_FILE))) {
+            SegmentDurabilityRewriter.deleteBackup(disk, directory);
         }
         if (cleaned) {
             disk.syncDirectory(directory);
@@ -197,7 +199,7 @@ final class LogRecovery {
             markCorrupt(candidate.name(), candidate.firstIndex() - 1, "segments are missing before this one");
         }
         if (candidate.header().isEmpty()) {
-            last = SegmentHeader.PreviousSegment.NONE;
+            previousSegment = SegmentHeader.PreviousSegment.NONE;
             if (next.isPresent()) {
                 markCorrupt(candidate.name(), next.get().firstIndex() - 1, "segment header is unreadable");
             } else {
@@ -207,12 +209,12 @@ final class LogRecovery {
             return false;
         }
         SegmentHeader header = candidate.header().get();
-        prevTerm(header);
+        recordPrevTerm(header);
         // A segment header has a copy of the membership that was in effect at the segment's start. Use that copy if the
         // original log entry is trimmed or corrupt. Without a membership, the replica could not ask its peers for
         // repairs.
         header.config()
-                .filter(c -> c.index() > lastConfigIndex() && isLost(c.index()) && !isOutdated(c))
+                .filter(c -> c.index() > lastConfigIndex() && isLost(c.index()) && !isMembershipOutdated(c))
                 .ifPresent(memberships::add);
         if (next.isPresent()) {
             Optional<SegmentIndexFile> index = sealedIndex(candidate, next.get());
@@ -237,7 +239,7 @@ final class LogRecovery {
      * entry was truncated after the header was written. It is detected by comparing with the backup file of the newest
      * memberships, which no longer lists a truncated membership.
      */
-    private boolean isOutdated(IndexedMembership config) {
+    private boolean isMembershipOutdated(IndexedMembership config) {
         List<IndexedMembership> newest = storedMemberships.orElse(List.of());
         return !newest.isEmpty() && config.index() > newest.get(0).index() && !newest.contains(config);
     }
@@ -252,13 +254,13 @@ final class LogRecovery {
      * Records the term of the entry before the segment, as stated in the segment's header. The stated term may be too
      * low if that entry was already corrupt when the segment was created.
      */
-    private void prevTerm(SegmentHeader header) {
+    private void recordPrevTerm(SegmentHeader header) {
         long before = header.firstIndex() - 1;
         if (terms.isEmpty()) {
             terms.add(new TermStart(before, header.prevTerm()));
             return;
         }
-        boolean known = !CorruptRanges.covers(corruptRanges, before) || CorruptRanges.covers(termsKnown, before);
+        boolean known = !CorruptRanges.covers(corruptRanges, before) || CorruptRanges.covers(knownTermRanges, before);
         if (!known && header.prevTerm() > terms.get(terms.size() - 1).term()) {
             terms.add(new TermStart(before, header.prevTerm()));
         }
@@ -278,8 +280,8 @@ final class LogRecovery {
                 && (header.isReplacement()
                         || next.header()
                                 .map(h -> h.isReplacement()
-                                        || (h.before().epoch() == i.epoch()
-                                                && h.before().chainCrc() == i.chainCrc()))
+                                        || (h.previousSegment().epoch() == i.epoch()
+                                                && h.previousSegment().chainCrc() == i.chainCrc()))
                                 .orElse(false)));
     }
 
@@ -292,7 +294,7 @@ final class LogRecovery {
                 index.chainCrc(),
                 index.truncations());
         segments.add(segment);
-        last = segment.asPredecessor();
+        previousSegment = segment.asPredecessor();
         addTerms(index.terms());
         memberships.addAll(index.memberships());
         nextIndex = index.lastIndex() + 1;
@@ -342,14 +344,14 @@ final class LogRecovery {
                     next.get().firstIndex() - 1,
                     next.get()
                             .header()
-                            .map(SegmentHeader::before)
+                            .map(SegmentHeader::previousSegment)
                             .filter(b -> b.epoch() == header.epoch())
                             .map(SegmentHeader.PreviousSegment::truncations)
                             .orElse(SegmentRecordHeader.TruncationSummary.UNKNOWN));
         } else if (mark.isPresent() && mark.get().epoch() == header.epoch()) {
             proof = new SegmentScanner.DurabilityProof(
                     mark.get().position(), mark.get().lastIndex(), mark.get().truncations());
-            bodiesFrom = mark.get().position() - CHECKED_BYTES;
+            bodiesFrom = mark.get().position() - VERIFIED_TAIL_BYTES;
         }
         SegmentScanner scan = new SegmentScanner(
                         new SegmentScanner.ScannedFile(file, candidate.name()), header, proof, sizeBytes, bodiesFrom)
@@ -358,21 +360,21 @@ final class LogRecovery {
                 proof.truncations().count() > scan.truncations().count() ? proof.truncations() : scan.truncations();
         LogSegment segment =
                 segment(candidate, scan.index, scan.position(), scan.lastIndex(), scan.chainCrc(), truncations);
-        last = segment.asPredecessor();
+        previousSegment = segment.asPredecessor();
         segments.add(segment);
         addTerms(scan.terms);
         memberships.addAll(scan.memberships);
         corruptRanges.addAll(scan.corruptRanges);
-        termsKnown.addAll(scan.termsKnown);
-        possiblyTorn.addAll(scan.possiblyTorn);
+        knownTermRanges.addAll(scan.knownTermRanges);
+        possiblyTorn.addAll(scan.possiblyTornRanges);
         nextIndex = scan.lastIndex() + 1;
         // Detect a log truncation that a crash interrupted before it had deleted the next segment file. Each segment's
         // header stores how many truncation records its predecessor had at that time. If this segment ends with a
         // truncation record and now has more of them, the next segment is obsolete.
         boolean truncated = scan.endsWithTruncation()
                 && next.flatMap(SegmentFile::header)
-                        .map(h -> h.before().epoch() == header.epoch()
-                                && h.before().truncations().count()
+                        .map(h -> h.previousSegment().epoch() == header.epoch()
+                                && h.previousSegment().truncations().count()
                                         < scan.truncations().count())
                         .orElse(false);
         if (scan.lostTo() >= nextIndex && !truncated) {
@@ -400,7 +402,7 @@ final class LogRecovery {
                     directory,
                     file,
                     header.epoch(),
-                    Math.max(proof.syncedTo(), SegmentHeader.BYTES),
+                    Math.max(proof.syncedPosition(), SegmentHeader.BYTES),
                     scan.position());
         } else if (scan.corruptRanges.isEmpty()) {
             saveIndex(disk, directory, segment, terms, memberships);
@@ -420,10 +422,10 @@ final class LogRecovery {
      * checkpoint of how far the log is durable ({@link DurableLogEndMark}), because the old checkpoint may refer to
      * those segments.
      */
-    void discardLeftovers() throws IOException {
+    void deleteStaleSegments() throws IOException {
         // Delete from the end and fsync each deletion, so that a crash leaves no gap after the truncated segment.
-        for (int i = leftovers.size() - 1; i >= 0; i--) {
-            SegmentFile leftover = leftovers.get(i);
+        for (int i = staleSegments.size() - 1; i >= 0; i--) {
+            SegmentFile leftover = staleSegments.get(i);
             log.info("segment deleted to complete an interrupted truncation file={}", leftover.name());
             disk.delete(directory.resolve(LogSegment.name(leftover.firstIndex()) + LogSegment.INDEX_SUFFIX));
             disk.delete(directory.resolve(leftover.name()));
@@ -435,7 +437,7 @@ final class LogRecovery {
      * Detects that segment files are missing from the end of the log, and records their entries as lost. A checkpoint
      * file says up to which segment the log was durable, so that segment must exist.
      */
-    private void checkMark() {
+    private void detectMissingTail() {
         if (mark.isEmpty()) {
             return;
         }
@@ -456,7 +458,7 @@ final class LogRecovery {
      */
     private void restoreLostConfigs() throws IOException {
         if (storedMemberships.isEmpty() && !corruptRanges.isEmpty()) {
-            throw MembershipFile.unreadable(directory);
+            throw MembershipFile.unreadableError(directory);
         }
         for (IndexedMembership config : storedMemberships.orElse(List.of())) {
             boolean known = memberships.stream().anyMatch(c -> c.index() == config.index());
@@ -479,7 +481,7 @@ final class LogRecovery {
         }
         Optional<IndexedMembership> config =
                 memberships.isEmpty() ? Optional.empty() : Optional.of(memberships.get(memberships.size() - 1));
-        LogSegment segment = newSegment(files, nextIndex, term, last, config);
+        LogSegment segment = newSegment(files, nextIndex, term, previousSegment, config);
         segments.add(segment);
         if (terms.isEmpty()) {
             terms.add(new TermStart(nextIndex - 1, term)); // A guess, because the real term is lost.

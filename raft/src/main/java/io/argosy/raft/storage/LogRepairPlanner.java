@@ -30,24 +30,24 @@ record LogRepairPlanner(
      * <p>Segments with intact entries but bad metadata come next. In those, a header copy or record trailer is corrupt,
      * or the header states a wrong preceding term or membership.
      */
-    List<IndexRange> patchRanges() {
+    List<IndexRange> repairRanges() {
         List<IndexRange> ranges = new ArrayList<>();
         List<CorruptRange> found = new ArrayList<>(corruption.corruptRanges());
         found.sort(Comparator.comparingLong(CorruptRange::fromIndex));
         for (CorruptRange lost : found) {
-            Optional<IndexRange> range = patchRangeOf(lost.fromIndex());
+            Optional<IndexRange> range = repairRangeOf(lost.fromIndex());
             while (range.isPresent()) {
                 if (!ranges.contains(range.get())) {
                     ranges.add(range.get());
                 }
                 long next = range.get().to() + 1;
-                range = next <= lost.toIndex() ? patchRangeOf(next) : Optional.empty();
+                range = next <= lost.toIndex() ? repairRangeOf(next) : Optional.empty();
             }
         }
         List<LogSegment> spare = corruption.degradedSegments();
         for (LogSegment segment : segments.subList(0, segments.size() - 1)) {
             boolean empty = segment.lastIndex < segment.firstIndex();
-            if ((spare.contains(segment) || hasWrongHeader(segment)) && !empty && !corruption.hasDamage(segment)) {
+            if ((spare.contains(segment) || hasWrongHeader(segment)) && !empty && !corruption.hasCorruption(segment)) {
                 ranges.add(new IndexRange(segment.firstIndex(), segment.lastIndex));
             }
         }
@@ -58,11 +58,11 @@ record LogRepairPlanner(
      * Returns the index range of the segment, or the gap between segments, that must be rewritten to repair the given
      * entry. Returns empty if the entry is in the active segment, which cannot be rewritten until it is sealed.
      */
-    private Optional<IndexRange> patchRangeOf(long index) {
+    private Optional<IndexRange> repairRangeOf(long index) {
         if (index < segments.get(0).firstIndex()) {
             return Optional.of(new IndexRange(firstIndex, segments.get(0).firstIndex() - 1));
         }
-        int at = SegmentedLog.holderOf(segments, index);
+        int at = SegmentedLog.findSegment(segments, index);
         if (at == segments.size() - 1) {
             return Optional.empty();
         }
@@ -79,7 +79,7 @@ record LogRepairPlanner(
     boolean hasWrongHeader(LogSegment segment) {
         long before = segment.firstIndex() - 1;
         return termKnown(before)
-                && (segment.header.prevTerm() != termAt(before) || namesAnotherMembership(segment.header));
+                && (segment.header.prevTerm() != termAt(before) || hasMembershipMismatch(segment.header));
     }
 
     /**
@@ -94,11 +94,11 @@ record LogRepairPlanner(
         if (header.isReplacement() || termKnown(header.firstIndex() - 1)) {
             return false;
         }
-        boolean directlyBehind = inFront.filter(i -> header.before().epoch() == i.header.epoch()
-                        && header.before().chainCrc() == i.chainCrc
+        boolean directlyBehind = inFront.filter(i -> header.previousSegment().epoch() == i.header.epoch()
+                        && header.previousSegment().chainCrc() == i.chainCrc
                         && i.lastIndex < header.firstIndex() - 1)
                 .isPresent();
-        return header.before().equals(SegmentHeader.PreviousSegment.NONE)
+        return header.previousSegment().equals(SegmentHeader.PreviousSegment.NONE)
                 || directlyBehind
                 || inFront.filter(i -> i.header.isReplacement()).isPresent();
     }
@@ -107,7 +107,7 @@ record LogRepairPlanner(
      * Returns whether the segment's header states a membership other than the one in effect just before the segment. A
      * segment that was rebuilt with entries from a peer may state no membership at all, which is not an error.
      */
-    private boolean namesAnotherMembership(SegmentHeader header) {
+    private boolean hasMembershipMismatch(SegmentHeader header) {
         boolean namesNone = header.isReplacement() && header.config().isEmpty();
         return !namesNone && !header.config().equals(LogRecovery.configBefore(header.firstIndex(), memberships));
     }
@@ -116,7 +116,7 @@ record LogRepairPlanner(
      * Returns whether the terms in a replacement segment are consistent with the entries before and after it. Terms
      * that corruption has made unknown are not compared, because the log has only a guess for them.
      */
-    boolean termsFit(List<TermStart> made, long from, long to) {
+    boolean areTermsConsistent(List<TermStart> made, long from, long to) {
         long knownFrom = terms.get(0).firstIndex();
         if (to == firstIndex - 1) {
             return knownFrom > to || lastTerm(made) == termAt(to);
@@ -125,11 +125,11 @@ record LogRepairPlanner(
                 knownFrom >= from || !isPrevTermKnown(from) || made.get(0).term() == termAt(from - 1);
         boolean end =
                 termKnown(to) ? lastTerm(made) == termAt(to) : !termKnown(to + 1) || lastTerm(made) <= termAt(to + 1);
-        long next = firstKnownAfter(to);
+        long next = firstKnownTermAfter(to);
         return front && end && (next > lastIndex || lastTerm(made) <= termAt(next));
     }
 
-    private long firstKnownAfter(long index) {
+    private long firstKnownTermAfter(long index) {
         long next = index + 1;
         while (next <= lastIndex && !termKnown(next)) {
             next++;
@@ -141,7 +141,7 @@ record LogRepairPlanner(
         return index == 1 || (index == firstIndex ? terms.get(0).firstIndex() == index - 1 : termKnown(index - 1));
     }
 
-    List<TermStart> spliced(List<TermStart> made, long from, long to, long termBehind) {
+    List<TermStart> spliceTerms(List<TermStart> made, long from, long to, long termBehind) {
         List<TermStart> result = new ArrayList<>();
         terms.stream().filter(t -> t.firstIndex() < from).forEach(t -> addTerm(result, t));
         if (result.isEmpty()) {

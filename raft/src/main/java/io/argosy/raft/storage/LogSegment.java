@@ -42,20 +42,20 @@ final class LogSegment {
      * The amount that the log's own reference adds to the reference count. It exceeds any possible number of readers,
      * so the count shows whether the log still uses the segment.
      */
-    private static final int LOG = 1 << 24;
+    private static final int LOG_REFERENCE = 1 << 24;
 
     /**
-     * The reference count: the number of threads using the segment, plus the large constant {@link #LOG} for as long as
+     * The reference count: the number of threads using the segment, plus the large constant {@link #LOG_REFERENCE} for as long as
      * the segment is part of the log.
      */
-    private final AtomicInteger users = new AtomicInteger(LOG);
+    private final AtomicInteger refCount = new AtomicInteger(LOG_REFERENCE);
 
     /** The special value of the reference count that locks the segment while one thread opens or closes its file. */
-    private static final int BUSY = -1;
+    private static final int REF_COUNT_LOCKED = -1;
 
     /**
      * The open segment file, or null while it is closed. It is replaced only by the thread that has locked the segment
-     * by setting the reference count to {@link #BUSY}.
+     * by setting the reference count to {@link #REF_COUNT_LOCKED}.
      */
     private volatile Disk.@Nullable DiskFile file;
 
@@ -63,7 +63,7 @@ final class LogSegment {
      * A counter value that orders segments by their last use, so that {@link OpenSegmentLimiter} can close the least
      * recently used files.
      */
-    volatile long usedAt = OpenSegmentLimiter.NEVER;
+    volatile long lastUse = OpenSegmentLimiter.NEVER_USED;
 
     /** Creates a segment whose file is opened when it is first acquired. */
     LogSegment(Disk disk, Path path, SegmentHeader header, SegmentIndex index) {
@@ -128,20 +128,20 @@ final class LogSegment {
     /** Takes a reference and opens the file if necessary. Returns false if the segment or its file is gone. */
     boolean acquire() throws IOException {
         while (true) {
-            int count = users.get();
+            int count = refCount.get();
             if (count == 0) {
                 return false;
             }
-            if (count == BUSY) {
+            if (count == REF_COUNT_LOCKED) {
                 Thread.onSpinWait();
             } else if (file != null) {
-                if (users.compareAndSet(count, count + 1)) {
+                if (refCount.compareAndSet(count, count + 1)) {
                     if (file != null) {
                         return true;
                     }
                     release(); // The file was closed concurrently, so retry.
                 }
-            } else if (users.compareAndSet(count, BUSY)) {
+            } else if (refCount.compareAndSet(count, REF_COUNT_LOCKED)) {
                 return open(count);
             }
         }
@@ -159,7 +159,7 @@ final class LogSegment {
             }
             return false;
         } finally {
-            users.set(after);
+            refCount.set(after);
         }
     }
 
@@ -168,19 +168,19 @@ final class LogSegment {
      * {@code acquire} reopens the file.
      */
     void closeIfIdle() throws IOException {
-        if (!users.compareAndSet(LOG, BUSY)) {
+        if (!refCount.compareAndSet(LOG_REFERENCE, REF_COUNT_LOCKED)) {
             return;
         }
         try {
             closeFile();
         } finally {
-            users.set(LOG);
+            refCount.set(LOG_REFERENCE);
         }
     }
 
     private void closeFile() throws IOException {
         Disk.DiskFile current = file;
-        usedAt = OpenSegmentLimiter.NEVER;
+        lastUse = OpenSegmentLimiter.NEVER_USED;
         file = null;
         if (current != null) {
             current.close();
@@ -189,27 +189,27 @@ final class LogSegment {
 
     /** Returns whether the log has dropped the segment and all readers have released it. */
     boolean isClosed() {
-        return users.get() == 0;
+        return refCount.get() == 0;
     }
 
     void release() throws IOException {
-        decrementUsers(1);
+        decrementRefCount(1);
     }
 
     /**
      * Releases the reference that the log holds for as long as this segment is part of it. The file is closed once all
      * readers have released their references too.
      */
-    void drop() throws IOException {
-        decrementUsers(LOG);
+    void releaseLogReference() throws IOException {
+        decrementRefCount(LOG_REFERENCE);
     }
 
-    private void decrementUsers(int share) throws IOException {
+    private void decrementRefCount(int share) throws IOException {
         while (true) {
-            int count = users.get();
-            if (count == BUSY) {
+            int count = refCount.get();
+            if (count == REF_COUNT_LOCKED) {
                 Thread.onSpinWait();
-            } else if (users.compareAndSet(count, count - share)) {
+            } else if (refCount.compareAndSet(count, count - share)) {
                 if (count == share) {
                     closeFile();
                 }

@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * One pass that verifies the checksums of all log segments, in steps so that the caller can throttle it. Corrupt
  * entries are reported in {@link RaftLog#corruptRanges()}. Segments in which only redundant metadata (a header copy or record
- * trailer) is corrupt are reported in {@link RaftLog#patchRanges()}. Not thread-safe.
+ * trailer) is corrupt are reported in {@link RaftLog#repairRanges()}. Not thread-safe.
  */
 public final class LogVerifier {
 
@@ -23,7 +23,7 @@ public final class LogVerifier {
 
     private boolean done;
     private Optional<SegmentVerifier> current = Optional.empty();
-    private final List<String> badIndexes = new ArrayList<>();
+    private final List<String> corruptIndexFiles = new ArrayList<>();
 
     LogVerifier(SegmentedLog log) {
         this.log = log;
@@ -45,8 +45,8 @@ public final class LogVerifier {
     }
 
     /** Returns the names of unreadable segment index files, for {@link ReplicaStore#repairMetadata}. */
-    public List<String> badIndexes() {
-        return List.copyOf(badIndexes);
+    public List<String> corruptIndexFiles() {
+        return List.copyOf(corruptIndexFiles);
     }
 
     /**
@@ -59,7 +59,7 @@ public final class LogVerifier {
             return 0;
         }
         if (current.isEmpty()) {
-            current = log.beginCheckAfter(readFirstIndex);
+            current = log.startVerifierAfter(readFirstIndex);
             if (current.isEmpty()) {
                 done = true;
                 return 0;
@@ -73,7 +73,7 @@ public final class LogVerifier {
             // verified again, including its new end.
             if (log.recordVerification(checking)) {
                 readFirstIndex = checking.segment().firstIndex();
-                log.badIndex(checking.segment()).ifPresent(badIndexes::add);
+                log.invalidIndexFile(checking.segment()).ifPresent(corruptIndexFiles::add);
             }
             checking.close();
             current = Optional.empty();

@@ -27,7 +27,7 @@ final class MembershipFile implements Closeable {
 
     private static final Logger log = LoggerFactory.getLogger(MembershipFile.class);
 
-    static final String NAME = "membership";
+    static final String FILE_NAME = "membership";
     static final int SLOT_BYTES = 8192;
     private static final int MAGIC = 0x4152474E;
     private static final int MEMBERSHIPS_MAX = 2;
@@ -63,14 +63,16 @@ final class MembershipFile implements Closeable {
     private static MembershipFile create(
             Disk disk, Path directory, boolean rebuilt, List<IndexedMembership> memberships) throws IOException {
         MembershipFile result = new MembershipFile(
-                TwoSlotFile.create(disk, directory.resolve(NAME), MAGIC, SLOT_BYTES), rebuilt, newestOf(memberships));
+                TwoSlotFile.create(disk, directory.resolve(FILE_NAME), MAGIC, SLOT_BYTES),
+                rebuilt,
+                newestOf(memberships));
         result.write();
         return result;
     }
 
     /** Opens the file, or returns empty if it is missing or both copies of its contents are unreadable. */
     static Optional<MembershipFile> open(Disk disk, Path directory) throws IOException {
-        Path path = directory.resolve(NAME);
+        Path path = directory.resolve(FILE_NAME);
         if (!disk.exists(path)) {
             return Optional.empty();
         }
@@ -87,8 +89,8 @@ final class MembershipFile implements Closeable {
         return Optional.of(result);
     }
 
-    static CorruptStoreException unreadable(Path directory) {
-        return new CorruptStoreException(directory.resolve(NAME)
+    static CorruptStoreException unreadableError(Path directory) {
+        return new CorruptStoreException(directory.resolve(FILE_NAME)
                 + " is missing or unreadable in both copies, and the log has missing entries: the current"
                 + " membership is unknown. Restore the directory, or remove the replica from its group and"
                 + " add it again empty.");
@@ -149,7 +151,7 @@ final class MembershipFile implements Closeable {
      * were rewritten.
      */
     boolean repairIfCorrupt() throws IOException {
-        if (file.isAsWritten()) {
+        if (file.areSlotsIntact()) {
             return false;
         }
         write();

@@ -14,7 +14,7 @@ final class OpenSegmentLimiter {
     /** The maximum number of open segments, each of which uses two or three file descriptors. */
     static final int FILES_MAX = 64;
 
-    static final long NEVER = -1;
+    static final long NEVER_USED = -1;
 
     private final AtomicLong useCounter = new AtomicLong();
 
@@ -25,21 +25,21 @@ final class OpenSegmentLimiter {
      * @param all all segments of the log
      */
     void recordUse(LogSegment segment, List<LogSegment> all) throws IOException {
-        boolean opened = segment.usedAt == NEVER;
+        boolean opened = segment.lastUse == NEVER_USED;
         long now = opened ? useCounter.incrementAndGet() : useCounter.get();
-        if (segment.usedAt != now) {
-            segment.usedAt = now;
+        if (segment.lastUse != now) {
+            segment.lastUse = now;
         }
         if (opened) {
-            closeOthers(all);
+            closeLeastRecentlyUsed(all);
         }
     }
 
-    private synchronized void closeOthers(List<LogSegment> all) throws IOException {
+    private synchronized void closeLeastRecentlyUsed(List<LogSegment> all) throws IOException {
         // Copy the access times before sorting, because other readers keep changing them.
         List<LastAccess> open = all.stream()
                 .filter(LogSegment::isOpen)
-                .map(segment -> new LastAccess(segment, segment.usedAt))
+                .map(segment -> new LastAccess(segment, segment.lastUse))
                 .sorted(Comparator.comparingLong(LastAccess::lastUse))
                 .toList();
         for (LastAccess oldest : open.subList(0, Math.max(0, open.size() - FILES_MAX))) {

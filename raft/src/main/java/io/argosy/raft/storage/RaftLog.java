@@ -69,7 +69,7 @@ public interface RaftLog extends Closeable {
      *
      * @return false if there were no such files
      */
-    boolean deleteSpares() throws IOException;
+    boolean deleteSpareSegments() throws IOException;
 
     /**
      * Reads at least one entry, and further entries until {@code bytesMax} or the end of the log is reached.
@@ -122,7 +122,7 @@ public interface RaftLog extends Closeable {
      * entries come first, oldest first. They are followed by segments in which only redundant metadata (a header copy
      * or record trailer) is corrupt.
      */
-    List<IndexRange> patchRanges();
+    List<IndexRange> repairRanges();
 
     /** Returns the ranges of log entries that are known to be corrupt or missing on this disk. */
     List<CorruptRange> corruptRanges();
@@ -131,7 +131,7 @@ public interface RaftLog extends Closeable {
      * Returns whether the entry is corrupt and may never have been durable. It could have been torn by a crash before
      * its fsync, or corrupted afterward, and there is no way to tell (docs/internals/raft-rules.md, section 9).
      */
-    boolean hasUncertainRanges(long index);
+    boolean hasPossiblyTornRanges(long index);
 
     /**
      * Returns the names of the segment files whose entries are intact, but whose redundant metadata (a header copy or

@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /**
  * A replacement for a corrupt or missing segment, built from fetched entries and readable local entries. It is a
- * separate log in a temporary directory until {@link ReplicaStore#insert} renames its file into place, so a crash
+ * separate log in a temporary directory until {@link ReplicaStore#insertSegment} renames its file into place, so a crash
  * leaves the log unchanged. Not thread-safe.
  */
 public final class ReplacementSegment implements Closeable {
@@ -22,7 +22,7 @@ public final class ReplacementSegment implements Closeable {
      * The number of written bytes after which the replacement segment is fsynced, so that one large fsync does not
      * delay those of the log writer.
      */
-    private static final long FORCE_BYTES = 4 << 20;
+    private static final long FSYNC_INTERVAL_BYTES = 4 << 20;
 
     private final Disk disk;
     private final Path directory;
@@ -59,7 +59,7 @@ public final class ReplacementSegment implements Closeable {
                         new SpareSegmentPool(files.disk(), directory, files.segmentBytes())),
                 range.from() - 1,
                 prevTerm,
-                SegmentHeader.PreviousSegment.WRITTEN_WHOLE,
+                SegmentHeader.PreviousSegment.REPLACEMENT_MARKER,
                 config);
         return new ReplacementSegment(files.disk(), directory, range, stagingLog, truncationsBefore);
     }
@@ -88,7 +88,7 @@ public final class ReplacementSegment implements Closeable {
         for (LogEntry entry : wanted) {
             dirtyBytes += entry.frameBytes();
         }
-        if (dirtyBytes >= FORCE_BYTES) {
+        if (dirtyBytes >= FSYNC_INTERVAL_BYTES) {
             stagingLog.sync();
             dirtyBytes = 0;
         }

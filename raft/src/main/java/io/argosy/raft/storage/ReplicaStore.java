@@ -44,7 +44,7 @@ public interface ReplicaStore extends Closeable {
      * so that the next startup can detect a reboot, which may have lost such entries. Disabling it fsyncs the log. Must
      * be called on the log writer thread; the change is durable on return.
      */
-    void allowUnsynced(boolean allowed) throws IOException;
+    void allowUnsyncedAcks(boolean allowed) throws IOException;
 
     RaftLog log();
 
@@ -54,7 +54,7 @@ public interface ReplicaStore extends Closeable {
      * @param appliedIndex the last index that the state machine has durably applied, which is therefore known to be
      *     committed
      */
-    RestoredRaftState restored(long appliedIndex) throws IOException;
+    RestoredRaftState restoredState(long appliedIndex) throws IOException;
 
     /** Returns the Raft group's initial membership, as given to {@link #joinGroup}, even after log entry 1 is trimmed. */
     Optional<Membership> initialMembership();
@@ -110,12 +110,12 @@ public interface ReplicaStore extends Closeable {
 
     /**
      * Starts building a segment file from fetched entries. The range is either a segment to repair, from
-     * {@link RaftLog#patchRanges()}, or older entries that end just before {@link RaftLog#firstIndex()}. Only one such
+     * {@link RaftLog#repairRanges()}, or older entries that end just before {@link RaftLog#firstIndex()}. Only one such
      * segment can be built at a time, on a single thread.
      *
      * @param prevTerm the term of the entry before the range
      */
-    ReplacementSegment beginPatch(IndexRange range, long prevTerm) throws IOException;
+    ReplacementSegment beginReplacement(IndexRange range, long prevTerm) throws IOException;
 
     /**
      * Moves a finished replacement segment into the log. Writer thread only; durable on return.
@@ -123,24 +123,24 @@ public interface ReplicaStore extends Closeable {
      * @return false if the segment is unusable, because the log has changed or the segment does not match the adjacent
      *     entries
      */
-    boolean insert(ReplacementSegment patch) throws IOException;
+    boolean insertSegment(ReplacementSegment patch) throws IOException;
 
     /**
      * Rolls to a new segment if the active one is corrupt, because only a sealed segment can be replaced by a repaired
      * copy. Writer thread only.
      */
-    void sealCorrupt() throws IOException;
+    void rollIfCorrupt() throws IOException;
 
     /**
      * Starts verifying the checksums of all log segments. Only one verification can be in progress, on a single thread.
      */
-    LogVerifier beginCheck();
+    LogVerifier newLogVerifier();
 
     /**
      * Verifies the metadata files (identity, term and vote, durable end of the log, and memberships), and rewrites
      * corrupt ones from memory. Writer thread only.
      *
-     * @param indexes the {@link LogVerifier#badIndexes()}, which are also rewritten
+     * @param indexes the {@link LogVerifier#corruptIndexFiles()}, which are also rewritten
      * @return the names of the rewritten files
      */
     List<String> repairMetadata(List<String> indexes) throws IOException;

@@ -1,6 +1,6 @@
 package io.argosy.raft.storage;
 
-import static io.argosy.raft.storage.SegmentRecordHeader.HEAD_BYTES;
+import static io.argosy.raft.storage.SegmentRecordHeader.HEADER_BYTES;
 import static io.argosy.raft.storage.SegmentRecordHeader.SECTOR_BYTES;
 
 import io.argosy.raft.LogEntry;
@@ -48,12 +48,12 @@ public final class SegmentDump {
     private final Disk.DiskFile file;
     private final Consumer<DumpItem> sink;
     private final Checksums checksums = new Checksums();
-    private final long end;
+    private final long endPosition;
 
     private SegmentDump(Disk.DiskFile file, Consumer<DumpItem> sink) throws IOException {
         this.file = file;
         this.sink = sink;
-        this.end = file.sizeBytes();
+        this.endPosition = file.sizeBytes();
     }
 
     /** Passes every item in the file to the sink. */
@@ -72,23 +72,23 @@ public final class SegmentDump {
         long epoch = header.get().epoch();
         sink.accept(
                 new FileHeader(0, header.get().firstIndex(), epoch, header.get().prevTerm()));
-        int chain = header.get().before().chainCrc();
+        int chain = header.get().previousSegment().chainCrc();
         long position = SegmentHeader.BYTES;
-        while (position + SegmentRecordHeader.OVERHEAD_BYTES <= end) {
-            Optional<SegmentRecordHeader> batch = head(position, epoch);
-            if (batch.isEmpty() || position + batch.get().unpaddedBytes() > end) {
-                long next = nextHead(position + SECTOR_BYTES, epoch);
+        while (position + SegmentRecordHeader.OVERHEAD_BYTES <= endPosition) {
+            Optional<SegmentRecordHeader> batch = readRecordHeader(position, epoch);
+            if (batch.isEmpty() || position + batch.get().unpaddedBytes() > endPosition) {
+                long next = nextHeaderPosition(position + SECTOR_BYTES, epoch);
                 if (!isZero(position, next)) {
                     String detail = "no intact record up to position " + next;
-                    sink.accept(next == end ? new TrailingData(position) : new CorruptData(position, detail));
+                    sink.accept(next == endPosition ? new TrailingData(position) : new CorruptData(position, detail));
                 }
                 position = next;
-                if (position < end) {
-                    chain = head(position, epoch).orElseThrow().prevChain();
+                if (position < endPosition) {
+                    chain = readRecordHeader(position, epoch).orElseThrow().prevChainCrc();
                 }
                 continue;
             }
-            if (batch.get().prevChain() != chain) {
+            if (batch.get().prevChainCrc() != chain) {
                 reportCorrupt(position, "does not follow the record before it");
             }
             chain = batch.get().crc();
@@ -97,8 +97,8 @@ public final class SegmentDump {
         }
     }
 
-    private Optional<SegmentRecordHeader> head(long position, long epoch) throws IOException {
-        return SegmentRecordHeader.decode(load(position, HEAD_BYTES), 0, checksums, epoch, position);
+    private Optional<SegmentRecordHeader> readRecordHeader(long position, long epoch) throws IOException {
+        return SegmentRecordHeader.decode(load(position, HEADER_BYTES), 0, checksums, epoch, position);
     }
 
     private void reportCorrupt(long position, String detail) {
@@ -117,7 +117,7 @@ public final class SegmentDump {
             return;
         }
         sink.accept(new RecordHead(position, batch.firstIndex(), batch.lastIndex(), batch.term(), batch.recordBytes()));
-        long bodyPosition = position + HEAD_BYTES;
+        long bodyPosition = position + HEADER_BYTES;
         ByteBuffer body = load(bodyPosition, batch.bodyBytes());
         while (body.hasRemaining()) {
             int frame = body.position();
@@ -138,13 +138,13 @@ public final class SegmentDump {
         }
     }
 
-    private long nextHead(long from, long epoch) throws IOException {
-        for (long position = from; position + HEAD_BYTES <= end; position += SECTOR_BYTES) {
-            if (head(position, epoch).isPresent()) {
+    private long nextHeaderPosition(long from, long epoch) throws IOException {
+        for (long position = from; position + HEADER_BYTES <= endPosition; position += SECTOR_BYTES) {
+            if (readRecordHeader(position, epoch).isPresent()) {
                 return position;
             }
         }
-        return end;
+        return endPosition;
     }
 
     /** Returns whether the range contains only zeros, as preallocated space does. */

@@ -17,7 +17,7 @@ final class SegmentDurabilityRewriter {
 
     private static final Logger log = LoggerFactory.getLogger(SegmentDurabilityRewriter.class);
 
-    static final String NAME = "rewrite";
+    static final String BACKUP_FILE = "rewrite";
     private static final int MAGIC = 0x41524757;
     private static final int HEAD_BYTES = 24;
     /** The maximum bytes that are copied and rewritten in one step. */
@@ -39,17 +39,17 @@ final class SegmentDurabilityRewriter {
             }
             aside.clear().putInt(MAGIC).putLong(epoch).putLong(at).putInt(count).position(HEAD_BYTES + count);
             aside.putInt(Checksums.of(aside, 0, aside.position())).flip();
-            saveCopy(disk, directory, aside);
+            saveBackup(disk, directory, aside);
             write(file, aside, at, count);
             at += count;
         }
         file.force();
-        disk.delete(directory.resolve(NAME));
+        disk.delete(directory.resolve(BACKUP_FILE));
     }
 
-    private static void saveCopy(Disk disk, Path directory, ByteBuffer bytes) throws IOException {
+    private static void saveBackup(Disk disk, Path directory, ByteBuffer bytes) throws IOException {
         try {
-            AtomicFile.replace(disk, directory, NAME, bytes);
+            AtomicFile.replace(disk, directory, BACKUP_FILE, bytes);
         } catch (DiskFullException e) {
             // Rewrite without a backup copy, because a full disk must not prevent startup (R35).
             log.warn(
@@ -65,11 +65,11 @@ final class SegmentDurabilityRewriter {
     }
 
     /**
-     * Returns the backup file's contents if a crash interrupted a rewrite. The caller then calls {@link #finish} for
-     * each segment, and finally {@link #discard}.
+     * Returns the backup file's contents if a crash interrupted a rewrite. The caller then calls {@link #resumeRewrite} for
+     * each segment, and finally {@link #deleteBackup}.
      */
     static Optional<ByteBuffer> interruptedRewrite(Disk disk, Path directory) throws IOException {
-        Path path = directory.resolve(NAME);
+        Path path = directory.resolve(BACKUP_FILE);
         if (!disk.exists(path)) {
             return Optional.empty();
         }
@@ -86,7 +86,7 @@ final class SegmentDurabilityRewriter {
      * Completes a rewrite that a crash interrupted, if the backup was taken from this segment file. The file is
      * identified by its epoch, a random ID in its header.
      */
-    static void finish(ByteBuffer interrupted, Disk.DiskFile file, long epoch) throws IOException {
+    static void resumeRewrite(ByteBuffer interrupted, Disk.DiskFile file, long epoch) throws IOException {
         long at = interrupted.getLong(12);
         int count = interrupted.getInt(20);
         if (interrupted.getLong(4) == epoch && at + count <= file.sizeBytes()) {
@@ -95,8 +95,8 @@ final class SegmentDurabilityRewriter {
         }
     }
 
-    static void discard(Disk disk, Path directory) throws IOException {
-        disk.delete(directory.resolve(NAME));
-        disk.delete(directory.resolve(NAME + AtomicFile.TEMP_SUFFIX));
+    static void deleteBackup(Disk disk, Path directory) throws IOException {
+        disk.delete(directory.resolve(BACKUP_FILE));
+        disk.delete(directory.resolve(BACKUP_FILE + AtomicFile.TEMP_SUFFIX));
     }
 }

@@ -12,11 +12,15 @@ import java.util.Optional;
  *
  * @param epoch a random number chosen when the segment was created, which seeds all its record checksums
  * @param prevTerm the term of the entry before the first index
- * @param before the previous segment
+ * @param previousSegment the previous segment
  * @param config the membership in effect before the first index
  */
 record SegmentHeader(
-        long epoch, long firstIndex, long prevTerm, PreviousSegment before, Optional<IndexedMembership> config) {
+        long epoch,
+        long firstIndex,
+        long prevTerm,
+        PreviousSegment previousSegment,
+        Optional<IndexedMembership> config) {
 
     /**
      * The state of the preceding segment file at the time when this segment was created.
@@ -28,7 +32,7 @@ record SegmentHeader(
     record PreviousSegment(long epoch, int chainCrc, TruncationSummary truncations) {
         static final PreviousSegment NONE = new PreviousSegment(0, 0, TruncationSummary.NONE);
         /** Marks a segment that was written in one piece to replace a corrupt or missing segment. */
-        static final PreviousSegment WRITTEN_WHOLE = new PreviousSegment(0, 0, TruncationSummary.UNKNOWN);
+        static final PreviousSegment REPLACEMENT_MARKER = new PreviousSegment(0, 0, TruncationSummary.UNKNOWN);
     }
 
     static final int COPY_BYTES = 4096;
@@ -44,7 +48,7 @@ record SegmentHeader(
      * before it was renamed into place.
      */
     boolean isReplacement() {
-        return before.equals(PreviousSegment.WRITTEN_WHOLE);
+        return previousSegment.equals(PreviousSegment.REPLACEMENT_MARKER);
     }
 
     ByteBuffer encode() {
@@ -58,9 +62,9 @@ record SegmentHeader(
                 .putLong(epoch)
                 .putLong(firstIndex)
                 .putLong(prevTerm)
-                .putLong(before.epoch())
-                .putInt(before.chainCrc());
-        before.truncations().encode(copy);
+                .putLong(previousSegment.epoch())
+                .putInt(previousSegment.chainCrc());
+        previousSegment.truncations().encode(copy);
         copy.putLong(config.map(IndexedMembership::index).orElse(0L))
                 .putInt(members.remaining())
                 .put(members);

@@ -5,7 +5,7 @@ import java.util.Arrays;
 
 /**
  * A sparse index from log index to file position in one segment. It has a <em>point</em>, the position of one entry or
- * record header, about every {@link #POINT_BYTES}. A reader scans forward from a point, but only up to the next
+ * record header, about every {@link #INTERVAL_BYTES}. A reader scans forward from a point, but only up to the next
  * <em>break</em>. A break is a log index whose entry does not directly follow the previous entry in the file, because
  * of a truncation or corruption.
  *
@@ -14,12 +14,12 @@ import java.util.Arrays;
  */
 final class SegmentIndex {
 
-    static final int POINT_BYTES = 32 << 10;
+    static final int INTERVAL_BYTES = 32 << 10;
 
     private long[] indexes = new long[16];
     private long[] positions = new long[16];
     private int count;
-    private long[] breaks = new long[0];
+    private long[] discontinuities = new long[0];
 
     /**
      * The result of looking up an entry in the sparse index.
@@ -47,10 +47,10 @@ final class SegmentIndex {
 
     /**
      * Adds the entry's file position to the sparse index, unless the last indexed position is less than
-     * {@link #POINT_BYTES} away.
+     * {@link #INTERVAL_BYTES} away.
      */
-    synchronized void offer(long index, long position) {
-        if (count == 0 || position - positions[count - 1] >= POINT_BYTES) {
+    synchronized void maybeAdd(long index, long position) {
+        if (count == 0 || position - positions[count - 1] >= INTERVAL_BYTES) {
             add(index, position);
         }
     }
@@ -59,10 +59,10 @@ final class SegmentIndex {
      * Records the file position of an entry that does not directly follow the previous entry, because of a truncation
      * or corruption. Readers cannot find such an entry by scanning forward.
      */
-    synchronized void breakAt(long index, long position) {
-        if (breaks.length == 0 || breaks[breaks.length - 1] < index) {
-            breaks = Arrays.copyOf(breaks, breaks.length + 1);
-            breaks[breaks.length - 1] = index;
+    synchronized void addDiscontinuity(long index, long position) {
+        if (discontinuities.length == 0 || discontinuities[discontinuities.length - 1] < index) {
+            discontinuities = Arrays.copyOf(discontinuities, discontinuities.length + 1);
+            discontinuities[discontinuities.length - 1] = index;
         }
         add(index, position);
     }
@@ -75,12 +75,12 @@ final class SegmentIndex {
         while (count > 0 && indexes[count - 1] >= index) {
             count--;
         }
-        int left = breaks.length;
-        while (left > 0 && breaks[left - 1] >= index) {
+        int left = discontinuities.length;
+        while (left > 0 && discontinuities[left - 1] >= index) {
             left--;
         }
-        breaks = Arrays.copyOf(breaks, left);
-        breakAt(index, nextPosition);
+        discontinuities = Arrays.copyOf(discontinuities, left);
+        addDiscontinuity(index, nextPosition);
     }
 
     /**
@@ -88,21 +88,21 @@ final class SegmentIndex {
      * entry by reading forward from an indexed position, but cannot read across corrupt or truncated data. This method
      * therefore copies from the scan the position of the first entry after each such gap.
      */
-    void mergeBreaks(SegmentIndex scanned) {
+    void mergeDiscontinuities(SegmentIndex scanned) {
         long[][] found = scanned.copy();
         for (long index : found[2]) {
             int at = Arrays.binarySearch(found[0], index);
-            mergeBreaks(index, found[1][at]);
+            mergeDiscontinuities(index, found[1][at]);
         }
     }
 
-    private synchronized void mergeBreaks(long index, long position) {
-        int at = Arrays.binarySearch(breaks, index);
+    private synchronized void mergeDiscontinuities(long index, long position) {
+        int at = Arrays.binarySearch(discontinuities, index);
         if (at < 0) {
-            long[] more = Arrays.copyOf(breaks, breaks.length + 1);
-            System.arraycopy(breaks, -at - 1, more, -at, breaks.length + at + 1);
+            long[] more = Arrays.copyOf(discontinuities, discontinuities.length + 1);
+            System.arraycopy(discontinuities, -at - 1, more, -at, discontinuities.length + at + 1);
             more[-at - 1] = index;
-            breaks = more;
+            discontinuities = more;
         }
         int point = Arrays.binarySearch(indexes, 0, count, index);
         if (point >= 0) {
@@ -121,18 +121,18 @@ final class SegmentIndex {
     synchronized ReadPosition locate(long index) {
         int at = Arrays.binarySearch(indexes, 0, count, index);
         int point = at >= 0 ? at : -at - 2;
-        int next = Arrays.binarySearch(breaks, index);
+        int next = Arrays.binarySearch(discontinuities, index);
         int end = next >= 0 ? next + 1 : -next - 1;
         return new ReadPosition(
                 indexes[point],
                 positions[point],
-                end < breaks.length ? breaks[end] : Long.MAX_VALUE,
+                end < discontinuities.length ? discontinuities[end] : Long.MAX_VALUE,
                 point + 1 < count ? indexes[point + 1] : Long.MAX_VALUE,
                 point + 1 < count ? positions[point + 1] : Long.MAX_VALUE);
     }
 
     synchronized long[][] copy() {
-        return new long[][] {Arrays.copyOf(indexes, count), Arrays.copyOf(positions, count), breaks.clone()};
+        return new long[][] {Arrays.copyOf(indexes, count), Arrays.copyOf(positions, count), discontinuities.clone()};
     }
 
     /**
@@ -150,7 +150,7 @@ final class SegmentIndex {
             breaks[i] = in.getLong();
         }
         synchronized (result) {
-            result.breaks = breaks;
+            result.discontinuities = breaks;
         }
         return result;
     }

@@ -23,7 +23,7 @@ final class SegmentPreallocator implements Closeable {
      * Zeros are written at least this many chunks ahead of the log's write position. A chunk is the amount zeroed in
      * one step, 1 MiB with the default segment size.
      */
-    private static final int LEAD_CHUNKS = 4;
+    private static final int GAP_CHUNKS_MIN = 4;
     /**
      * How far ahead of the write position the file is preallocated, in chunks. A chunk is 1 MiB with the default
      * segment size.
@@ -33,23 +33,23 @@ final class SegmentPreallocator implements Closeable {
      * Preallocation pauses if the log grows by more than this many bytes between two preallocation steps. Steps are 100
      * ms apart, so that is 10 MiB/s. A writer that fast does not benefit from preallocation.
      */
-    private static final int FAST_BYTES = 1 << 20;
+    private static final int BURST_BYTES = 1 << 20;
     /**
      * After a burst of writes, preallocation resumes once the write rate has been low for this many steps of 100 ms
      * each.
      */
-    private static final int REST_STEPS = 5;
+    private static final int COOLDOWN_STEPS = 5;
     /** Preallocation stops when the free disk space falls below this, to leave the remaining space for log entries. */
     private static final long USABLE_BYTES_MIN = 512L << 20;
 
     private final Disk.DiskFile file;
     private final long limit;
     private final long chunkBytes;
-    private long zeroedTo;
-    private long writtenTo;
+    private long zeroedPosition;
+    private long writtenPosition;
     private long lastPosition;
-    private int restSteps;
-    private long claimFrom = -1;
+    private int cooldownSteps;
+    private long zeroingStart = -1;
     private boolean closed;
 
     /**
@@ -57,11 +57,11 @@ final class SegmentPreallocator implements Closeable {
      *
      * @param file a second handle of the segment, which {@link #close} closes
      */
-    SegmentPreallocator(Disk.DiskFile file, long writtenTo, long zeroedTo, long limit) {
+    SegmentPreallocator(Disk.DiskFile file, long writtenPosition, long zeroedPosition, long limit) {
         this.file = file;
-        this.writtenTo = writtenTo;
-        this.lastPosition = writtenTo;
-        this.zeroedTo = Math.max(writtenTo, zeroedTo);
+        this.writtenPosition = writtenPosition;
+        this.lastPosition = writtenPosition;
+        this.zeroedPosition = Math.max(writtenPosition, zeroedPosition);
         this.limit = limit;
         this.chunkBytes = chunkBytes(limit);
     }
@@ -71,9 +71,9 @@ final class SegmentPreallocator implements Closeable {
      * before that position.
      */
     synchronized void beforeWrite(long to) throws IOException {
-        awaitClaim(to);
-        writtenTo = Math.max(writtenTo, to);
-        zeroedTo = Math.max(zeroedTo, to);
+        awaitZeroing(to);
+        writtenPosition = Math.max(writtenPosition, to);
+        zeroedPosition = Math.max(zeroedPosition, to);
     }
 
     /**
@@ -82,22 +82,22 @@ final class SegmentPreallocator implements Closeable {
      * has just made one of them dirty.
      */
     synchronized void writeDirect(Disk.DiskFile writersFile, ByteBuffer blocks, long position) throws IOException {
-        awaitClaim(Long.MAX_VALUE);
+        awaitZeroing(Long.MAX_VALUE);
         writersFile.writeDirect(blocks, position);
     }
 
     /** Returns whether the file is already allocated up to the position. */
     synchronized boolean isAllocatedTo(long position) {
-        return position <= zeroedTo;
+        return position <= zeroedPosition;
     }
 
     /**
      * Must be called before the segment file is truncated to {@code to} bytes. Blocks while zeros are being written.
      */
     synchronized void beforeTruncate(long to) throws IOException {
-        awaitClaim(Long.MAX_VALUE);
-        writtenTo = to;
-        zeroedTo = to;
+        awaitZeroing(Long.MAX_VALUE);
+        writtenPosition = to;
+        zeroedPosition = to;
     }
 
     /**
@@ -110,37 +110,40 @@ final class SegmentPreallocator implements Closeable {
     boolean step(ByteBuffer zeros, long usableBytes) throws IOException {
         long from;
         synchronized (this) {
-            restSteps = writtenTo - lastPosition > FAST_BYTES ? REST_STEPS : Math.max(0, restSteps - 1);
-            lastPosition = writtenTo;
-            if (restSteps > 0) {
+            cooldownSteps =
+                    writtenPosition - lastPosition > BURST_BYTES ? COOLDOWN_STEPS : Math.max(0, cooldownSteps - 1);
+            lastPosition = writtenPosition;
+            if (cooldownSteps > 0) {
                 return true;
             }
-            from = zeroedTo > writtenTo ? zeroedTo : align(writtenTo + LEAD_CHUNKS * chunkBytes);
+            from = zeroedPosition > writtenPosition
+                    ? zeroedPosition
+                    : align(writtenPosition + GAP_CHUNKS_MIN * chunkBytes);
             if (closed
-                    || from - writtenTo >= AHEAD_CHUNKS * chunkBytes
+                    || from - writtenPosition >= AHEAD_CHUNKS * chunkBytes
                     || from + chunkBytes > limit
                     || usableBytes < USABLE_BYTES_MIN) {
                 return false;
             }
-            if (from - writtenTo < LEAD_CHUNKS * chunkBytes) {
-                from = align(writtenTo + LEAD_CHUNKS * chunkBytes);
+            if (from - writtenPosition < GAP_CHUNKS_MIN * chunkBytes) {
+                from = align(writtenPosition + GAP_CHUNKS_MIN * chunkBytes);
             }
-            claimFrom = from;
+            zeroingStart = from;
         }
         try {
             file.write(new ByteBuffer[] {zeros.duplicate().clear().limit((int) chunkBytes)}, 1, from);
             file.force();
         } finally {
             synchronized (this) {
-                zeroedTo = Math.max(zeroedTo, from + chunkBytes);
-                claimFrom = -1;
+                zeroedPosition = Math.max(zeroedPosition, from + chunkBytes);
+                zeroingStart = -1;
                 notifyAll();
             }
         }
         return true;
     }
 
-    static ByteBuffer zeros(long segmentBytes) {
+    static ByteBuffer newZeroBuffer(long segmentBytes) {
         return ByteBuffer.allocateDirect(chunkBytes(segmentBytes));
     }
 
@@ -153,8 +156,8 @@ final class SegmentPreallocator implements Closeable {
     }
 
     /** Waits until no zeros are being written before file position {@code to}. */
-    private synchronized void awaitClaim(long to) throws IOException {
-        while (claimFrom >= 0 && to > claimFrom) {
+    private synchronized void awaitZeroing(long to) throws IOException {
+        while (zeroingStart >= 0 && to > zeroingStart) {
             try {
                 wait();
             } catch (InterruptedException e) {
@@ -167,7 +170,7 @@ final class SegmentPreallocator implements Closeable {
     @Override
     public void close() throws IOException {
         synchronized (this) {
-            awaitClaim(Long.MAX_VALUE);
+            awaitZeroing(Long.MAX_VALUE);
             closed = true;
         }
         file.close();

@@ -10,14 +10,14 @@ import java.util.List;
 /** Reads log entries from one segment file. Verifies each entry's header checksum, payload checksum and log index. */
 final class SegmentReader {
 
-    private static final int FIRST_READ_BYTES_MIN = SegmentIndex.POINT_BYTES;
+    private static final int FIRST_READ_BYTES_MIN = SegmentIndex.INTERVAL_BYTES;
 
     /**
      * The maximum distance in bytes from the last entry of one record (a batch of entries) to the first entry of the
      * next. It consists of a record trailer, padding and a record header.
      */
     private static final int EDGE_BYTES_MAX =
-            SegmentRecordHeader.TRAILER_BYTES + SegmentRecordHeader.SECTOR_BYTES + SegmentRecordHeader.HEAD_BYTES;
+            SegmentRecordHeader.TRAILER_BYTES + SegmentRecordHeader.SECTOR_BYTES + SegmentRecordHeader.HEADER_BYTES;
 
     /** Requested entries that are at most this many bytes apart in the file are fetched with a single read. */
     private static final long GAP_BYTES_MAX = 64 << 10;
@@ -26,7 +26,7 @@ final class SegmentReader {
      * If two positions in the sparse index are further apart than this, the entry headers between them are scanned to
      * locate an entry exactly.
      */
-    private static final long COARSE_BYTES = 4L * SegmentIndex.POINT_BYTES;
+    private static final long INDEX_GAP_BYTES_MAX = 4L * SegmentIndex.INTERVAL_BYTES;
 
     private static final int WINDOW_BYTES = 16 << 10;
 
@@ -61,10 +61,10 @@ final class SegmentReader {
         long expected = place.index();
         List<LogEntry> result = new ArrayList<>();
         int bytes = 0;
-        int wanted = Math.max(FIRST_READ_BYTES_MIN, Math.min(bytesMax, 64 << 20)) + SegmentIndex.POINT_BYTES;
+        int wanted = Math.max(FIRST_READ_BYTES_MIN, Math.min(bytesMax, 64 << 20)) + SegmentIndex.INTERVAL_BYTES;
         ByteBuffer buffer = load(at, wanted, end);
         while (expected < endIndex && (result.isEmpty() || bytes < bytesMax)) {
-            int skipped = skipRecordEdges(buffer, at);
+            int skipped = skipRecordFraming(buffer, at);
             at += skipped;
             int need = frameBytes(buffer);
             if (need > buffer.remaining()) {
@@ -85,7 +85,7 @@ final class SegmentReader {
             }
             int frame = buffer.position();
             if (expected < fromIndex) {
-                if (!headIs(buffer, expected)) {
+                if (!headerMatches(buffer, expected)) {
                     problem = "header at position " + at;
                     break;
                 }
@@ -120,7 +120,7 @@ final class SegmentReader {
         long lastIndex = segment.lastIndex;
         long end = segment.endPosition;
         // Use direct I/O only for sealed segments, because a direct read of the active segment would block the writer.
-        Disk.PositionalReader source = active ? segment.file() : segment.file()::readOnce;
+        Disk.PositionalReader source = active ? segment.file() : segment.file()::readUncached;
         List<LogEntry> result = new ArrayList<>(Math.min(to - from, 64));
         int next = from;
         while (next < to) {
@@ -157,7 +157,7 @@ final class SegmentReader {
             int wanted = groupTo - next;
             int found = result.size();
             ByteBuffer bytes = room.slice(room.position(), (int) (groupEnd - place.position()));
-            fill(bytes, source, place.position());
+            fillBuffer(bytes, source, place.position());
             room.position(room.position() + bytes.capacity());
             decodeSelected(bytes.flip(), place, indexes, next, groupTo, corruptRanges, result);
             if (result.size() - found < wanted) {
@@ -178,19 +178,19 @@ final class SegmentReader {
         long at = place.position();
         long expected = place.index();
         boolean exact = expected == index && place.nextIndex() == index + 1;
-        if (exact || stop - at <= COARSE_BYTES) {
+        if (exact || stop - at <= INDEX_GAP_BYTES_MAX) {
             return place;
         }
         ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
         while (at < stop) {
             window.clear().limit((int) Math.min(WINDOW_BYTES, stop - at));
-            fill(window, segment.file(), at);
+            fillBuffer(window, segment.file(), at);
             window.flip();
             long seen = expected;
             while (true) {
-                int edges = skipRecordEdges(window, at);
+                int edges = skipRecordFraming(window, at);
                 int need = frameBytes(window);
-                if (window.remaining() < LogEntry.HEADER_BYTES || !headIs(window, expected)) {
+                if (window.remaining() < LogEntry.HEADER_BYTES || !headerMatches(window, expected)) {
                     break;
                 }
                 if (expected == index) {
@@ -224,13 +224,13 @@ final class SegmentReader {
             List<LogEntry> result) {
         int next = from;
         for (long expected = place.index(); next < to; expected++) {
-            skipRecordEdges(buffer, place.position() + buffer.position());
+            skipRecordFraming(buffer, place.position() + buffer.position());
             int need = frameBytes(buffer);
             if (need > buffer.remaining()) {
                 return;
             }
             if (expected < indexes[next]) {
-                if (!headIs(buffer, expected)) {
+                if (!headerMatches(buffer, expected)) {
                     return;
                 }
                 buffer.position(buffer.position() + need);
@@ -248,16 +248,16 @@ final class SegmentReader {
 
     private ByteBuffer load(long position, int bytes, long end) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate((int) Math.max(0, Math.min(bytes, end - position)));
-        fill(buffer, segment.file(), position);
+        fillBuffer(buffer, segment.file(), position);
         return buffer.flip();
     }
 
     /** Fills the buffer. Unreadable pages become zeros, so that only the entries in them are lost. */
-    private static void fill(ByteBuffer buffer, Disk.PositionalReader source, long position) throws IOException {
+    private static void fillBuffer(ByteBuffer buffer, Disk.PositionalReader source, long position) throws IOException {
         try {
             source.readFully(buffer, position);
         } catch (IOException e) {
-            BadPageReader.readAround(source, buffer, position, e);
+            BadPageReader.readSkippingBadPages(source, buffer, position, e);
         }
     }
 
@@ -266,13 +266,13 @@ final class SegmentReader {
      * the bytes skipped. Headers and trailers are recognized by their negative magic numbers. An incomplete header or
      * trailer is not skipped, so that {@link #frameBytes} makes the caller read more data.
      */
-    private static int skipRecordEdges(ByteBuffer buffer, long at) {
+    private static int skipRecordFraming(ByteBuffer buffer, long at) {
         int start = buffer.position();
         while (buffer.remaining() >= 4) {
             int edge = 0;
             int magic = buffer.getInt(buffer.position());
-            if (magic == SegmentRecordHeader.HEAD_MAGIC) {
-                edge = SegmentRecordHeader.HEAD_BYTES;
+            if (magic == SegmentRecordHeader.HEADER_MAGIC) {
+                edge = SegmentRecordHeader.HEADER_BYTES;
             } else if (magic == SegmentRecordHeader.TRAILER_MAGIC) {
                 int inSector = (int) ((at + buffer.position() - start + SegmentRecordHeader.TRAILER_BYTES)
                         % SegmentRecordHeader.SECTOR_BYTES);
@@ -296,7 +296,7 @@ final class SegmentReader {
             return EDGE_BYTES_MAX;
         }
         int payloadBytes = buffer.getInt(buffer.position());
-        if (payloadBytes == SegmentRecordHeader.HEAD_MAGIC || payloadBytes == SegmentRecordHeader.TRAILER_MAGIC) {
+        if (payloadBytes == SegmentRecordHeader.HEADER_MAGIC || payloadBytes == SegmentRecordHeader.TRAILER_MAGIC) {
             return EDGE_BYTES_MAX;
         }
         return payloadBytes < 0 || payloadBytes > LogEntry.PAYLOAD_BYTES_MAX
@@ -304,7 +304,7 @@ final class SegmentReader {
                 : LogEntry.HEADER_BYTES + payloadBytes;
     }
 
-    private static boolean headIs(ByteBuffer buffer, long index) {
+    private static boolean headerMatches(ByteBuffer buffer, long index) {
         int start = buffer.position();
         return buffer.getLong(start + 4) == index
                 && buffer.getInt(start + LogEntry.HEADER_BYTES - 4)

@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param bodyBytes the number of bytes between the header and the trailer
  * @param count the number of entries in the body
  * @param firstIndex the index of the first entry, or for {@link RecordKind#TRUNCATE} the first index that is removed
- * @param prevChain the {@code crc} of the previous record
+ * @param prevChainCrc the {@code crc} of the previous record
  * @param unsyncedBytes the number of bytes directly before this record that still awaited an fsync when it was written
  * @param headersCrc the checksum of all entry headers
  * @param truncations the truncations in this segment so far, including this record
@@ -24,7 +24,7 @@ record SegmentRecordHeader(
         int count,
         long firstIndex,
         long term,
-        int prevChain,
+        int prevChainCrc,
         int unsyncedBytes,
         int headersCrc,
         TruncationSummary truncations,
@@ -45,10 +45,10 @@ record SegmentRecordHeader(
      * The magic number that starts a record header. It is negative, like {@link #TRAILER_MAGIC}, so a reader cannot
      * mistake it for the length field that starts a log entry.
      */
-    static final int HEAD_MAGIC = 0xA7B01D01;
+    static final int HEADER_MAGIC = 0xA7B01D01;
 
     static final int TRAILER_MAGIC = 0xA7B0E502;
-    static final int HEAD_BYTES = 60;
+    static final int HEADER_BYTES = 60;
     static final int TRAILER_BYTES = 32;
     /**
      * The alignment of records. A torn write may destroy a whole sector, so a record must not share a sector with the
@@ -56,26 +56,26 @@ record SegmentRecordHeader(
      */
     static final int SECTOR_BYTES = 512;
 
-    static final int OVERHEAD_BYTES = HEAD_BYTES + TRAILER_BYTES;
+    static final int OVERHEAD_BYTES = HEADER_BYTES + TRAILER_BYTES;
 
     private static final byte VERSION = 1;
     private static final int FLAG_CONFIG = 1;
 
     /** Returns the size of the record including padding. */
     int recordBytes() {
-        return padded(OVERHEAD_BYTES + bodyBytes);
+        return paddedSize(OVERHEAD_BYTES + bodyBytes);
     }
 
     int unpaddedBytes() {
         return OVERHEAD_BYTES + bodyBytes;
     }
 
-    static int padded(int bytes) {
+    static int paddedSize(int bytes) {
         return (bytes + SECTOR_BYTES - 1) / SECTOR_BYTES * SECTOR_BYTES;
     }
 
     int trailerOffset() {
-        return HEAD_BYTES + bodyBytes;
+        return HEADER_BYTES + bodyBytes;
     }
 
     /** Returns the last index of the log after this record. */
@@ -96,7 +96,7 @@ record SegmentRecordHeader(
         static final TruncationSummary UNKNOWN = new TruncationSummary(-1, Long.MAX_VALUE);
         static final int BYTES = 12;
 
-        TruncationSummary plus(long index) {
+        TruncationSummary withTruncation(long index) {
             return new TruncationSummary(count + 1, Math.min(lowestIndex, index));
         }
 
@@ -111,7 +111,7 @@ record SegmentRecordHeader(
 
     /** Writes the header and returns its checksum. */
     int encode(ByteBuffer target, int at, Checksums checksums, long epoch, long position) {
-        target.putInt(at, HEAD_MAGIC)
+        target.putInt(at, HEADER_MAGIC)
                 .put(at + 4, VERSION)
                 .put(at + 5, kind.code)
                 .putShort(at + 6, (short) (hasConfig ? FLAG_CONFIG : 0))
@@ -119,13 +119,13 @@ record SegmentRecordHeader(
                 .putInt(at + 12, count)
                 .putLong(at + 16, firstIndex)
                 .putLong(at + 24, term)
-                .putInt(at + 32, prevChain)
+                .putInt(at + 32, prevChainCrc)
                 .putInt(at + 36, unsyncedBytes)
                 .putInt(at + 40, headersCrc)
                 .putInt(at + 44, truncations.count())
                 .putLong(at + 48, truncations.lowestIndex());
-        int headCrc = checksums.seeded(epoch, position, target, at, HEAD_BYTES - 4);
-        target.putInt(at + HEAD_BYTES - 4, headCrc);
+        int headCrc = checksums.seeded(epoch, position, target, at, HEADER_BYTES - 4);
+        target.putInt(at + HEADER_BYTES - 4, headCrc);
         return headCrc;
     }
 
@@ -148,8 +148,8 @@ record SegmentRecordHeader(
     }
 
     static Optional<SegmentRecordHeader> decode(ByteBuffer in, int at, Checksums checksums, long epoch, long position) {
-        if (in.getInt(at) != HEAD_MAGIC
-                || in.getInt(at + HEAD_BYTES - 4) != checksums.seeded(epoch, position, in, at, HEAD_BYTES - 4)
+        if (in.getInt(at) != HEADER_MAGIC
+                || in.getInt(at + HEADER_BYTES - 4) != checksums.seeded(epoch, position, in, at, HEADER_BYTES - 4)
                 || in.get(at + 4) != VERSION) {
             return Optional.empty();
         }
@@ -168,7 +168,7 @@ record SegmentRecordHeader(
                 in.getInt(at + 36),
                 in.getInt(at + 40),
                 new TruncationSummary(in.getInt(at + 44), in.getLong(at + 48)),
-                in.getInt(at + HEAD_BYTES - 4)));
+                in.getInt(at + HEADER_BYTES - 4)));
     }
 
     /**
@@ -179,7 +179,7 @@ record SegmentRecordHeader(
     record RecordTrailer(int unpaddedBytes, long lastIndex, long term, int headCrc) {
 
         int recordBytes() {
-            return padded(unpaddedBytes);
+            return paddedSize(unpaddedBytes);
         }
 
         static Optional<RecordTrailer> decode(ByteBuffer in, int at, Checksums checksums, long epoch, long position) {

@@ -28,14 +28,14 @@ final class SegmentRecordWriter {
     private static final byte[] PAGE_OF_ZEROS = new byte[PAGE_BYTES];
 
     private final Checksums checksums = new Checksums();
-    private ByteBuffer memory = ByteBuffer.allocateDirect(STAGING_BYTES_MIN);
+    private ByteBuffer stagingMemory = ByteBuffer.allocateDirect(STAGING_BYTES_MIN);
 
     /**
-     * The buffer in which records are assembled before they are written to the file. It is a slice of {@link #memory}.
+     * The buffer in which records are assembled before they are written to the file. It is a slice of {@link #stagingMemory}.
      * For direct I/O, the slice is placed so that block boundaries in the file coincide with block boundaries in
      * memory.
      */
-    private ByteBuffer staging = memory;
+    private ByteBuffer staging = stagingMemory;
 
     /**
      * The block size to which direct I/O must be aligned, or empty if the current append goes through the page cache.
@@ -44,11 +44,11 @@ final class SegmentRecordWriter {
 
     private boolean directIoAllowed = true;
 
-    private final ByteBuffer[] stagings = new ByteBuffer[1];
+    private final ByteBuffer[] writeBuffers = new ByteBuffer[1];
     private final PendingIndexPoints points = new PendingIndexPoints();
 
     private LogSegment segment;
-    private SegmentPreallocator zeroAhead;
+    private SegmentPreallocator preallocator;
 
     /**
      * The file position at which the next record is written. It is ahead of the end that readers see until
@@ -62,26 +62,26 @@ final class SegmentRecordWriter {
     private int chainCrc;
 
     private long startPosition;
-    private int startChain;
+    private int startChainCrc;
 
-    SegmentRecordWriter(LogSegment segment, SegmentPreallocator zeroAhead) {
+    SegmentRecordWriter(LogSegment segment, SegmentPreallocator preallocator) {
         this.segment = segment;
-        this.zeroAhead = zeroAhead;
-        resume();
+        this.preallocator = preallocator;
+        seekToEnd();
     }
 
     /** Directs all further appends to the end of the given segment. */
     void switchTo(LogSegment next, SegmentPreallocator nextZeroAhead) {
         segment = next;
-        zeroAhead = nextZeroAhead;
-        resume();
+        preallocator = nextZeroAhead;
+        seekToEnd();
     }
 
     /**
      * Moves the write position to the segment's current end. Needed after a record was written and fsynced without this
      * writer.
      */
-    void resume() {
+    void seekToEnd() {
         position = segment.endPosition;
         syncedPosition = position;
         chainCrc = segment.chainCrc;
@@ -119,7 +119,7 @@ final class SegmentRecordWriter {
     /** Writes the entries. After a failure, the caller must call {@link #rollBack} or fail the log. */
     void write(List<LogEntry> entries) throws IOException {
         startPosition = position;
-        startChain = chainCrc;
+        startChainCrc = chainCrc;
         points.clear();
         directBlockBytes = directIoAllowed ? segment.file().directBlockBytes(bytesOf(entries)) : OptionalInt.empty();
         resetStaging(0);
@@ -133,7 +133,7 @@ final class SegmentRecordWriter {
                     && (to == from || bodyBytes + entries.get(to).frameBytes() <= BODY_BYTES_MAX)) {
                 bodyBytes += entries.get(to++).frameBytes();
             }
-            reserve(SegmentRecordHeader.padded(bodyBytes + SegmentRecordHeader.OVERHEAD_BYTES) + PAGE_BYTES);
+            ensureCapacity(SegmentRecordHeader.paddedSize(bodyBytes + SegmentRecordHeader.OVERHEAD_BYTES) + PAGE_BYTES);
             putRecord(entries, from, to, bodyBytes);
             from = to;
         }
@@ -144,7 +144,7 @@ final class SegmentRecordWriter {
      * Ensures that the staging buffer has space for another record, by growing or flushing it. Entries are copied into
      * this buffer so that an append normally needs only one write.
      */
-    private void reserve(int recordBytes) throws IOException {
+    private void ensureCapacity(int recordBytes) throws IOException {
         if (recordBytes <= staging.remaining()) {
             return;
         }
@@ -166,23 +166,23 @@ final class SegmentRecordWriter {
      */
     private void resetStaging(int capacityMin) {
         int alignment = directBlockBytes.orElse(1);
-        if (memory.capacity() < capacityMin + alignment) {
-            memory = ByteBuffer.allocateDirect(capacityMin + alignment);
+        if (stagingMemory.capacity() < capacityMin + alignment) {
+            stagingMemory = ByteBuffer.allocateDirect(capacityMin + alignment);
         }
-        int offset = Math.floorMod(position - memory.alignmentOffset(0, alignment), alignment);
-        staging = memory.slice(offset, memory.capacity() - alignment);
+        int offset = Math.floorMod(position - stagingMemory.alignmentOffset(0, alignment), alignment);
+        staging = stagingMemory.slice(offset, stagingMemory.capacity() - alignment);
     }
 
     private void putRecord(List<LogEntry> entries, int from, int to, int bodyBytes) {
         int start = staging.position();
         long recordPosition = position + start;
-        int at = start + SegmentRecordHeader.HEAD_BYTES;
+        int at = start + SegmentRecordHeader.HEADER_BYTES;
         boolean hasConfig = false;
         staging.position(at);
         for (int i = from; i < to; i++) {
             LogEntry entry = entries.get(i);
             hasConfig |= entry.type() == EntryType.CONFIG;
-            points.offer(entry.index(), i == from ? recordPosition : position + staging.position());
+            points.maybeAdd(entry.index(), i == from ? recordPosition : position + staging.position());
             entry.encodeHeader(staging);
             staging.put(entry.payload());
         }
@@ -217,7 +217,7 @@ final class SegmentRecordWriter {
                 first.term(),
                 crc);
         staging.position(at + SegmentRecordHeader.TRAILER_BYTES);
-        int padding = SegmentRecordHeader.padded(bodyBytes + SegmentRecordHeader.OVERHEAD_BYTES)
+        int padding = SegmentRecordHeader.paddedSize(bodyBytes + SegmentRecordHeader.OVERHEAD_BYTES)
                 - bodyBytes
                 - SegmentRecordHeader.OVERHEAD_BYTES;
         staging.put(PAGE_OF_ZEROS, 0, padding);
@@ -227,8 +227,8 @@ final class SegmentRecordWriter {
     private void flushStaging() throws IOException {
         int bytes = staging.position();
         if (bytes > 0) {
-            fillLastPage(position + bytes);
-            zeroAhead.beforeWrite(position + staging.position());
+            padLastPage(position + bytes);
+            preallocator.beforeWrite(position + staging.position());
             if (directBlockBytes.isPresent()) {
                 writeMostlyDirect(bytes, directBlockBytes.getAsInt());
             } else {
@@ -238,8 +238,8 @@ final class SegmentRecordWriter {
         }
         // Release the extra memory that an oversized record needed. The threshold is twice the normal maximum, because
         // alignment makes even a normal buffer slightly larger than that maximum.
-        if (memory.capacity() > 2 * STAGING_BYTES_MAX) {
-            memory = ByteBuffer.allocateDirect(STAGING_BYTES_MAX);
+        if (stagingMemory.capacity() > 2 * STAGING_BYTES_MAX) {
+            stagingMemory = ByteBuffer.allocateDirect(STAGING_BYTES_MAX);
         }
         resetStaging(0);
     }
@@ -257,14 +257,14 @@ final class SegmentRecordWriter {
             return;
         }
         writeBuffered(0, from);
-        zeroAhead.writeDirect(segment.file(), staging.slice(from, to - from), position + from);
+        preallocator.writeDirect(segment.file(), staging.slice(from, to - from), position + from);
         writeBuffered(to, staging.position());
     }
 
     private void writeBuffered(int from, int to) throws IOException {
         if (to > from) {
-            stagings[0] = staging.slice(from, to - from);
-            segment.file().write(stagings, 1, position + from);
+            writeBuffers[0] = staging.slice(from, to - from);
+            segment.file().write(writeBuffers, 1, position + from);
         }
     }
 
@@ -272,9 +272,9 @@ final class SegmentRecordWriter {
      * Pads the buffered write with zeros up to a page boundary, if the file is preallocated that far. Otherwise the
      * kernel would have to read the partly written page from disk first.
      */
-    private void fillLastPage(long end) {
+    private void padLastPage(long end) {
         int missing = (int) (-end & (PAGE_BYTES - 1));
-        if (zeroAhead.isAllocatedTo(end + missing)) {
+        if (preallocator.isAllocatedTo(end + missing)) {
             staging.put(PAGE_OF_ZEROS, 0, missing);
         }
     }
@@ -282,8 +282,8 @@ final class SegmentRecordWriter {
     /** Rolls back a failed write, so that no stale bytes follow the next record. */
     void rollBack() throws IOException {
         position = startPosition;
-        chainCrc = startChain;
-        zeroAhead.beforeTruncate(position);
+        chainCrc = startChainCrc;
+        preallocator.beforeTruncate(position);
         segment.file().truncate(position);
     }
 
@@ -308,8 +308,8 @@ final class SegmentRecordWriter {
             count = 0;
         }
 
-        void offer(long index, long position) {
-            if (count > 0 && position - positions[count - 1] < SegmentIndex.POINT_BYTES) {
+        void maybeAdd(long index, long position) {
+            if (count > 0 && position - positions[count - 1] < SegmentIndex.INTERVAL_BYTES) {
                 return;
             }
             if (count == indexes.length) {
@@ -322,7 +322,7 @@ final class SegmentRecordWriter {
 
         void moveTo(SegmentIndex index) {
             for (int i = 0; i < count; i++) {
-                index.offer(indexes[i], positions[i]);
+                index.maybeAdd(indexes[i], positions[i]);
             }
         }
     }

@@ -29,7 +29,7 @@ final class SegmentScanner {
     private static final Logger log = LoggerFactory.getLogger(SegmentScanner.class);
 
     /** The read size while skipping from one record header to the next. */
-    private static final int HOP_BYTES = 4096;
+    private static final int HEADER_READ_BYTES = 4096;
 
     /**
      * How many bytes after an invalid record are searched for an intact one. Without a limit, all the old data in a
@@ -41,9 +41,9 @@ final class SegmentScanner {
     private final ScannedFile scanned;
     private final SegmentHeader header;
     private final DurabilityProof proof;
-    private final long end;
+    private final long endPosition;
     private final long bodiesFrom;
-    private final ReadBuffer window;
+    private final ReadBuffer readBuffer;
     private final Checksums checksums = new Checksums();
 
     final SegmentIndex index = new SegmentIndex();
@@ -54,12 +54,12 @@ final class SegmentScanner {
      * The ranges of corrupt entries whose Raft term is still known, because the header or trailer of their record is
      * intact.
      */
-    final List<CorruptRange> termsKnown = new ArrayList<>();
+    final List<CorruptRange> knownTermRanges = new ArrayList<>();
     /**
      * The corrupt ranges that may be torn writes, because there is no evidence that they were fsynced. They are kept,
      * because this replica may nevertheless have acknowledged them.
      */
-    final List<CorruptRange> possiblyTorn = new ArrayList<>();
+    final List<CorruptRange> possiblyTornRanges = new ArrayList<>();
 
     private long position = SegmentHeader.BYTES;
     private long nextIndex;
@@ -86,30 +86,31 @@ final class SegmentScanner {
      * Evidence of how much of a segment file had been fsynced, taken from a source other than that file. It
      * distinguishes corruption from a torn write.
      *
-     * @param syncedTo the file position before which everything was durable
+     * @param syncedPosition the file position before which everything was durable
      * @param lastIndex the last log index at that position, or 0 if it is unknown
      * @param truncations the log truncations recorded before that position
      */
-    record DurabilityProof(long syncedTo, long lastIndex, SegmentRecordHeader.TruncationSummary truncations) {
+    record DurabilityProof(long syncedPosition, long lastIndex, SegmentRecordHeader.TruncationSummary truncations) {
         static final DurabilityProof NONE = new DurabilityProof(0, 0, SegmentRecordHeader.TruncationSummary.UNKNOWN);
     }
 
     /**
      * Creates a scanner that starts at the segment's first record.
      *
-     * @param end the file position at which to stop, at most the file size
+     * @param endPosition the file position at which to stop, at most the file size
      * @param bodiesFrom the file position from which entries are verified too; before it, only record headers are read,
      *     and the entries are verified whenever they are read later
      */
-    SegmentScanner(ScannedFile scanned, SegmentHeader header, DurabilityProof proof, long end, long bodiesFrom) {
+    SegmentScanner(
+            ScannedFile scanned, SegmentHeader header, DurabilityProof proof, long endPosition, long bodiesFrom) {
         this.scanned = scanned;
         this.header = header;
         this.proof = proof;
-        this.end = end;
+        this.endPosition = endPosition;
         this.bodiesFrom = bodiesFrom;
-        this.window = new ReadBuffer(scanned, end);
+        this.readBuffer = new ReadBuffer(scanned, endPosition);
         this.nextIndex = header.firstIndex();
-        this.chainCrc = header.before().chainCrc();
+        this.chainCrc = header.previousSegment().chainCrc();
         index.add(nextIndex, position);
     }
 
@@ -152,42 +153,43 @@ final class SegmentScanner {
     }
 
     SegmentScanner run() throws IOException {
-        while (next()) {
+        while (scanRecord()) {
             // Each call of next() scans one record.
         }
         return this;
     }
 
     /** Scans one record. Returns false at the end of the segment. */
-    boolean next() throws IOException {
+    boolean scanRecord() throws IOException {
         Optional<SegmentRecordHeader> batch =
-                position + SegmentRecordHeader.OVERHEAD_BYTES <= end ? head(position) : Optional.empty();
+                position + SegmentRecordHeader.OVERHEAD_BYTES <= endPosition ? readHeader(position) : Optional.empty();
         if (batch.isEmpty() || !isNextRecord(batch.get())) {
             return onInvalidRecord();
         }
         return switch (batch.get().kind()) {
-            case TRUNCATE -> truncate(batch.get());
+            case TRUNCATE -> applyTruncation(batch.get());
             case ENTRIES -> entries(batch.get());
         };
     }
 
-    private Optional<SegmentRecordHeader> head(long where) throws IOException {
-        window.readAheadBytes(where < bodiesFrom ? HOP_BYTES : ReadBuffer.BYTES);
-        ByteBuffer bytes = window.bytes(where, SegmentRecordHeader.HEAD_BYTES);
-        window.readAheadBytes(ReadBuffer.BYTES);
-        return SegmentRecordHeader.decode(bytes, window.offset(where), checksums, header.epoch(), where);
+    private Optional<SegmentRecordHeader> readHeader(long where) throws IOException {
+        readBuffer.readAheadBytes(where < bodiesFrom ? HEADER_READ_BYTES : ReadBuffer.BYTES);
+        ByteBuffer bytes = readBuffer.bytes(where, SegmentRecordHeader.HEADER_BYTES);
+        readBuffer.readAheadBytes(ReadBuffer.BYTES);
+        return SegmentRecordHeader.decode(bytes, readBuffer.offset(where), checksums, header.epoch(), where);
     }
 
-    private Optional<SegmentRecordHeader.RecordTrailer> trailer(long where) throws IOException {
-        if (where + SegmentRecordHeader.TRAILER_BYTES > end) {
+    private Optional<SegmentRecordHeader.RecordTrailer> readTrailer(long where) throws IOException {
+        if (where + SegmentRecordHeader.TRAILER_BYTES > endPosition) {
             return Optional.empty();
         }
-        ByteBuffer bytes = window.bytes(where, SegmentRecordHeader.TRAILER_BYTES);
-        return SegmentRecordHeader.RecordTrailer.decode(bytes, window.offset(where), checksums, header.epoch(), where);
+        ByteBuffer bytes = readBuffer.bytes(where, SegmentRecordHeader.TRAILER_BYTES);
+        return SegmentRecordHeader.RecordTrailer.decode(
+                bytes, readBuffer.offset(where), checksums, header.epoch(), where);
     }
 
     private boolean isNextRecord(SegmentRecordHeader batch) {
-        if (position + batch.unpaddedBytes() > end || batch.prevChain() != chainCrc) {
+        if (position + batch.unpaddedBytes() > endPosition || batch.prevChainCrc() != chainCrc) {
             return false;
         }
         return batch.kind() == SegmentRecordHeader.RecordKind.TRUNCATE
@@ -195,26 +197,26 @@ final class SegmentScanner {
                 : batch.firstIndex() == nextIndex;
     }
 
-    private boolean truncate(SegmentRecordHeader batch) {
+    private boolean applyTruncation(SegmentRecordHeader batch) {
         applyLostTruncations(batch.truncations(), 1);
         truncations = batch.truncations();
         // This record truncates the log at some index, which proves that all earlier entries existed. Report any of
         // them that the scan has not found as corrupt.
         markCorrupt(batch.firstIndex() - 1, "lost before the truncation at position " + position);
         nextIndex = Math.max(nextIndex, batch.firstIndex());
-        forgetFrom(batch.firstIndex(), position + batch.recordBytes());
+        discardFrom(batch.firstIndex(), position + batch.recordBytes());
         advancePast(batch);
         endsWithTruncation = true;
         return true;
     }
 
-    private void forgetFrom(long from, long nextPosition) {
+    private void discardFrom(long from, long nextPosition) {
         index.truncateFrom(from, nextPosition);
         terms.removeIf(t -> t.firstIndex() >= from);
         memberships.removeIf(c -> c.index() >= from);
-        CorruptRanges.cutFrom(corruptRanges, from);
-        CorruptRanges.cutFrom(termsKnown, from);
-        CorruptRanges.cutFrom(possiblyTorn, from);
+        CorruptRanges.truncateFrom(corruptRanges, from);
+        CorruptRanges.truncateFrom(knownTermRanges, from);
+        CorruptRanges.truncateFrom(possiblyTornRanges, from);
         nextIndex = from;
     }
 
@@ -246,7 +248,7 @@ final class SegmentScanner {
 
     private boolean entries(SegmentRecordHeader batch) throws IOException {
         if (position + batch.recordBytes() <= bodiesFrom && !batch.hasConfig()) {
-            index.offer(batch.firstIndex(), position);
+            index.maybeAdd(batch.firstIndex(), position);
             term(batch.firstIndex(), batch.term());
             advancePast(batch);
             return true;
@@ -255,17 +257,17 @@ final class SegmentScanner {
         List<IndexedMembership> found = new ArrayList<>(0);
         List<Long> frames = new ArrayList<>();
         boolean followed = body(batch, bad, found, frames);
-        boolean trailer = trailer(position + batch.trailerOffset()).isPresent();
+        boolean trailer = readTrailer(position + batch.trailerOffset()).isPresent();
         if (!bad.isEmpty()) {
             boolean synced = isProvenSynced(batch.recordBytes());
             if (!trailer && !synced) {
                 return false; // A torn write.
             }
             if (!synced) {
-                possiblyTorn.addAll(bad);
+                possiblyTornRanges.addAll(bad);
             }
             corruptRanges.addAll(bad);
-            termsKnown.addAll(bad);
+            knownTermRanges.addAll(bad);
         }
         // Add the record to the sparse index only after ruling out a torn write. New entries will overwrite a torn
         // write, which would leave wrong positions in the index.
@@ -277,7 +279,7 @@ final class SegmentScanner {
         if (!followed || !trailer) {
             // Index the next record's position explicitly, because a reader cannot scan forward across this damaged
             // record.
-            index.breakAt(nextIndex, position);
+            index.addDiscontinuity(nextIndex, position);
         }
         return true;
     }
@@ -292,9 +294,9 @@ final class SegmentScanner {
     private boolean body(
             SegmentRecordHeader batch, List<CorruptRange> bad, List<IndexedMembership> found, List<Long> frames)
             throws IOException {
-        long bodyStart = position + SegmentRecordHeader.HEAD_BYTES;
-        ByteBuffer bytes = window.bytes(bodyStart, batch.bodyBytes());
-        int start = window.offset(bodyStart);
+        long bodyStart = position + SegmentRecordHeader.HEADER_BYTES;
+        ByteBuffer bytes = readBuffer.bytes(bodyStart, batch.bodyBytes());
+        int start = readBuffer.offset(bodyStart);
         ByteBuffer body = bytes.duplicate().limit(start + batch.bodyBytes()).position(start);
         checksums.reset();
         long expected = batch.firstIndex();
@@ -342,15 +344,16 @@ final class SegmentScanner {
     }
 
     private void addToIndex(SegmentRecordHeader batch, List<Long> frames) {
-        index.offer(batch.firstIndex(), position);
+        index.maybeAdd(batch.firstIndex(), position);
         for (int i = 0; i < frames.size(); i++) {
-            index.offer(batch.firstIndex() + i, frames.get(i));
+            index.maybeAdd(batch.firstIndex() + i, frames.get(i));
         }
     }
 
     /** Returns whether there is proof that at least some bytes after the current position were once durable. */
     private boolean isProvenSynced(long skipBytes) throws IOException {
-        return proof.syncedTo() > position || searchAfter(position + skipBytes).syncedTo() > position;
+        return proof.syncedPosition() > position
+                || searchAfter(position + skipBytes).syncedPosition() > position;
     }
 
     private boolean onInvalidRecord() throws IOException {
@@ -360,45 +363,46 @@ final class SegmentScanner {
             if (trailer.lastIndex() >= nextIndex) {
                 term(nextIndex, trailer.term());
                 markCorrupt(trailer.lastIndex(), "record header is corrupt at position " + position);
-                termsKnown.add(corruptRanges.get(corruptRanges.size() - 1));
-                if (behind.syncedTo() <= position && proof.syncedTo() <= position) {
-                    possiblyTorn.add(corruptRanges.get(corruptRanges.size() - 1));
+                knownTermRanges.add(corruptRanges.get(corruptRanges.size() - 1));
+                if (behind.syncedPosition() <= position && proof.syncedPosition() <= position) {
+                    possiblyTornRanges.add(corruptRanges.get(corruptRanges.size() - 1));
                 }
                 nextIndex = trailer.lastIndex() + 1;
                 position += trailer.recordBytes();
-                index.breakAt(nextIndex, position);
+                index.addDiscontinuity(nextIndex, position);
             } else {
                 // The record with the corrupt header was a log truncation. Its intact trailer says where the log was
                 // truncated.
                 position += trailer.recordBytes();
-                forgetFrom(trailer.lastIndex() + 1, position);
-                truncations = truncations.plus(nextIndex);
+                discardFrom(trailer.lastIndex() + 1, position);
+                truncations = truncations.withTruncation(nextIndex);
                 endsWithTruncation = true;
             }
             chainCrc = trailer.headCrc();
             return true;
         }
-        if (behind.first().isPresent() && (behind.syncedTo() > position || proof.syncedTo() > position)) {
-            SegmentRecordHeader next = behind.first().get();
+        if (behind.firstHeader().isPresent()
+                && (behind.syncedPosition() > position || proof.syncedPosition() > position)) {
+            SegmentRecordHeader next = behind.firstHeader().get();
             applyLostTruncations(next.truncations(), next.kind() == SegmentRecordHeader.RecordKind.TRUNCATE ? 1 : 0);
             truncations = next.truncations();
             long from = next.firstIndex();
             if (from > nextIndex) {
                 markCorrupt(from - 1, "corrupt between positions " + position + " and " + behind.firstPosition());
                 nextIndex = from;
-                index.breakAt(from, behind.firstPosition());
+                index.addDiscontinuity(from, behind.firstPosition());
             } else {
-                forgetFrom(from, behind.firstPosition());
+                discardFrom(from, behind.firstPosition());
             }
             position = behind.firstPosition();
-            chainCrc = next.prevChain();
+            chainCrc = next.prevChainCrc();
             return true;
         }
-        if (proof.syncedTo() > position) {
+        if (proof.syncedPosition() > position) {
             lostTo = proof.lastIndex();
             applyLostTruncations(proof.truncations(), 0);
             if (proof.lastIndex() < lastIndex()) {
-                forgetFrom(proof.lastIndex() + 1, position);
+                discardFrom(proof.lastIndex() + 1, position);
             }
         }
         return false;
@@ -411,7 +415,7 @@ final class SegmentScanner {
      */
     private void applyLostTruncations(SegmentRecordHeader.TruncationSummary known, int seenNext) {
         if (known.count() - seenNext > truncations.count() && known.lowestIndex() < nextIndex) {
-            forgetFrom(Math.max(known.lowestIndex(), header.firstIndex()), position);
+            discardFrom(Math.max(known.lowestIndex(), header.firstIndex()), position);
         }
     }
 
@@ -419,14 +423,14 @@ final class SegmentScanner {
      * The intact record headers and trailers found by searching past an invalid record.
      *
      * @param ownTrailer the trailer of the invalid record itself
-     * @param first the first intact record header, which is at {@code firstPosition}
-     * @param syncedTo the file position before which everything had been fsynced, according to the headers found
+     * @param firstHeader the first intact record header, which is at {@code firstPosition}
+     * @param syncedPosition the file position before which everything had been fsynced, according to the headers found
      */
     private record SearchResult(
             Optional<SegmentRecordHeader.RecordTrailer> ownTrailer,
-            Optional<SegmentRecordHeader> first,
+            Optional<SegmentRecordHeader> firstHeader,
             long firstPosition,
-            long syncedTo) {}
+            long syncedPosition) {}
 
     /**
      * Searches the file from a position on for intact record headers and trailers. Message bytes cannot be mistaken for
@@ -438,15 +442,15 @@ final class SegmentScanner {
         Optional<SegmentRecordHeader> first = Optional.empty();
         long firstPosition = 0;
         long syncedTo = 0;
-        long searchTo = Math.min(end, Math.max(from, proof.syncedTo())) + SEARCH_BYTES;
-        for (long where = from; where < Math.min(end, searchTo); ) {
-            int length = (int) Math.min(ReadBuffer.BYTES, end - where);
-            ByteBuffer bytes = window.bytes(where, length);
-            int start = window.offset(where);
-            int scanned = length == end - where ? length : length - SegmentRecordHeader.HEAD_BYTES;
+        long searchTo = Math.min(endPosition, Math.max(from, proof.syncedPosition())) + SEARCH_BYTES;
+        for (long where = from; where < Math.min(endPosition, searchTo); ) {
+            int length = (int) Math.min(ReadBuffer.BYTES, endPosition - where);
+            ByteBuffer bytes = readBuffer.bytes(where, length);
+            int start = readBuffer.offset(where);
+            int scanned = length == endPosition - where ? length : length - SegmentRecordHeader.HEADER_BYTES;
             for (int i = 0; i < scanned; i++) {
                 byte b = bytes.get(start + i);
-                if (b != (byte) (SegmentRecordHeader.HEAD_MAGIC >>> 24)
+                if (b != (byte) (SegmentRecordHeader.HEADER_MAGIC >>> 24)
                         || i + SegmentRecordHeader.TRAILER_BYTES > length) {
                     continue;
                 }
@@ -459,7 +463,7 @@ final class SegmentScanner {
                 }
                 if (candidate > position
                         && candidate % SegmentRecordHeader.SECTOR_BYTES == 0
-                        && i + SegmentRecordHeader.HEAD_BYTES <= length) {
+                        && i + SegmentRecordHeader.HEADER_BYTES <= length) {
                     Optional<SegmentRecordHeader> head = SegmentRecordHeader.decode(
                                     bytes, start + i, checksums, header.epoch(), candidate)
                             .filter(h -> h.firstIndex() >= header.firstIndex());
@@ -487,16 +491,16 @@ final class SegmentScanner {
         static final int BYTES = 1 << 20;
 
         private final ScannedFile file;
-        private final long end;
+        private final long endPosition;
         private ByteBuffer buffer;
         private long start;
         private int length;
         private int readAheadBytes = BYTES;
 
-        ReadBuffer(ScannedFile file, long end) {
+        ReadBuffer(ScannedFile file, long endPosition) {
             this.file = file;
-            this.end = end;
-            this.buffer = ByteBuffer.allocate((int) Math.min(BYTES, end));
+            this.endPosition = endPosition;
+            this.buffer = ByteBuffer.allocate((int) Math.min(BYTES, endPosition));
         }
 
         void readAheadBytes(int bytes) {
@@ -512,7 +516,7 @@ final class SegmentScanner {
                 if (count > buffer.capacity()) {
                     buffer = ByteBuffer.allocate(count);
                 }
-                buffer.clear().limit((int) Math.min(Math.max(count, readAheadBytes), end - position));
+                buffer.clear().limit((int) Math.min(Math.max(count, readAheadBytes), endPosition - position));
                 start = position;
                 length = read(position);
                 // If the file has shrunk, pad with zeros, which fail every checksum.
@@ -531,7 +535,7 @@ final class SegmentScanner {
                 if (!file.proven()) {
                     throw e;
                 }
-                int lost = BadPageReader.readAround(file.file(), buffer, position, e);
+                int lost = BadPageReader.readSkippingBadPages(file.file(), buffer, position, e);
                 log.error(
                         "pages of the log cannot be read file={} fromPosition={} bytes={} pages={}",
                         file.name(),

@@ -17,7 +17,7 @@ final class SegmentVerifier implements Closeable {
     private static final Logger log = LoggerFactory.getLogger(SegmentVerifier.class);
 
     private final LogSegment segment;
-    private final SegmentRecordHeader.TruncationSummary cutsBefore;
+    private final SegmentRecordHeader.TruncationSummary truncationsAtStart;
     private final SegmentScanner scan;
     private boolean done;
 
@@ -29,8 +29,8 @@ final class SegmentVerifier implements Closeable {
     SegmentVerifier(LogSegment acquired) {
         this.segment = acquired;
         // Remember the segment's truncation count now, before the scan reads where the segment ends. In this order,
-        // isCurrent() detects every truncation that happens during the verification.
-        this.cutsBefore = acquired.truncations;
+        // isResultValid() detects every truncation that happens during the verification.
+        this.truncationsAtStart = acquired.truncations;
         this.scan = scanOf(acquired);
     }
 
@@ -51,7 +51,7 @@ final class SegmentVerifier implements Closeable {
      * Returns the ranges of corrupt entries that a finished scan found, including entries missing from the segment's
      * end.
      */
-    static List<CorruptRange> found(LogSegment segment, SegmentScanner scan) {
+    static List<CorruptRange> corruptRanges(LogSegment segment, SegmentScanner scan) {
         List<CorruptRange> found = new ArrayList<>(scan.corruptRanges);
         if (scan.lostTo() > scan.lastIndex()) {
             String detail = "no intact record follows position " + scan.position();
@@ -76,15 +76,15 @@ final class SegmentVerifier implements Closeable {
      * Returns whether the findings are still valid, which is the case unless the segment was truncated during the
      * verification.
      */
-    boolean isCurrent() {
-        return segment.truncations.equals(cutsBefore);
+    boolean isResultValid() {
+        return segment.truncations.equals(truncationsAtStart);
     }
 
     /** Verifies about {@code bytesMax} more bytes, and returns the number of bytes read. */
     long step(int bytesMax) throws IOException {
         long before = scan.position();
         while (!done && scan.position() - before < bytesMax) {
-            done = !scan.next();
+            done = !scan.scanRecord();
         }
         return scan.position() - before;
     }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * The {@link RaftLog}, stored as a sequence of segment files.
  *
  * <p>The writer thread owns all non-volatile fields. Readers use the volatile copy-on-write lists and the synchronized
- * {@link SegmentIndex}. A reader that races with a truncation sees {@link #truncations} change, and retries.
+ * {@link SegmentIndex}. A reader that races with a truncation sees {@link #truncationCount} change, and retries.
  *
  * <p>Segments are never modified in place, except that a torn tail is cut off. A truncation only appends a marker
  * record.
@@ -47,10 +47,10 @@ final class SegmentedLog implements RaftLog {
     private final long segmentBytes;
     private final LongSupplier epochs;
     private final SpareSegmentPool spares;
-    private final TwoSlotFile tailMark;
+    private final TwoSlotFile logEndMarkFile;
     private final MembershipFile memberships;
     private final Checksums checksums = new Checksums();
-    private final ByteBuffer zeros;
+    private final ByteBuffer zeroBuffer;
     private final LogCorruptionTracker corruption;
     private final OpenSegmentLimiter openSegments = new OpenSegmentLimiter();
 
@@ -59,8 +59,8 @@ final class SegmentedLog implements RaftLog {
     private volatile List<IndexedMembership> configs = List.of();
     private volatile long firstIndex = 1;
     private volatile long lastIndex;
-    private volatile long truncations;
-    private volatile SegmentPreallocator zeroAhead;
+    private volatile long truncationCount;
+    private volatile SegmentPreallocator preallocator;
     /** The latest checkpoint of how far the log is durable. The copy on disk may be older. */
     private volatile DurableLogEndMark mark;
 
@@ -72,26 +72,26 @@ final class SegmentedLog implements RaftLog {
     private final SegmentRecordWriter writer;
 
     private SegmentedLog(
-            LogDirectory files, LogRecovery.RecoveredLog found, TwoSlotFile tailMark, MembershipFile memberships)
+            LogDirectory files, LogRecovery.RecoveredLog found, TwoSlotFile logEndMarkFile, MembershipFile memberships)
             throws IOException {
         this.disk = files.disk();
         this.directory = files.directory();
         this.segmentBytes = files.segmentBytes();
         this.epochs = files.epochs();
         this.spares = files.spares();
-        this.tailMark = tailMark;
+        this.logEndMarkFile = logEndMarkFile;
         this.memberships = memberships;
-        this.zeros = SegmentPreallocator.zeros(segmentBytes);
+        this.zeroBuffer = SegmentPreallocator.newZeroBuffer(segmentBytes);
         this.segments = List.copyOf(found.segments());
         this.terms = List.copyOf(found.terms());
         this.configs = List.copyOf(found.memberships());
         this.corruption = new LogCorruptionTracker(found);
         this.firstIndex = found.firstIndex();
         this.lastIndex = found.lastIndex();
-        LogSegment active = active();
+        LogSegment active = activeSegment();
         acquireToWrite(active);
-        this.zeroAhead = zeroAhead(active);
-        this.writer = new SegmentRecordWriter(active, zeroAhead);
+        this.preallocator = zeroAhead(active);
+        this.writer = new SegmentRecordWriter(active, preallocator);
         this.mark = currentMark();
     }
 
@@ -124,7 +124,7 @@ final class SegmentedLog implements RaftLog {
         }
         TwoSlotFile tail = TwoSlotFile.create(
                 files.disk(),
-                files.directory().resolve(DurableLogEndMark.NAME),
+                files.directory().resolve(DurableLogEndMark.FILE_NAME),
                 DurableLogEndMark.MAGIC,
                 TwoSlotFile.SLOT_BYTES);
         List<IndexedMembership> configs = config.map(List::of).orElse(List.of());
@@ -153,7 +153,7 @@ final class SegmentedLog implements RaftLog {
      * @param kept the snapshot that is being installed, if its installation preserves the existing log
      */
     static SegmentedLog open(LogDirectory files, Optional<SnapshotManifest> kept) throws IOException {
-        TwoSlotFile tail = LogRecovery.openTail(files);
+        TwoSlotFile tail = LogRecovery.openLogEndMark(files);
         Optional<DurableLogEndMark> mark = tail.value().flatMap(DurableLogEndMark::decode);
         Optional<MembershipFile> memberships = MembershipFile.open(files.disk(), files.directory());
         if (memberships.isPresent() && kept.isPresent()) {
@@ -171,7 +171,7 @@ final class SegmentedLog implements RaftLog {
         kept.filter(snapshot -> snapshot.index() <= result.lastIndex)
                 .ifPresent(snapshot -> result.configs = MembershipFile.merged(result.configs, snapshot));
         result.saveMark();
-        recovery.discardLeftovers();
+        recovery.deleteStaleSegments();
         return result;
     }
 
@@ -180,7 +180,7 @@ final class SegmentedLog implements RaftLog {
                 disk.open(active.path, false), active.endPosition, active.file().sizeBytes(), segmentBytes);
     }
 
-    private LogSegment active() {
+    private LogSegment activeSegment() {
         List<LogSegment> all = segments;
         return all.get(all.size() - 1);
     }
@@ -230,7 +230,7 @@ final class SegmentedLog implements RaftLog {
     @Override
     public long segmentStart(long index) {
         List<LogSegment> all = segments;
-        return Math.max(firstIndex, all.get(holderOf(all, index)).firstIndex());
+        return Math.max(firstIndex, all.get(findSegment(all, index)).firstIndex());
     }
 
     @Override
@@ -279,11 +279,11 @@ final class SegmentedLog implements RaftLog {
         if (entries.isEmpty()) {
             return;
         }
-        requireOrder(entries);
+        requireConsecutive(entries);
         long total = SegmentRecordWriter.bytesOf(entries);
         if (writer.position() > SegmentHeader.BYTES
                 && writer.position() + total > segmentBytes
-                && active().lastIndex >= active().firstIndex()) {
+                && activeSegment().lastIndex >= activeSegment().firstIndex()) {
             roll();
         } else if (writer.unsyncedBytes() + total > UNSYNCED_BYTES_MAX) {
             sync();
@@ -312,7 +312,7 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    private void requireOrder(List<LogEntry> entries) {
+    private void requireConsecutive(List<LogEntry> entries) {
         long next = lastIndex + 1;
         for (LogEntry entry : entries) {
             if (entry.index() != next++) {
@@ -332,10 +332,10 @@ final class SegmentedLog implements RaftLog {
     private void publish(List<LogEntry> entries) {
         for (LogEntry entry : entries) {
             if (entry.term() != lastTerm()) {
-                terms = with(terms, new TermStart(entry.index(), entry.term()));
+                terms = copyAndAdd(terms, new TermStart(entry.index(), entry.term()));
             }
             if (entry.type() == EntryType.CONFIG) {
-                configs = with(configs, new IndexedMembership(entry.index(), Membership.decode(entry.payload())));
+                configs = copyAndAdd(configs, new IndexedMembership(entry.index(), Membership.decode(entry.payload())));
             }
         }
         long last = entries.get(entries.size() - 1).index();
@@ -348,7 +348,7 @@ final class SegmentedLog implements RaftLog {
         return all.get(all.size() - 1).term();
     }
 
-    private static <T> List<T> with(List<T> list, T more) {
+    private static <T> List<T> copyAndAdd(List<T> list, T more) {
         List<T> result = new ArrayList<>(list);
         result.add(more);
         return List.copyOf(result);
@@ -358,7 +358,7 @@ final class SegmentedLog implements RaftLog {
     public void sync() throws IOException {
         requireHealthy();
         try {
-            active().file().force();
+            activeSegment().file().force();
         } catch (IOException e) {
             throw fail(e);
         }
@@ -369,7 +369,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     private DurableLogEndMark currentMark() {
-        LogSegment active = active();
+        LogSegment active = activeSegment();
         return new DurableLogEndMark(
                 firstIndex,
                 active.firstIndex(),
@@ -378,8 +378,8 @@ final class SegmentedLog implements RaftLog {
                 lastIndex,
                 lastTerm(),
                 active.truncations,
-                corruption.doubtFrom(),
-                corruption.doubtTo());
+                corruption.possiblyTornFrom(),
+                corruption.possiblyTornTo());
     }
 
     /** Sets the listener that is called on the writer thread after each sync. */
@@ -392,11 +392,11 @@ final class SegmentedLog implements RaftLog {
      * thread and the background maintenance thread call this method.
      */
     void saveMark() throws IOException {
-        synchronized (tailMark) {
+        synchronized (logEndMarkFile) {
             // Set the "saved" flag before reading the checkpoint to save. If the log is fsynced concurrently, that
             // clears the flag again, so the newer checkpoint is saved next time.
             markSaved = true;
-            tailMark.save(mark.encode());
+            logEndMarkFile.save(mark.encode());
         }
     }
 
@@ -405,10 +405,10 @@ final class SegmentedLog implements RaftLog {
      * {@link #saveMark} overwrites only one, which is not enough after a truncation. If recovery fell back to the older
      * copy, it would expect entries that no longer exist.
      */
-    private void fillMark() throws IOException {
-        synchronized (tailMark) {
+    private void saveMarkToBothSlots() throws IOException {
+        synchronized (logEndMarkFile) {
             markSaved = true;
-            tailMark.saveBoth(mark.encode());
+            logEndMarkFile.saveBoth(mark.encode());
         }
     }
 
@@ -427,13 +427,13 @@ final class SegmentedLog implements RaftLog {
      */
     boolean prepareSpace() throws IOException {
         long usableBytes = disk.usableBytes(directory);
-        boolean cut = spares.cutSurplus(segments.size(), sizeBytes(), usableBytes);
-        return zeroAhead.step(zeros, usableBytes) || cut;
+        boolean cut = spares.shrinkSurplusFile(segments.size(), sizeBytes(), usableBytes);
+        return preallocator.step(zeroBuffer, usableBytes) || cut;
     }
 
     private void roll() throws IOException {
         sync();
-        LogSegment sealed = active();
+        LogSegment sealed = activeSegment();
         LogSegment next;
         try {
             next = LogRecovery.newSegment(files(), lastIndex + 1, lastTerm(), sealed.asPredecessor(), lastConfig());
@@ -443,9 +443,9 @@ final class SegmentedLog implements RaftLog {
             throw fail(e);
         }
         try {
-            zeroAhead.close();
+            preallocator.close();
             sealed.file().truncate(writer.position());
-            activate(with(segments, next));
+            activate(copyAndAdd(segments, next));
             saveIndex(sealed);
         } catch (IOException e) {
             throw fail(e);
@@ -465,14 +465,14 @@ final class SegmentedLog implements RaftLog {
 
     /** Replaces the segment list, and makes its last segment the active one. */
     private void activate(List<LogSegment> all) throws IOException {
-        LogSegment before = active();
+        LogSegment before = activeSegment();
         LogSegment active = all.get(all.size() - 1);
         acquireToWrite(active);
         segments = List.copyOf(all);
         before.release();
         before.closeIfIdle(); // Close the old segment's file. Its recent entries are cached in memory.
-        zeroAhead = zeroAhead(active);
-        writer.switchTo(active, zeroAhead);
+        preallocator = zeroAhead(active);
+        writer.switchTo(active, preallocator);
     }
 
     private static void acquireToWrite(LogSegment segment) throws IOException {
@@ -486,7 +486,7 @@ final class SegmentedLog implements RaftLog {
      * from the log or its file is missing. A missing file is also reported as corruption.
      */
     private boolean acquire(LogSegment segment) throws IOException {
-        long before = truncations;
+        long before = truncationCount;
         if (segment.acquire()) {
             openSegments.recordUse(segment, segments);
             return true;
@@ -496,13 +496,13 @@ final class SegmentedLog implements RaftLog {
         if (!disk.exists(segment.path) && segments.contains(segment)) {
             CorruptRange missing = new CorruptRange(
                     segment.fileName(), segment.firstIndex(), segment.lastIndex, "the file is missing");
-            unlessTruncatedSince(before, () -> corruption.report(missing, this::firstIndex));
+            runUnlessTruncated(before, () -> corruption.report(missing, this::firstIndex));
         }
         return false;
     }
 
     private void saveIndex(LogSegment segment) throws IOException {
-        if (corruption.hasDamage(segment)) {
+        if (corruption.hasCorruption(segment)) {
             // Write no index file for a corrupt segment, so that the next startup scans it and finds the corruption
             // again.
             return;
@@ -530,7 +530,7 @@ final class SegmentedLog implements RaftLog {
             sync();
         }
         List<LogSegment> all = segments;
-        int kept = holderOf(all, index);
+        int kept = findSegment(all, index);
         try {
             if (index < all.get(kept).firstIndex()) {
                 restartAt(index, prevTerm);
@@ -557,7 +557,7 @@ final class SegmentedLog implements RaftLog {
             disk.delete(directory.resolve(segment.indexFileName()));
             disk.syncDirectory(directory);
         }
-        if (reopened && !isNextLinked(segment, all.get(kept + 1))) {
+        if (reopened && !isNextContiguous(segment, all.get(kept + 1))) {
             deleteFromTheEnd(segment.firstIndex() + 1);
         }
         int recordChain = writeTruncation(segment, index, reopened);
@@ -569,24 +569,24 @@ final class SegmentedLog implements RaftLog {
         segment.endPosition = nextPosition;
         segment.lastIndex = index - 1;
         segment.chainCrc = recordChain;
-        segment.truncations = segment.truncations.plus(index);
+        segment.truncations = segment.truncations.withTruncation(index);
         terms = terms.stream().filter(t -> t.firstIndex() < index).toList();
         configs = configs.stream().filter(c -> c.index() < index).toList();
-        corruption.forgetFrom(index);
+        corruption.clearFrom(index);
         if (reopened) {
-            zeroAhead.close();
+            preallocator.close();
             activate(all.subList(0, kept + 1));
         } else {
-            writer.resume();
+            writer.seekToEnd();
         }
         countTruncation();
         // Save the checkpoint of the log's durable end before deleting files, so that it never refers to a missing
         // segment.
         mark = currentMark();
-        fillMark();
+        saveMarkToBothSlots();
         deleteFromTheEnd(segment.firstIndex() + 1);
         for (LogSegment gone : all.subList(kept + 1, all.size())) {
-            gone.drop();
+            gone.releaseLogReference();
         }
     }
 
@@ -597,8 +597,9 @@ final class SegmentedLog implements RaftLog {
      * a crash, that record tells recovery that a directly following segment is obsolete. Across a gap it does not, so
      * the caller must delete the later segment files before writing the record (compare {@link #restartAt}).
      */
-    private static boolean isNextLinked(LogSegment segment, LogSegment next) {
-        return next.header.before().epoch() == segment.header.epoch() || next.firstIndex() == segment.lastIndex + 1;
+    private static boolean isNextContiguous(LogSegment segment, LogSegment next) {
+        return next.header.previousSegment().epoch() == segment.header.epoch()
+                || next.firstIndex() == segment.lastIndex + 1;
     }
 
     /**
@@ -611,20 +612,20 @@ final class SegmentedLog implements RaftLog {
         disk.delete(directory.resolve(LogSegment.name(index) + LogSegment.INDEX_SUFFIX));
         LogSegment next = LogRecovery.newSegment(
                 files(), index, prevTerm, SegmentHeader.PreviousSegment.NONE, configBefore(index));
-        zeroAhead.close();
+        preallocator.close();
         deleteFromTheEnd(index + 1);
 
         countTruncation();
         lastIndex = index - 1;
         terms = List.of(new TermStart(index - 1, prevTerm));
         configs = configs.stream().filter(c -> c.index() < index).toList();
-        corruption.forgetFrom(index);
+        corruption.clearFrom(index);
         activate(List.of(next));
         countTruncation();
         mark = currentMark();
-        fillMark();
+        saveMarkToBothSlots();
         for (LogSegment gone : all) {
-            gone.drop();
+            gone.releaseLogReference();
         }
         log.warn("the file to truncate is missing, the log continues in a new file index={}", index);
     }
@@ -664,7 +665,7 @@ final class SegmentedLog implements RaftLog {
     private int writeTruncation(LogSegment segment, long index, boolean reopened) throws IOException {
         long at = segment.endPosition;
         if (!reopened) {
-            zeroAhead.beforeWrite(at + SegmentRecordHeader.SECTOR_BYTES);
+            preallocator.beforeWrite(at + SegmentRecordHeader.SECTOR_BYTES);
         }
         long term = termAt(index - 1);
         ByteBuffer record = ByteBuffer.allocate(SegmentRecordHeader.SECTOR_BYTES);
@@ -678,15 +679,15 @@ final class SegmentedLog implements RaftLog {
                         segment.chainCrc,
                         0,
                         0,
-                        segment.truncations.plus(index),
+                        segment.truncations.withTruncation(index),
                         0)
                 .encode(record, 0, checksums, segment.header.epoch(), at);
         SegmentRecordHeader.encodeTrailer(
                 record,
-                SegmentRecordHeader.HEAD_BYTES,
+                SegmentRecordHeader.HEADER_BYTES,
                 checksums,
                 segment.header.epoch(),
-                at + SegmentRecordHeader.HEAD_BYTES,
+                at + SegmentRecordHeader.HEADER_BYTES,
                 SegmentRecordHeader.OVERHEAD_BYTES,
                 index - 1,
                 term,
@@ -695,7 +696,7 @@ final class SegmentedLog implements RaftLog {
             segment.file().write(new ByteBuffer[] {record}, 1, at);
         } catch (DiskFullException e) {
             if (!reopened) {
-                zeroAhead.beforeTruncate(at);
+                preallocator.beforeTruncate(at);
             }
             segment.file().truncate(at);
             throw e;
@@ -719,7 +720,7 @@ final class SegmentedLog implements RaftLog {
         return term;
     }
 
-    static int holderOf(List<LogSegment> all, long index) {
+    static int findSegment(List<LogSegment> all, long index) {
         int low = 0;
         for (int i = 1; i < all.size(); i++) {
             if (all.get(i).firstIndex() <= index) {
@@ -733,7 +734,7 @@ final class SegmentedLog implements RaftLog {
     public void trim(long upToIndex) throws IOException {
         requireHealthy();
         List<LogSegment> all = segments;
-        LogRepairPlanner repair = repair();
+        LogRepairPlanner repair = repairPlanner();
         int dropped = -1;
         for (int i = 0; i < all.size() && all.get(i).firstIndex() - 1 <= upToIndex; i++) {
             // Avoid making a segment the first of the log if its header may hold a guessed term or membership. The
@@ -760,9 +761,9 @@ final class SegmentedLog implements RaftLog {
             terms.stream().filter(t -> t.firstIndex() >= from).forEach(left::add);
             terms = List.copyOf(left);
             configs = LogRecovery.configsFrom(from, configs);
-            corruption.forgetBelow(from);
+            corruption.clearBelow(from);
             for (LogSegment gone : all.subList(0, dropped)) {
-                gone.drop();
+                gone.releaseLogReference();
             }
             spares.recycle(all.subList(0, dropped));
             List<Long> others = files(0, from - 1);
@@ -781,7 +782,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public boolean deleteSpares() throws IOException {
+    public boolean deleteSpareSegments() throws IOException {
         requireHealthy();
         try {
             return spares.deleteAll();
@@ -803,8 +804,8 @@ final class SegmentedLog implements RaftLog {
             lastIndex = index;
             terms = List.of(new TermStart(index, term));
             configs = config.map(List::of).orElse(List.of());
-            corruption.forgetFrom(0);
-            zeroAhead.close();
+            corruption.clearFrom(0);
+            preallocator.close();
             for (long first : files(0, Long.MAX_VALUE)) {
                 deleteFile(first);
             }
@@ -816,7 +817,7 @@ final class SegmentedLog implements RaftLog {
             recordMemberships();
             countTruncation();
             for (LogSegment segment : all) {
-                segment.drop();
+                segment.releaseLogReference();
             }
         } catch (IOException e) {
             throw fail(e);
@@ -835,7 +836,7 @@ final class SegmentedLog implements RaftLog {
             return;
         }
         if (memberships.isRebuilt()) {
-            throw MembershipFile.unreadable(directory);
+            throw MembershipFile.unreadableError(directory);
         }
         long lostFrom = lastIndex + 1;
         List<IndexedMembership> known = new ArrayList<>(configs);
@@ -843,31 +844,31 @@ final class SegmentedLog implements RaftLog {
                 .filter(c -> c.index() >= lostFrom && c.index() <= index)
                 .forEach(known::add);
         configs = List.copyOf(known);
-        CorruptRange lost = new CorruptRange(active().fileName(), lastIndex + 1, index, detail);
-        LogSegment next =
-                LogRecovery.newSegment(files(), index + 1, lastTerm(), active().asPredecessor(), lastConfig());
+        CorruptRange lost = new CorruptRange(activeSegment().fileName(), lastIndex + 1, index, detail);
+        LogSegment next = LogRecovery.newSegment(
+                files(), index + 1, lastTerm(), activeSegment().asPredecessor(), lastConfig());
         corruption.report(lost, this::firstIndex);
         lastIndex = index;
-        zeroAhead.close();
-        activate(with(segments, next));
+        preallocator.close();
+        activate(copyAndAdd(segments, next));
         mark = currentMark();
         saveMark();
     }
 
     // Repair
 
-    private LogRepairPlanner repair() {
+    private LogRepairPlanner repairPlanner() {
         return new LogRepairPlanner(segments, terms, configs, firstIndex, lastIndex, corruption);
     }
 
     @Override
-    public List<IndexRange> patchRanges() {
-        return repair().patchRanges();
+    public List<IndexRange> repairRanges() {
+        return repairPlanner().repairRanges();
     }
 
     @Override
     public boolean isPrevTermKnown(long index) {
-        return repair().isPrevTermKnown(index);
+        return repairPlanner().isPrevTermKnown(index);
     }
 
     @Override
@@ -876,8 +877,8 @@ final class SegmentedLog implements RaftLog {
     }
 
     @Override
-    public boolean hasUncertainRanges(long index) {
-        return corruption.isDoubtful(index);
+    public boolean hasPossiblyTornRanges(long index) {
+        return corruption.isPossiblyTorn(index);
     }
 
     private Optional<IndexedMembership> configBefore(long index) {
@@ -888,10 +889,10 @@ final class SegmentedLog implements RaftLog {
      * Rolls to a new segment if the active one is corrupt, because only a sealed segment can be replaced by a repaired
      * copy. Writer thread only.
      */
-    void sealCorrupt() throws IOException {
+    void rollIfCorrupt() throws IOException {
         requireHealthy();
-        LogSegment active = active();
-        if (corruption.hasDamage(active) && active.lastIndex >= active.firstIndex()) {
+        LogSegment active = activeSegment();
+        if (corruption.hasCorruption(active) && active.lastIndex >= active.firstIndex()) {
             roll();
         }
     }
@@ -906,7 +907,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     ReplacementSegment beginPatch(IndexRange range, long prevTerm) throws IOException {
-        return ReplacementSegment.begin(files(), range, prevTerm, configBefore(range.from()), truncations);
+        return ReplacementSegment.begin(files(), range, prevTerm, configBefore(range.from()), truncationCount);
     }
 
     /**
@@ -915,9 +916,9 @@ final class SegmentedLog implements RaftLog {
      */
     void seal() throws IOException {
         sync();
-        zeroAhead.close();
-        active().file().truncate(writer.position());
-        active().file().force();
+        preallocator.close();
+        activeSegment().file().truncate(writer.position());
+        activeSegment().file().force();
     }
 
     /**
@@ -934,11 +935,11 @@ final class SegmentedLog implements RaftLog {
         boolean prepends = to == firstIndex - 1;
         boolean fits = prepends
                 || (noTruncationSince(patch.truncationsBefore())
-                        && patchRanges().contains(patch.range()));
+                        && repairRanges().contains(patch.range()));
         // Determine the term of the entry that follows the replacement segment. If corruption has made that term
         // unknown, assume at least the replacement's last term, because terms never decrease.
         long termBehind = termKnown(to + 1) ? termAt(to + 1) : Math.max(termAt(to + 1), made.lastTerm());
-        if (!fits || !repair().termsFit(made.terms, from, to) || made.lastIndex != to) {
+        if (!fits || !repairPlanner().areTermsConsistent(made.terms, from, to) || made.lastIndex != to) {
             return false;
         }
         // Increment the truncation counter although this is no truncation. Threads that are reading the replaced
@@ -957,7 +958,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     private void insert(SegmentedLog made, long from, long to, long termBehind) throws IOException {
-        LogSegment aside = made.active();
+        LogSegment aside = made.activeSegment();
         Path path = directory.resolve(LogSegment.name(from) + LogSegment.SUFFIX);
         // Delete other segment files that start inside the replaced index range, so that recovery does not find them
         // later. Such files exist if their headers were unreadable.
@@ -982,24 +983,24 @@ final class SegmentedLog implements RaftLog {
         after.removeIf(s -> s.firstIndex() == from);
         after.add(segment);
         after.sort(Comparator.comparingLong(LogSegment::firstIndex));
-        terms = repair().spliced(made.terms, from, to, termBehind);
+        terms = repairPlanner().spliceTerms(made.terms, from, to, termBehind);
         List<IndexedMembership> all = new ArrayList<>(configs);
         all.removeIf(c -> c.index() >= from && c.index() <= to);
         made.configs.stream().filter(c -> c.index() >= from).forEach(all::add);
         all.sort(Comparator.comparingLong(IndexedMembership::index));
         configs = List.copyOf(all);
         segments = List.copyOf(after);
-        corruption.forgetDamage(from, to);
-        if (from < firstIndex || corruption.hasDoubt(from, to)) {
+        corruption.clearCorruption(from, to);
+        if (from < firstIndex || corruption.hasPossiblyTorn(from, to)) {
             firstIndex = Math.min(firstIndex, from);
-            corruption.forgetDoubt(from, to);
+            corruption.clearPossiblyTorn(from, to);
             mark = currentMark();
             saveMark();
         }
         saveIndex(segment);
         if (replaced.isPresent()) {
             corruption.clearDegraded(replaced.get());
-            replaced.get().drop();
+            replaced.get().releaseLogReference();
         }
     }
 
@@ -1036,7 +1037,7 @@ final class SegmentedLog implements RaftLog {
     @Override
     public List<LogEntry> read(long fromIndex, int bytesMax) throws IOException {
         while (true) {
-            long before = truncations;
+            long before = truncationCount;
             if (fromIndex < firstIndex) {
                 throw new TrimmedException("index " + fromIndex + " was trimmed, the log starts at " + firstIndex);
             }
@@ -1047,7 +1048,7 @@ final class SegmentedLog implements RaftLog {
                 throw new CorruptEntryException("index " + fromIndex + " is corrupt");
             }
             List<LogSegment> all = segments;
-            LogSegment segment = all.get(holderOf(all, fromIndex));
+            LogSegment segment = all.get(findSegment(all, fromIndex));
             if (fromIndex < segment.firstIndex() || !acquire(segment)) {
                 continue;
             }
@@ -1069,11 +1070,11 @@ final class SegmentedLog implements RaftLog {
 
     @Override
     public List<LogEntry> read(long[] indexes, int from, int to, ByteBuffer room) throws IOException {
-        long before = truncations;
+        long before = truncationCount;
         long first = indexes[from];
         if (first >= firstIndex && first <= lastIndex) {
             List<LogSegment> all = segments;
-            LogSegment segment = all.get(holderOf(all, first));
+            LogSegment segment = all.get(findSegment(all, first));
             if (first >= segment.firstIndex() && first <= segment.lastIndex && acquire(segment)) {
                 try {
                     List<LogEntry> entries =
@@ -1091,7 +1092,7 @@ final class SegmentedLog implements RaftLog {
     }
 
     private SegmentReader readerOf(LogSegment segment) {
-        return new SegmentReader(segment, segment == active());
+        return new SegmentReader(segment, segment == activeSegment());
     }
 
     private List<LogEntry> readFrom(LogSegment segment, long fromIndex, int bytesMax, long before) throws IOException {
@@ -1110,7 +1111,7 @@ final class SegmentedLog implements RaftLog {
         if (entries.isEmpty()) {
             String detail = "fails its checksum, " + reader.problem();
             CorruptRange found = new CorruptRange(segment.fileName(), fromIndex, fromIndex, detail);
-            if (unlessTruncatedSince(before, () -> corruption.report(found, this::firstIndex))) {
+            if (runUnlessTruncated(before, () -> corruption.report(found, this::firstIndex))) {
                 disk.delete(directory.resolve(segment.indexFileName()));
             }
             throw new CorruptEntryException("index " + fromIndex + " is corrupt in " + segment.fileName());
@@ -1123,11 +1124,11 @@ final class SegmentedLog implements RaftLog {
      * so the counter is odd while one is in progress.
      */
     private synchronized void countTruncation() {
-        truncations = truncations + 1;
+        truncationCount = truncationCount + 1;
     }
 
     private boolean noTruncationSince(long before) {
-        return (before & 1) == 0 && before == truncations;
+        return (before & 1) == 0 && before == truncationCount;
     }
 
     /**
@@ -1136,7 +1137,7 @@ final class SegmentedLog implements RaftLog {
      *
      * @param before the value of the truncation counter when the read began
      */
-    private synchronized boolean unlessTruncatedSince(long before, Runnable conclusion) {
+    private synchronized boolean runUnlessTruncated(long before, Runnable conclusion) {
         if (!noTruncationSince(before)) {
             return false;
         }
@@ -1158,17 +1159,17 @@ final class SegmentedLog implements RaftLog {
     }
 
     private void verify(LogSegment segment) throws IOException {
-        long before = truncations;
+        long before = truncationCount;
         SegmentScanner scan = SegmentVerifier.scanOf(segment).run();
-        List<CorruptRange> found = SegmentVerifier.found(segment, scan);
-        if (unlessTruncatedSince(before, () -> mergeScan(segment, scan, found)) && !found.isEmpty()) {
+        List<CorruptRange> found = SegmentVerifier.corruptRanges(segment, scan);
+        if (runUnlessTruncated(before, () -> mergeScan(segment, scan, found)) && !found.isEmpty()) {
             disk.delete(directory.resolve(segment.indexFileName()));
         }
     }
 
     private void mergeScan(LogSegment segment, SegmentScanner scan, List<CorruptRange> found) {
-        segment.index.mergeBreaks(scan.index);
-        scan.termsKnown.forEach(corruption::knowTerms);
+        segment.index.mergeDiscontinuities(scan.index);
+        scan.knownTermRanges.forEach(corruption::markTermsKnown);
         found.forEach(corrupt -> corruption.report(corrupt, this::firstIndex));
     }
 
@@ -1176,7 +1177,7 @@ final class SegmentedLog implements RaftLog {
      * Starts verifying the checksums of the first segment that begins after the given log index. Returns empty if there
      * is no such segment.
      */
-    Optional<SegmentVerifier> beginCheckAfter(long firstIndex) throws IOException {
+    Optional<SegmentVerifier> startVerifierAfter(long firstIndex) throws IOException {
         for (LogSegment segment : segments) {
             if (segment.firstIndex() > firstIndex && acquire(segment)) {
                 return Optional.of(new SegmentVerifier(segment));
@@ -1192,7 +1193,7 @@ final class SegmentedLog implements RaftLog {
     boolean recordVerification(SegmentVerifier check) throws IOException {
         LogSegment segment = check.segment();
         SegmentScanner scan = check.scan();
-        List<CorruptRange> found = SegmentVerifier.found(segment, scan);
+        List<CorruptRange> found = SegmentVerifier.corruptRanges(segment, scan);
         boolean spareLost = !check.isRedundancyIntact();
         boolean believed;
         // Discard the findings only if this particular segment was truncated. Verifying a segment takes so long that
@@ -1201,10 +1202,10 @@ final class SegmentedLog implements RaftLog {
             if (!segments.contains(segment)) {
                 return true; // The segment was dropped or replaced, so the findings are obsolete.
             }
-            believed = (truncations & 1) == 0 && check.isCurrent();
+            believed = (truncationCount & 1) == 0 && check.isResultValid();
             if (believed) {
                 mergeScan(segment, scan, found);
-                if (spareLost && segment != active()) {
+                if (spareLost && segment != activeSegment()) {
                     corruption.reportDegraded(segment);
                 }
             }
@@ -1219,8 +1220,8 @@ final class SegmentedLog implements RaftLog {
      * Returns the name of the segment's index file if that file is missing or invalid. Returns empty for the active
      * segment and for corrupt segments, which have no index file.
      */
-    Optional<String> badIndex(LogSegment segment) throws IOException {
-        boolean wanted = segment != active() && segments.contains(segment) && !corruption.hasDamage(segment);
+    Optional<String> invalidIndexFile(LogSegment segment) throws IOException {
+        boolean wanted = segment != activeSegment() && segments.contains(segment) && !corruption.hasCorruption(segment);
         return wanted
                         && SegmentIndexFile.load(disk, directory.resolve(segment.indexFileName()))
                                 .filter(index -> index.epoch() == segment.header.epoch())
@@ -1235,7 +1236,9 @@ final class SegmentedLog implements RaftLog {
     List<String> rewriteIndexes(List<String> names) throws IOException {
         List<String> renewed = new ArrayList<>();
         for (LogSegment segment : segments) {
-            if (segment != active() && !corruption.hasDamage(segment) && names.contains(segment.indexFileName())) {
+            if (segment != activeSegment()
+                    && !corruption.hasCorruption(segment)
+                    && names.contains(segment.indexFileName())) {
                 saveIndex(segment);
                 renewed.add(segment.indexFileName());
             }
@@ -1248,11 +1251,11 @@ final class SegmentedLog implements RaftLog {
      * corrupt. Returns whether the file was rewritten.
      */
     boolean repairMark() throws IOException {
-        synchronized (tailMark) {
-            if (tailMark.isAsWritten()) {
+        synchronized (logEndMarkFile) {
+            if (logEndMarkFile.areSlotsIntact()) {
                 return false;
             }
-            tailMark.saveBoth(mark.encode());
+            logEndMarkFile.saveBoth(mark.encode());
             return true;
         }
     }
@@ -1275,12 +1278,12 @@ final class SegmentedLog implements RaftLog {
                 saveMark();
             }
         } finally {
-            zeroAhead.close();
-            active().release();
+            preallocator.close();
+            activeSegment().release();
             for (LogSegment segment : segments) {
-                segment.drop();
+                segment.releaseLogReference();
             }
-            tailMark.close();
+            logEndMarkFile.close();
             memberships.close();
         }
     }

@@ -30,7 +30,7 @@ public record SnapshotManifest(long index, long term, Optional<IndexedMembership
     private static final int FORMAT = 1;
     private static final int NAME_BYTES_MAX = 255;
     /** Allows only plain file names, which cannot escape the snapshot directory. */
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]*");
+    private static final Pattern FILE_NAME_PATTERN = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]*");
 
     /**
      * One file of the snapshot.
@@ -39,7 +39,9 @@ public record SnapshotManifest(long index, long term, Optional<IndexedMembership
      */
     public record SnapshotFile(String name, long sizeBytes, int crc) {
         public SnapshotFile {
-            if (name.length() > NAME_BYTES_MAX || !NAME.matcher(name).matches() || sizeBytes < 0) {
+            if (name.length() > NAME_BYTES_MAX
+                    || !FILE_NAME_PATTERN.matcher(name).matches()
+                    || sizeBytes < 0) {
                 throw new IllegalArgumentException("snapshot file " + name + " of " + sizeBytes + " bytes");
             }
         }

@@ -30,7 +30,7 @@ final class SpareSegmentPool {
      * The bytes by which a surplus file is shrunk at a time. The step is small because freeing even 16 MiB stalls all
      * writes to the disk for 5 to 10 ms.
      */
-    static final long CUT_BYTES = 4 << 20;
+    static final long SHRINK_STEP_BYTES = 4 << 20;
 
     private final Disk disk;
     private final Path directory;
@@ -92,14 +92,14 @@ final class SpareSegmentPool {
      * @param usableBytes the free space on the disk
      * @return false if there is no file to delete
      */
-    synchronized boolean cutSurplus(int segments, long logBytes, long usableBytes) throws IOException {
+    synchronized boolean shrinkSurplusFile(int segments, long logBytes, long usableBytes) throws IOException {
         boolean scarce = usableBytes < Math.max(logBytes / 4, segmentBytes);
         int wanted = scarce ? 0 : Math.max(FILES_MIN, segments);
         if (files.size() <= wanted) {
             return false;
         }
         SpareFile surplus = files.removeLast();
-        long left = surplus.sizeBytes - CUT_BYTES;
+        long left = surplus.sizeBytes - SHRINK_STEP_BYTES;
         if (left <= 0) {
             disk.delete(surplus.path);
         } else if (disk.exists(surplus.path)) {

@@ -17,7 +17,7 @@ import java.util.UUID;
  */
 record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long recoveryEpoch) {
 
-    static final String NAME = "identity";
+    static final String FILE_NAME = "identity";
     private static final int MAGIC = 0x41524749;
     private static final int FORMAT = 1;
     /**
@@ -47,7 +47,7 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long rec
             out.putLong(recoveryEpoch);
         }
         out.putInt(Checksums.of(out, 0, out.position())).flip();
-        AtomicFile.replace(disk, directory, NAME, out);
+        AtomicFile.replace(disk, directory, FILE_NAME, out);
     }
 
     /** Returns whether the file on disk still contains this identity. */
@@ -60,7 +60,7 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long rec
     }
 
     static Optional<StoreIdentity> load(Disk disk, Path directory) throws IOException {
-        Path path = directory.resolve(NAME);
+        Path path = directory.resolve(FILE_NAME);
         if (!disk.exists(path)) {
             return Optional.empty();
         }

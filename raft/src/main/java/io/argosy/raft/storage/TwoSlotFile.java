@@ -77,7 +77,7 @@ final class TwoSlotFile implements Closeable {
     /**
      * Reads the file's two slots back from disk, and returns whether they still contain what was last written to them.
      */
-    boolean isAsWritten() throws IOException {
+    boolean areSlotsIntact() throws IOException {
         for (long expected = Math.max(1, version - 1); expected <= version; expected++) {
             long wanted = expected;
             if (read((int) (wanted & 1)).filter(s -> s.version == wanted).isEmpty()) {

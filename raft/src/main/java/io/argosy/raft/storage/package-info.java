@@ -4,7 +4,7 @@
  *
  * <p><b>Threads.</b> One writer thread appends, syncs, truncates and trims. Any thread may read. A background thread,
  * started by {@link io.argosy.raft.storage.DiskReplicaStore#open}, saves the tail mark and preallocates space. The simulator
- * calls {@link io.argosy.raft.storage.DiskReplicaStore#maintain} instead.
+ * calls {@link io.argosy.raft.storage.DiskReplicaStore#runMaintenance} instead.
  *
  * <p><b>Invariants.</b>
  *
@@ -100,7 +100,7 @@
  * firstIndex      16          8
  * prevTerm        24          8  term of the entry before the first index
  * prevEpoch       32          8  epoch of the segment before, 0 if none; with prevCuts -1: a replacement segment
- * prevChain       40          4  headCrc of its last record
+ * prevChainCrc       40          4  headCrc of its last record
  * prevCuts        44         12  truncations in it: count 4 (-1 unknown), lowest index 8
  * configIndex     56          8  membership in force before the first index
  * membersBytes    64          4  0 if none
@@ -116,7 +116,7 @@
  * count           12          4  entries
  * firstIndex      16          8  of the entries; or the lowest index that is dropped
  * term            24          8  of all entries; or of the entry before firstIndex
- * prevChain       32          4  headCrc of the record before
+ * prevChainCrc       32          4  headCrc of the record before
  * unsyncedBytes   36          4  before this record that were not durable when it was written
  * headersCrc      40          4  of the 32-byte headers of all entries; payloads have their own
  * cuts            44         12  truncations in this segment, this record included: count 4, lowest index 8

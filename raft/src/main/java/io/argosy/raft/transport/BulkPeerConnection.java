@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 final class BulkPeerConnection implements AutoCloseable {
 
     /** The request timeout, which includes the time for the peer to take a snapshot. */
-    private static final long CALL_MILLIS = 60_000;
+    private static final long TIMEOUT_MILLIS = 60_000;
 
     private final InetSocketAddress address;
     private final PeerProver prover;
@@ -35,8 +35,8 @@ final class BulkPeerConnection implements AutoCloseable {
     CompletableFuture<BulkResponse> call(BulkRequest request) {
         AuthenticatedChannel used = connection();
         return used.authentication
-                .<BulkResponse>thenCompose(proved -> GrpcPeerTransport.unary(
-                        used.channel, CALL_MILLIS, (stub, response) -> stub.bulk(request, response)))
+                .<BulkResponse>thenCompose(proved -> GrpcPeerTransport.unaryCall(
+                        used.channel, TIMEOUT_MILLIS, (stub, response) -> stub.bulk(request, response)))
                 .whenComplete((response, failure) -> {
                     if (failure != null) {
                         discard(used);

@@ -22,14 +22,14 @@ final class DuplicatePeerDetector {
     /** For each peer, the most recently detected duplicate: a second process that runs on a copy of the peer's data. */
     private final Map<ReplicaId, DuplicateProcess> duplicates = new ConcurrentHashMap<>();
 
-    private final Map<ReplicaId, String> rejectedBy = new ConcurrentHashMap<>();
+    private final Map<ReplicaId, String> rejectionsByPeer = new ConcurrentHashMap<>();
     private final AtomicLong duplicateCount = new AtomicLong();
 
     /**
      * How long a duplicate process is still reported after its last connection attempt. While it runs, it reconnects
      * every few seconds.
      */
-    private static final long LATELY_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long REPORT_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private record DuplicateProcess(long incarnation, String text, long seenNanos) {}
 
@@ -53,8 +53,8 @@ final class DuplicatePeerDetector {
      * identified by its incarnation, a random ID chosen at startup. An older version reports 0 or echoes this process's
      * own ID; both values are ignored.
      */
-    void reached(ReplicaId peer, PeerStreamKind kind, long incarnation) {
-        rejectedBy.remove(peer);
+    void onPeerConnected(ReplicaId peer, PeerStreamKind kind, long incarnation) {
+        rejectionsByPeer.remove(peer);
         if (incarnation != 0 && incarnation != ownIncarnation) {
             incarnationByStream.put(new StreamKey(peer, kind), incarnation);
         }
@@ -69,7 +69,7 @@ final class DuplicatePeerDetector {
      * a random ID that a process chooses at startup. A mismatch means that the peer has restarted, or that the given
      * incarnation belongs to a duplicate running on a copy of the peer's data directory.
      */
-    boolean isElsewhere(ReplicaId peer, long incarnation) {
+    boolean hasOtherIncarnation(ReplicaId peer, long incarnation) {
         boolean responses = false;
         for (PeerStreamKind kind : PeerStreamKind.values()) {
             Long there = incarnationByStream.get(new StreamKey(peer, kind));
@@ -87,7 +87,7 @@ final class DuplicatePeerDetector {
      * @param text a description for operators
      * @return whether that process was detected for the first time
      */
-    boolean foundCopy(ReplicaId peer, long incarnation, String text, long nowNanos) {
+    boolean recordDuplicate(ReplicaId peer, long incarnation, String text, long nowNanos) {
         DuplicateProcess before = duplicates.put(peer, new DuplicateProcess(incarnation, text, nowNanos));
         boolean news = before == null || before.incarnation != incarnation;
         if (news) {
@@ -96,14 +96,14 @@ final class DuplicatePeerDetector {
         return news;
     }
 
-    boolean isCopy(ReplicaId peer, long incarnation) {
+    boolean isDuplicate(ReplicaId peer, long incarnation) {
         DuplicateProcess copy = duplicates.get(peer);
         return copy != null && copy.incarnation == incarnation;
     }
 
-    List<String> recentCopies(long nowNanos) {
+    List<String> recentDuplicates(long nowNanos) {
         return duplicates.values().stream()
-                .filter(copy -> nowNanos - copy.seenNanos < LATELY_NANOS)
+                .filter(copy -> nowNanos - copy.seenNanos < REPORT_WINDOW_NANOS)
                 .map(DuplicateProcess::text)
                 .toList();
     }
@@ -118,8 +118,8 @@ final class DuplicatePeerDetector {
      * @return whether this is the first such rejection
      */
     boolean rejectedBy(ReplicaId peer, String reason) {
-        boolean first = rejectedBy.isEmpty();
-        rejectedBy.put(peer, reason);
+        boolean first = rejectionsByPeer.isEmpty();
+        rejectionsByPeer.put(peer, reason);
         return first;
     }
 
@@ -128,6 +128,6 @@ final class DuplicatePeerDetector {
      * no peer does so.
      */
     Optional<String> rejection() {
-        return rejectedBy.values().stream().findFirst();
+        return rejectionsByPeer.values().stream().findFirst();
     }
 }

@@ -83,8 +83,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     private static final int VERSION = 1;
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
     private static final long CONTROL_QUEUE_BYTES_MAX = 1 << 20;
-    private static final long CLOSE_MILLIS = 300;
-    private static final long CLOCK_MILLIS = 1_000;
+    private static final long CLOSE_TIMEOUT_MILLIS = 300;
+    private static final long CLOCK_CHECK_MILLIS = 1_000;
     /**
      * How long the streams to a replica stay open after it is removed from the group, so that it learns of its removal.
      */
@@ -93,23 +93,23 @@ public final class GrpcPeerTransport implements PeerTransport {
     private final RaftConfig config;
     private final UUID storeUuid;
     private final LongSupplier recoveryEpoch;
-    private final HandlerRegistry moreServices;
+    private final HandlerRegistry extraServices;
     private final PeerAuthenticator authenticator;
     private final PeerProver prover;
     private final int inboundBytesMax;
-    private final AtomicLong sessions;
+    private final AtomicLong sessionCounter;
     private final DuplicatePeerDetector duplicateDetector;
     private final LongSupplier nanoClock;
     private final MajorityWallClock clock;
 
     /** The peers that reject this process's streams, with their reasons. */
-    private final Map<ReplicaId, String> rejectedBy = new ConcurrentHashMap<>();
+    private final Map<ReplicaId, String> rejectionsByPeer = new ConcurrentHashMap<>();
 
     private final ScheduledThreadPoolExecutor timer;
-    private final Map<ReplicaId, BulkPeerConnection> bulkLinks = new LinkedHashMap<>();
+    private final Map<ReplicaId, BulkPeerConnection> bulkConnections = new LinkedHashMap<>();
     private final OutboundPeerStream.ConnectionContext connectionContext;
     /** The outbound streams to each peer. Modified only while holding this transport's monitor. */
-    private final Map<ReplicaId, Map<PeerStreamKind, OutboundPeerStream>> links = new ConcurrentHashMap<>();
+    private final Map<ReplicaId, Map<PeerStreamKind, OutboundPeerStream>> outboundStreams = new ConcurrentHashMap<>();
 
     private final Map<ReplicaId, InetSocketAddress> learnedAddresses = new ConcurrentHashMap<>();
     private final Map<StreamKey, InboundStream> inbound = new ConcurrentHashMap<>();
@@ -129,7 +129,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      * @param random adds jitter to reconnects, and seeds the stream IDs so that they differ after a restart
      * @param nanoClock a monotonic clock, used to rate-limit log lines
      * @param clock receives the samples of the peers' wall clocks
-     * @param moreServices the other services, which may be registered after startup because they depend on the Raft
+     * @param extraServices the other services, which may be registered after startup because they depend on the Raft
      *     node
      */
     public GrpcPeerTransport(
@@ -140,15 +140,15 @@ public final class GrpcPeerTransport implements PeerTransport {
             SecureRandom random,
             LongSupplier nanoClock,
             MajorityWallClock clock,
-            HandlerRegistry moreServices) {
+            HandlerRegistry extraServices) {
         this.config = config;
         this.storeUuid = storeUuid;
         this.recoveryEpoch = recoveryEpoch;
-        this.moreServices = moreServices;
+        this.extraServices = extraServices;
         this.authenticator = new PeerAuthenticator(credentials, random, nanoClock);
         this.prover = new PeerProver(credentials, config.groupName() + "/" + config.self(), random, CALL_TIMEOUT);
         this.inboundBytesMax = config.limits().batchBytesMax() + LogEntry.PAYLOAD_BYTES_MAX + (1 << 16);
-        this.sessions = new AtomicLong(random.nextLong() >>> 2);
+        this.sessionCounter = new AtomicLong(random.nextLong() >>> 2);
         this.duplicateDetector = new DuplicatePeerDetector(random.nextLong() | 1);
         this.nanoClock = nanoClock;
         this.clock = clock;
@@ -160,23 +160,23 @@ public final class GrpcPeerTransport implements PeerTransport {
     @Override
     public void start(PeerListener peerListener) {
         listener = Optional.of(peerListener);
-        NettyServerBuilder builder = PeerEndpoints.listener(config.listen(), inboundBytesMax);
-        authenticator.secure(builder);
+        NettyServerBuilder builder = PeerEndpoints.listener(config.listenAddress(), inboundBytesMax);
+        authenticator.secureListener(builder);
         builder.addService(MarshallerOverrides.aliasing(new RaftPeerService().bindService()));
-        builder.fallbackHandlerRegistry(moreServices);
+        builder.fallbackHandlerRegistry(extraServices);
         try {
             server = Optional.of(builder.build().start());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot listen for peers at " + config.listen(), e);
+            throw new UncheckedIOException("cannot listen for peers at " + config.listenAddress(), e);
         }
-        log.info("listening for peers replica={} address={}", config.self(), config.listen());
-        var unused =
-                timer.scheduleWithFixedDelay(this::compareClocks, CLOCK_MILLIS, CLOCK_MILLIS, TimeUnit.MILLISECONDS);
+        log.info("listening for peers replica={} address={}", config.self(), config.listenAddress());
+        var unused = timer.scheduleWithFixedDelay(
+                this::compareClocks, CLOCK_CHECK_MILLIS, CLOCK_CHECK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void compareClocks() {
-        clock.compare();
-        links.keySet().forEach(this::sampleClock);
+        clock.compareWithPeers();
+        outboundStreams.keySet().forEach(this::sampleClock);
     }
 
     /**
@@ -184,14 +184,14 @@ public final class GrpcPeerTransport implements PeerTransport {
      * so their clocks are not compared.
      */
     private void sampleClock(ReplicaId peer) {
-        Optional.ofNullable(links.get(peer))
+        Optional.ofNullable(outboundStreams.get(peer))
                 .map(byKind -> byKind.get(PeerStreamKind.CONTROL))
                 .flatMap(OutboundPeerStream::connection)
                 .ifPresent(channel -> {
                     long askedNanos = nanoClock.getAsLong();
-                    CompletableFuture<TellTimeResponse> told = unary(
+                    CompletableFuture<TellTimeResponse> told = unaryCall(
                             channel,
-                            CLOCK_MILLIS,
+                            CLOCK_CHECK_MILLIS,
                             (stub, response) -> stub.tellTime(TellTimeRequest.getDefaultInstance(), response));
                     var unused = told.thenAccept(
                             time -> clock.recordSample(peer, time.getMillis(), askedNanos, nanoClock.getAsLong()));
@@ -200,7 +200,7 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     @Override
     public boolean hasWrongClock() {
-        return clock.isWrong();
+        return clock.isSkewed();
     }
 
     @Override
@@ -208,7 +208,8 @@ public final class GrpcPeerTransport implements PeerTransport {
         membership = Optional.of(joined);
         config.peers().keySet().forEach(this::connect);
         joined.members().forEach(member -> connect(member.id()));
-        List<ReplicaId> gone = links.keySet().stream().filter(joined::isRetired).toList();
+        List<ReplicaId> gone =
+                outboundStreams.keySet().stream().filter(joined::isRetired).toList();
         if (!gone.isEmpty()) {
             schedule(() -> disconnect(gone), LINGER_MILLIS);
         }
@@ -217,7 +218,11 @@ public final class GrpcPeerTransport implements PeerTransport {
     /** Connects to a peer that has no streams yet, if its address is known. */
     private synchronized void connect(ReplicaId peer) {
         boolean retired = membership.filter(m -> m.isRetired(peer)).isPresent();
-        if (closed || retired || peer.equals(config.self()) || links.containsKey(peer) || listener.isEmpty()) {
+        if (closed
+                || retired
+                || peer.equals(config.self())
+                || outboundStreams.containsKey(peer)
+                || listener.isEmpty()) {
             return;
         }
         Optional<InetSocketAddress> address = addressOf(peer);
@@ -235,7 +240,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             byKind.put(
                     kind, new OutboundPeerStream(peer, address.get(), kind, connectionContext, queueBytesMax, events));
         }
-        links.put(peer, Map.copyOf(byKind));
+        outboundStreams.put(peer, Map.copyOf(byKind));
         byKind.values().forEach(link -> schedule(link::dial, 0));
     }
 
@@ -247,9 +252,9 @@ public final class GrpcPeerTransport implements PeerTransport {
         List<OutboundPeerStream> ended = new ArrayList<>();
         synchronized (this) {
             for (ReplicaId peer : gone) {
-                Map<PeerStreamKind, OutboundPeerStream> byKind = links.get(peer);
+                Map<PeerStreamKind, OutboundPeerStream> byKind = outboundStreams.get(peer);
                 if (byKind != null && membership.filter(m -> m.isRetired(peer)).isPresent()) {
-                    links.remove(peer);
+                    outboundStreams.remove(peer);
                     ended.addAll(byKind.values());
                 }
             }
@@ -286,7 +291,7 @@ public final class GrpcPeerTransport implements PeerTransport {
 
     @Override
     public void send(ReplicaId to, RaftMessage message) {
-        Map<PeerStreamKind, OutboundPeerStream> byKind = links.get(to);
+        Map<PeerStreamKind, OutboundPeerStream> byKind = outboundStreams.get(to);
         if (byKind == null) {
             log.debug("no link to peer={}, dropped {}", to, message);
             return;
@@ -310,7 +315,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     public CompletableFuture<Void> adoptGroup(ReplicaId peer, String groupName, Membership adopted) {
         AdoptGroupRequest request = AdoptGroupRequest.newBuilder()
                 .setGroupName(groupName)
-                .setMembership(encoded(adopted))
+                .setMembership(encodeMembership(adopted))
                 .setRecoveryEpoch(recoveryEpoch.getAsLong())
                 .build();
         CompletableFuture<AdoptGroupResponse> done = call(peer, (stub, response) -> stub.adoptGroup(request, response));
@@ -318,14 +323,16 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     @Override
-    public CompletableFuture<BulkTransferMessages.Response> bulk(ReplicaId peer, BulkTransferMessages.Request request) {
+    public CompletableFuture<BulkTransferMessages.Response> sendBulkRequest(
+            ReplicaId peer, BulkTransferMessages.Request request) {
         BulkPeerConnection link;
-        synchronized (bulkLinks) {
+        synchronized (bulkConnections) {
             Optional<InetSocketAddress> address = addressOf(peer);
             if (address.isEmpty() || membership.isEmpty()) {
                 return failedFuture(new IllegalStateException("no connection to replica " + peer + " yet"));
             }
-            link = bulkLinks.computeIfAbsent(peer, p -> new BulkPeerConnection(address.get(), prover, inboundBytesMax));
+            link = bulkConnections.computeIfAbsent(
+                    peer, p -> new BulkPeerConnection(address.get(), prover, inboundBytesMax));
         }
         return link.call(BulkTransferCodec.encode(handshake(peer, 0), request)).thenApply(response -> {
             try {
@@ -367,8 +374,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     private void endStreamsOfOthers(ReplicaId peer) {
         for (PeerStreamKind kind : PeerStreamKind.values()) {
             InboundStream stream = inbound.get(new StreamKey(peer, kind));
-            if (stream != null && duplicateDetector.isElsewhere(peer, stream.incarnation)) {
-                stream.end(
+            if (stream != null && duplicateDetector.hasOtherIncarnation(peer, stream.incarnation)) {
+                stream.closeWithError(
                         Status.ABORTED.withDescription("another process responds at the address of replica " + peer));
             }
         }
@@ -383,7 +390,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      * can then reach a peer that is in neither the configuration nor the membership.
      */
     private void learnAddress(ReplicaId peer, String address) {
-        if (address.isEmpty() || links.containsKey(peer)) {
+        if (address.isEmpty() || outboundStreams.containsKey(peer)) {
             return;
         }
         try {
@@ -405,12 +412,12 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
         ManagedChannel channel = prover.connect(address.get(), inboundBytesMax);
         return prover.authenticate(channel)
-                .thenCompose(proved -> unary(channel, CALL_TIMEOUT.toMillis(), call))
+                .thenCompose(proved -> unaryCall(channel, CALL_TIMEOUT.toMillis(), call))
                 .whenComplete((response, failure) -> channel.shutdown());
     }
 
     /** Makes a unary call with a deadline on an authenticated channel. */
-    static <T> CompletableFuture<T> unary(
+    static <T> CompletableFuture<T> unaryCall(
             Channel channel, long timeoutMillis, BiConsumer<RaftPeerStub, StreamObserver<T>> call) {
         UnaryResponseFuture<T> response = new UnaryResponseFuture<>();
         call.accept(RaftPeerGrpc.newStub(channel).withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS), response);
@@ -437,7 +444,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         return Membership.decode(encoded.asReadOnlyByteBuffer());
     }
 
-    private static ByteString encoded(Membership membership) {
+    private static ByteString encodeMembership(Membership membership) {
         return ByteString.copyFrom(membership.encode());
     }
 
@@ -450,7 +457,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      * Returns the reason that a peer gave for rejecting this process as a duplicate, meaning that it runs on a copy of
      * a live replica's data directory. Returns empty if no peer does so.
      */
-    public Optional<String> copyRejection() {
+    public Optional<String> duplicateRejection() {
         return duplicateDetector.rejection();
     }
 
@@ -459,7 +466,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      * cluster secret, Raft group or version.
      */
     public Optional<String> peerRejection() {
-        return rejectedBy.entrySet().stream()
+        return rejectionsByPeer.entrySet().stream()
                 .findFirst()
                 .map(peer -> "replica " + peer.getKey() + " rejects connections from this replica: " + peer.getValue());
     }
@@ -473,8 +480,8 @@ public final class GrpcPeerTransport implements PeerTransport {
      * Returns a description, for operators, of each process that recently tried to connect while running on a copy of a
      * peer's data directory.
      */
-    public List<String> recentCopies() {
-        return duplicateDetector.recentCopies(nanoClock.getAsLong());
+    public List<String> recentDuplicates() {
+        return duplicateDetector.recentDuplicates(nanoClock.getAsLong());
     }
 
     @Override
@@ -482,20 +489,20 @@ public final class GrpcPeerTransport implements PeerTransport {
         List<OutboundPeerStream> all = new ArrayList<>();
         synchronized (this) {
             closed = true;
-            links.values().forEach(byKind -> all.addAll(byKind.values()));
+            outboundStreams.values().forEach(byKind -> all.addAll(byKind.values()));
         }
         timer.shutdownNow();
         all.forEach(OutboundPeerStream::close);
-        synchronized (bulkLinks) {
-            bulkLinks.values().forEach(BulkPeerConnection::close);
+        synchronized (bulkConnections) {
+            bulkConnections.values().forEach(BulkPeerConnection::close);
         }
         try {
             for (OutboundPeerStream link : all) {
-                link.awaitClosed(CLOSE_MILLIS);
+                link.awaitClosed(CLOSE_TIMEOUT_MILLIS);
             }
             if (server.isPresent()) {
                 server.get().shutdownNow();
-                server.get().awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
+                server.get().awaitTermination(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
             }
         } catch (InterruptedException e) {
             server.ifPresent(Server::shutdownNow);
@@ -506,43 +513,43 @@ public final class GrpcPeerTransport implements PeerTransport {
     private Optional<Status> rejection(StreamOpen open) throws BadFrameException {
         String us = "replica " + config.self() + " of group " + config.groupName();
         if (open.getVersion() != VERSION) {
-            return precondition(us + " uses protocol version " + VERSION + ", not " + open.getVersion());
+            return failedPrecondition(us + " uses protocol version " + VERSION + ", not " + open.getVersion());
         }
         UUID theirs = RaftFrameCodec.decodeUuid(open.getGroupUuid());
         if (membership.isEmpty()) {
-            return precondition(us + " belongs to no group yet, the caller to group UUID " + theirs);
+            return failedPrecondition(us + " belongs to no group yet, the caller to group UUID " + theirs);
         }
         Membership ours = membership.get();
         if (!ours.groupUuid().equals(theirs)) {
-            return denied(us + " has group UUID " + ours.groupUuid() + ", the caller has " + theirs);
+            return permissionDenied(us + " has group UUID " + ours.groupUuid() + ", the caller has " + theirs);
         }
         long epoch = recoveryEpoch.getAsLong();
         if (open.getRecoveryEpoch() != epoch) {
-            return denied(us + " has recovery epoch " + epoch + ", the caller has " + open.getRecoveryEpoch()
+            return permissionDenied(us + " has recovery epoch " + epoch + ", the caller has " + open.getRecoveryEpoch()
                     + ": the group was forcibly recovered, and replicas of the older epoch are permanently excluded");
         }
         if (open.getToId() != config.self().value()) {
-            return precondition(us + " was called as replica " + open.getToId());
+            return failedPrecondition(us + " was called as replica " + open.getToId());
         }
         int fromId = open.getFromId();
         if (fromId < 1 || fromId > ReplicaId.MAX || fromId == config.self().value()) {
-            return precondition(us + " was called by a replica " + fromId);
+            return failedPrecondition(us + " was called by a replica " + fromId);
         }
         UUID store = RaftFrameCodec.decodeUuid(open.getFromStoreUuid());
         ReplicaId sender = new ReplicaId(fromId);
-        if (ours.hasOtherStore(sender, store)) {
-            return denied("replica " + fromId + " is store "
+        if (ours.hasStoreMismatch(sender, store)) {
+            return permissionDenied("replica " + fromId + " is store "
                     + ours.member(sender).orElseThrow().storeUuid() + " in the group of " + us
                     + ", the caller is store " + store);
         }
         return Optional.empty();
     }
 
-    private static Optional<Status> precondition(String text) {
+    private static Optional<Status> failedPrecondition(String text) {
         return Optional.of(Status.FAILED_PRECONDITION.withDescription(text));
     }
 
-    private static Optional<Status> denied(String text) {
+    private static Optional<Status> permissionDenied(String text) {
         return Optional.of(Status.PERMISSION_DENIED.withDescription(text));
     }
 
@@ -557,24 +564,24 @@ public final class GrpcPeerTransport implements PeerTransport {
          * Whether the peer is considered alive. Set when the peer is seen running, and cleared when its death is
          * reported. All streams to the same peer share this flag.
          */
-        private final AtomicBoolean up;
+        private final AtomicBoolean peerAlive;
 
         private final PeerListener peerListener = listener.orElseThrow();
 
-        StreamEventHandler(ReplicaId peer, PeerStreamKind kind, AtomicBoolean up) {
+        StreamEventHandler(ReplicaId peer, PeerStreamKind kind, AtomicBoolean peerAlive) {
             this.peer = peer;
             this.kind = kind;
-            this.up = up;
+            this.peerAlive = peerAlive;
         }
 
         @Override
         public void onOpened(long session, long incarnation) {
-            up.set(true);
-            rejectedBy.remove(peer);
-            duplicateDetector.reached(peer, kind, incarnation);
+            peerAlive.set(true);
+            rejectionsByPeer.remove(peer);
+            duplicateDetector.onPeerConnected(peer, kind, incarnation);
             endStreamsOfOthers(peer);
             if (kind == PeerStreamKind.APPEND) {
-                peerListener.peerReset(peer, session);
+                peerListener.onPeerReset(peer, session);
             } else {
                 // Sample the peer's clock right away, because this replica may become the leader before the next
                 // periodic check for clock skew.
@@ -586,20 +593,20 @@ public final class GrpcPeerTransport implements PeerTransport {
         public void onBroken() {
             duplicateDetector.onStreamBroken(peer, kind);
             if (kind == PeerStreamKind.APPEND) {
-                peerListener.peerUnreachable(peer);
+                peerListener.onPeerUnreachable(peer);
             }
         }
 
         @Override
-        public void onConnectionRefused() {
-            if (up.getAndSet(false)) {
+        public void onConnectionRejected() {
+            if (peerAlive.getAndSet(false)) {
                 log.info("peer's process has died peer={}", peer);
-                peerListener.peerLost(peer);
+                peerListener.onPeerLost(peer);
             }
         }
 
         @Override
-        public void rejectedAsCopy(String reason) {
+        public void onRejectedAsDuplicate(String reason) {
             if (duplicateDetector.rejectedBy(peer, reason)) {
                 log.error("this process is rejected from its group by peer={} reason={}", peer, reason);
             }
@@ -607,12 +614,12 @@ public final class GrpcPeerTransport implements PeerTransport {
 
         @Override
         public void onRejected(String reason) {
-            rejectedBy.put(peer, reason);
+            rejectionsByPeer.put(peer, reason);
         }
 
         @Override
         public long nextSession() {
-            return sessions.incrementAndGet();
+            return sessionCounter.incrementAndGet();
         }
 
         @Override
@@ -650,7 +657,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 return;
             }
             var unused = peerListener
-                    .bulk(new ReplicaId(request.getOpen().getFromId()), decoded)
+                    .onBulkRequest(new ReplicaId(request.getOpen().getFromId()), decoded)
                     .whenComplete((given, failure) -> {
                         if (failure == null) {
                             response.onNext(BulkTransferCodec.encode(given));
@@ -672,8 +679,11 @@ public final class GrpcPeerTransport implements PeerTransport {
             description
                     .membership()
                     .ifPresent(group -> response.setGroupUuid(RaftFrameCodec.encode(group.groupUuid()))
-                            .setMembership(encoded(group)));
-            description.initialMembership().map(GrpcPeerTransport::encoded).ifPresent(response::setInitialMembership);
+                            .setMembership(encodeMembership(group)));
+            description
+                    .initialMembership()
+                    .map(GrpcPeerTransport::encodeMembership)
+                    .ifPresent(response::setInitialMembership);
             reply.onNext(response.build());
             reply.onCompleted();
         }
@@ -738,11 +748,11 @@ public final class GrpcPeerTransport implements PeerTransport {
                 if (from.isEmpty()) {
                     open(frame);
                 } else {
-                    peerListener.received(from.get(), RaftFrameCodec.decode(frame));
+                    peerListener.onMessage(from.get(), RaftFrameCodec.decode(frame));
                 }
             } catch (BadFrameException e) {
                 log.warn("bad frame from peer={} kind={} reason={}", from, kind, e.getMessage());
-                end(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
+                closeWithError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
             }
         }
 
@@ -759,22 +769,22 @@ public final class GrpcPeerTransport implements PeerTransport {
                     String reason = String.valueOf(rejection.get().getDescription());
                     authenticator.logRejection(PeerAuthenticator.REMOTE_ADDRESS.get(), reason);
                 }
-                end(rejection.get());
+                closeWithError(rejection.get());
                 return;
             }
             ReplicaId sender = new ReplicaId(open.getFromId());
             incarnation = open.getIncarnation();
-            if (!duplicateDetector.isElsewhere(sender, incarnation)) {
+            if (!duplicateDetector.hasOtherIncarnation(sender, incarnation)) {
                 accept(sender, open);
-            } else if (duplicateDetector.isCopy(sender, incarnation)) {
-                rejectCopy(sender, open);
+            } else if (duplicateDetector.isDuplicate(sender, incarnation)) {
+                rejectDuplicate(sender, open);
             } else {
                 // The sender is not the process last seen at the peer's address, so it is either the restarted peer or
                 // a duplicate. Ask the process at that address for its ID. This can be asynchronous, because the sender
                 // sends nothing until its stream is accepted.
                 var unused = describe(sender).whenComplete((there, failure) -> {
                     if (failure == null && there.getIncarnation() != 0 && there.getIncarnation() != incarnation) {
-                        rejectCopy(sender, open);
+                        rejectDuplicate(sender, open);
                     } else {
                         accept(sender, open);
                     }
@@ -782,18 +792,18 @@ public final class GrpcPeerTransport implements PeerTransport {
             }
         }
 
-        private void rejectCopy(ReplicaId sender, StreamOpen open) {
+        private void rejectDuplicate(ReplicaId sender, StreamOpen open) {
             String text =
                     "two processes run with the data of replica " + sender + ": the replica, at " + addressText(sender)
                             + ", and a copy, which reports that it listens at " + open.getFromAddress()
                             + " and is rejected. Stop the copy. To make it a separate replica, empty its data directory"
                             + " and add it with another id (argosy raft add)";
-            if (duplicateDetector.foundCopy(sender, incarnation, text, nanoClock.getAsLong())) {
+            if (duplicateDetector.recordDuplicate(sender, incarnation, text, nanoClock.getAsLong())) {
                 log.error("{} caller={}", text, caller);
             }
             Metadata trailers = new Metadata();
-            trailers.put(OutboundPeerStream.COPY, "yes");
-            end(Status.PERMISSION_DENIED.withDescription(text), trailers);
+            trailers.put(OutboundPeerStream.DUPLICATE_TRAILER, "yes");
+            closeWithError(Status.PERMISSION_DENIED.withDescription(text), trailers);
         }
 
         private void accept(ReplicaId sender, StreamOpen open) {
@@ -801,7 +811,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             learnAddress(sender, open.getFromAddress());
             InboundStream older = inbound.put(new StreamKey(sender, kind), this);
             if (older != null) {
-                older.end(Status.ABORTED.withDescription("the peer opened a newer stream"));
+                older.closeWithError(Status.ABORTED.withDescription("the peer opened a newer stream"));
             }
             synchronized (responses) {
                 if (!done) {
@@ -820,11 +830,11 @@ public final class GrpcPeerTransport implements PeerTransport {
          * Closes this stream with an error. May be called on another thread, when the peer opens a stream that replaces
          * this one.
          */
-        private void end(Status status) {
-            end(status, new Metadata());
+        private void closeWithError(Status status) {
+            closeWithError(status, new Metadata());
         }
 
-        private void end(Status status, Metadata trailers) {
+        private void closeWithError(Status status, Metadata trailers) {
             synchronized (responses) {
                 if (!done) {
                     done = true;

@@ -52,7 +52,8 @@ final class OutboundPeerStream {
      * The gRPC trailer by which a peer says that it rejects the caller for running on a copy of a live replica's data
      * directory.
      */
-    static final Metadata.Key<String> COPY = Metadata.Key.of("argosy-copy", Metadata.ASCII_STRING_MARSHALLER);
+    static final Metadata.Key<String> DUPLICATE_TRAILER =
+            Metadata.Key.of("argosy-copy", Metadata.ASCII_STRING_MARSHALLER);
 
     /** Callbacks for the stream's state changes, invoked without holding a lock. */
     interface StreamListener {
@@ -67,10 +68,10 @@ final class OutboundPeerStream {
         void onBroken();
 
         /** Called when a connection is refused, because no process listens at the peer's address. */
-        void onConnectionRefused();
+        void onConnectionRejected();
 
         /** Called when the peer rejects this process for running on a copy of a live replica's data directory. */
-        void rejectedAsCopy(String reason);
+        void onRejectedAsDuplicate(String reason);
 
         /**
          * Called when the peer rejects this process because it has a different cluster secret, Raft group or version.
@@ -103,7 +104,7 @@ final class OutboundPeerStream {
     private Optional<ConnectionAttempt> current = Optional.empty();
     private long backoffMillis;
     private boolean closed;
-    private String lastReason = "";
+    private String lastFailureReason = "";
 
     /**
      * Creates a stream that is not connected yet.
@@ -183,7 +184,7 @@ final class OutboundPeerStream {
         }
     }
 
-    private void redial(Status status, boolean wasOpen, Optional<SocketAddress> knockAt) {
+    private void scheduleReconnect(Status status, boolean wasOpen, Optional<SocketAddress> knockAt) {
         long delayMillis;
         synchronized (this) {
             if (closed) {
@@ -219,8 +220,8 @@ final class OutboundPeerStream {
         } catch (IOException e) {
             // Only a refused connection proves that the peer's process is dead. Other errors are left for the next
             // reconnect attempt to report.
-            if (isRejection(e)) {
-                events.onConnectionRefused();
+            if (isConnectionRefused(e)) {
+                events.onConnectionRejected();
             }
         }
     }
@@ -228,10 +229,10 @@ final class OutboundPeerStream {
     /** Logs a connection failure only when its reason changes, so that a long outage produces one line. */
     private void logFailure(Status status, boolean wasOpen) {
         String reason = status.getCode() + " " + StatusDescription.of(status).orElse("");
-        if (!wasOpen && reason.equals(lastReason)) {
+        if (!wasOpen && reason.equals(lastFailureReason)) {
             return;
         }
-        lastReason = reason;
+        lastFailureReason = reason;
         boolean rejected = status.getCode() == Status.Code.UNAUTHENTICATED
                 || status.getCode() == Status.Code.PERMISSION_DENIED
                 || status.getCode() == Status.Code.UNIMPLEMENTED;
@@ -259,7 +260,7 @@ final class OutboundPeerStream {
      * localized. The kernel's connect timeout has the same type, but cannot occur here because this class times out
      * first.
      */
-    private static boolean isRejection(@Nullable Throwable failure) {
+    private static boolean isConnectionRefused(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException) {
                 return !(cause instanceof ConnectTimeoutException);
@@ -277,7 +278,7 @@ final class OutboundPeerStream {
         private long queueBytes;
         private boolean flushing;
         private boolean open;
-        private Optional<SocketAddress> connectedTo = Optional.empty();
+        private Optional<SocketAddress> remoteAddress = Optional.empty();
         private boolean ended;
         private long session;
 
@@ -361,7 +362,7 @@ final class OutboundPeerStream {
                 }
                 if (frame.hasOpen() && frame.getOpen().getFromId() == peer.value()) {
                     open = true;
-                    connectedTo = call.map(stream -> stream.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+                    remoteAddress = call.map(stream -> stream.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
                 }
                 call.ifPresent(stream -> stream.request(1));
             }
@@ -374,7 +375,7 @@ final class OutboundPeerStream {
             }
             synchronized (OutboundPeerStream.this) {
                 backoffMillis = 0;
-                lastReason = "";
+                lastFailureReason = "";
             }
             log.info("stream to peer is open peer={} address={} kind={} session={}", peer, addressText, kind, session);
             events.onOpened(session, frame.getOpen().getIncarnation());
@@ -395,7 +396,7 @@ final class OutboundPeerStream {
                 }
                 ended = true;
                 wasOpen = open;
-                knockAt = connectedTo;
+                knockAt = remoteAddress;
                 queue.clear();
                 queueBytes = 0;
             }
@@ -404,14 +405,14 @@ final class OutboundPeerStream {
             if (wasOpen) {
                 events.onBroken();
             }
-            if (isRejection(status.getCause())) {
-                events.onConnectionRefused();
+            if (isConnectionRefused(status.getCause())) {
+                events.onConnectionRejected();
             }
             Metadata trailers = Status.trailersFromThrowable(failure);
-            if (trailers != null && trailers.containsKey(COPY)) {
-                events.rejectedAsCopy(String.valueOf(status.getDescription()));
+            if (trailers != null && trailers.containsKey(DUPLICATE_TRAILER)) {
+                events.onRejectedAsDuplicate(String.valueOf(status.getDescription()));
             }
-            redial(status, wasOpen, knockAt);
+            scheduleReconnect(status, wasOpen, knockAt);
         }
 
         void finish() {

@@ -42,7 +42,8 @@ public interface PeerTransport extends AutoCloseable {
     /**
      * Requests snapshot or log data from a peer. Fails if the peer is unreachable or does not respond within a minute.
      */
-    CompletableFuture<BulkTransferMessages.Response> bulk(ReplicaId peer, BulkTransferMessages.Request request);
+    CompletableFuture<BulkTransferMessages.Response> sendBulkRequest(
+            ReplicaId peer, BulkTransferMessages.Request request);
 
     /**
      * Returns whether the local wall clock disagrees with the clocks of a majority of replicas. If so, another replica
@@ -75,22 +76,23 @@ public interface PeerTransport extends AutoCloseable {
      */
     interface PeerListener {
 
-        void received(ReplicaId from, RaftMessage message);
+        void onMessage(ReplicaId from, RaftMessage message);
 
         /**
          * Called when a new stream for append requests to the peer has opened. {@code session} is the unique ID of that
          * stream.
          */
-        void peerReset(ReplicaId peer, long session);
+        void onPeerReset(ReplicaId peer, long session);
 
         /** Called when the append stream to the peer has broken. */
-        void peerUnreachable(ReplicaId peer);
+        void onPeerUnreachable(ReplicaId peer);
 
         /** Called when the peer's process has died: its connection was reset and a new one is refused. */
-        void peerLost(ReplicaId peer);
+        void onPeerLost(ReplicaId peer);
 
         /** Handles a peer's request for snapshot or log data. The response may wait for disk I/O. */
-        CompletableFuture<BulkTransferMessages.Response> bulk(ReplicaId from, BulkTransferMessages.Request request);
+        CompletableFuture<BulkTransferMessages.Response> onBulkRequest(
+                ReplicaId from, BulkTransferMessages.Request request);
 
         StoreDescription describeStore();
 

@@ -45,7 +45,7 @@ final class RaftFrameCodec {
                     .setTransfer(m.transfer())
                     .setLeaderLost(m.leaderLost())
                     .setHollow(m.backfilling())
-                    .setGivesUp(m.abandonsLost()));
+                    .setGivesUp(m.discardsLostEntries()));
         } else if (message instanceof RaftMessage.VoteResponse m) {
             frame.setVoteResponse(VoteResponse.newBuilder()
                     .setTerm(m.term())
@@ -70,7 +70,7 @@ final class RaftFrameCodec {
                     .setCommitIndex(m.commitIndex())
                     .setReadRound(m.readRound())
                     .setSession(m.session())
-                    .setWindowEnd(m.windowEnd())
+                    .setWindowEnd(m.hashWindowEnd())
                     .setWindowHash(m.windowHash()));
         } else if (message instanceof RaftMessage.HeartbeatResponse m) {
             frame.setHeartbeatResponse(HeartbeatResponse.newBuilder()
@@ -80,7 +80,7 @@ final class RaftFrameCodec {
                     .setDurableIndex(m.durableIndex())
                     .setAppliedIndex(m.appliedIndex())
                     .setDiskSlow(m.diskSlow())
-                    .setCompleteFrom(m.completeFrom()));
+                    .setCompleteFrom(m.completeFromIndex()));
         } else if (message instanceof RaftMessage.TimeoutNow m) {
             frame.setTimeoutNow(TimeoutNow.newBuilder().setTerm(m.term()));
         } else if (message instanceof RaftMessage.SnapshotOffer m) {
@@ -115,7 +115,7 @@ final class RaftFrameCodec {
                 .setCommitIndex(m.commitIndex())
                 .setSession(m.session())
                 .setEntryCount(m.entries().size())
-                .setAcknowledged(m.acknowledged())
+                .setAcknowledged(m.prevAcknowledged())
                 .build();
     }
 

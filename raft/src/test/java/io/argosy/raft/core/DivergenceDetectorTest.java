@@ -26,7 +26,7 @@ class DivergenceDetectorTest {
     }
 
     /** Hashes by last index of the windows in (appliedIndex, lastIndex]; one entry differs. */
-    private static Map<Long, Long> windows(long appliedIndex, long lastIndex, LogEntry different) {
+    private static Map<Long, Long> windowHashes(long appliedIndex, long lastIndex, LogEntry different) {
         Map<Long, Long> hashes = new TreeMap<>();
         AppliedEntryHasher window = new AppliedEntryHasher(appliedIndex);
         for (long index = appliedIndex + 1; index <= lastIndex; index++) {
@@ -40,21 +40,22 @@ class DivergenceDetectorTest {
     @Test
     void windowHashesDoNotDependOnTheStartIndex() {
         LogEntry same = entry(1, 0, 1);
-        Map<Long, Long> all = windows(0, 5000, same);
+        Map<Long, Long> all = windowHashes(0, 5000, same);
 
         assertThat(all).containsOnlyKeys(1024L, 2048L, 3072L, 4096L);
-        assertThat(windows(1024, 5000, same)).containsOnlyKeys(2048L, 3072L, 4096L);
-        assertThat(windows(1500, 5000, same)).containsOnlyKeys(3072L, 4096L);
-        assertThat(all).containsAllEntriesOf(windows(1500, 5000, same));
+        assertThat(windowHashes(1024, 5000, same)).containsOnlyKeys(2048L, 3072L, 4096L);
+        assertThat(windowHashes(1500, 5000, same)).containsOnlyKeys(3072L, 4096L);
+        assertThat(all).containsAllEntriesOf(windowHashes(1500, 5000, same));
     }
 
     @Test
     void hashCoversTermTypeAndPayload() {
-        Map<Long, Long> all = windows(0, 2048, entry(1, 0, 1));
+        Map<Long, Long> all = windowHashes(0, 2048, entry(1, 0, 1));
 
-        assertThat(windows(0, 2048, entry(2000, 2000 / 700, 2001)).get(2048L)).isNotEqualTo(all.get(2048L));
-        assertThat(windows(0, 2048, entry(2000, 1, 2000)).get(2048L)).isNotEqualTo(all.get(2048L));
-        assertThat(windows(
+        assertThat(windowHashes(0, 2048, entry(2000, 2000 / 700, 2001)).get(2048L))
+                .isNotEqualTo(all.get(2048L));
+        assertThat(windowHashes(0, 2048, entry(2000, 1, 2000)).get(2048L)).isNotEqualTo(all.get(2048L));
+        assertThat(windowHashes(
                                 0,
                                 2048,
                                 LogEntry.of(
@@ -64,25 +65,25 @@ class DivergenceDetectorTest {
                                         entry(2000, 2, 2000).payload()))
                         .get(2048L))
                 .isNotEqualTo(all.get(2048L));
-        assertThat(windows(0, 2048, entry(2000, 2, 2001)).get(1024L)).isEqualTo(all.get(1024L));
+        assertThat(windowHashes(0, 2048, entry(2000, 2, 2001)).get(1024L)).isEqualTo(all.get(1024L));
     }
 
     @Test
-    void gapInWhatIsAppliedIsAViolation() {
+    void gapInAppliedIndexesIsAViolation() {
         AppliedEntryHasher window = new AppliedEntryHasher(7);
 
         assertThatThrownBy(() -> window.add(entry(9, 1, 9))).isInstanceOf(InvariantViolation.class);
     }
 
     @Test
-    void equalWindowsPassInWhateverOrderTheyCome() {
+    void equalWindowHashesMatchInEitherArrivalOrder() {
         divergence.onLeaderHash(LEADER, 1024, 11);
         divergence.onApplied(1024, 11);
         divergence.onApplied(2048, 22);
         divergence.onLeaderHash(LEADER, 2048, 22);
         divergence.onLeaderHash(LEADER, 0, 0);
 
-        assertThat(divergence.newestEnd()).isEqualTo(2048);
+        assertThat(divergence.newestEndIndex()).isEqualTo(2048);
         assertThat(divergence.newestHash()).isEqualTo(22);
     }
 
@@ -100,7 +101,7 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void windowsThatWereForgottenAreNotCompared() {
+    void evictedWindowHashesAreNotCompared() {
         divergence.onApplied(1024, 11);
         for (int window = 2; window <= 65; window++) {
             divergence.onApplied(window * 1024L, window);
@@ -108,6 +109,6 @@ class DivergenceDetectorTest {
 
         divergence.onLeaderHash(LEADER, 1024, 99);
 
-        assertThat(divergence.newestEnd()).isEqualTo(65 * 1024L);
+        assertThat(divergence.newestEndIndex()).isEqualTo(65 * 1024L);
     }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 @Tag("R35")
 class FullDiskTest {
 
-    private static void tickAnswered(RaftCoreFixture node, long millis, boolean othersFull) {
+    private static void tickWithResponses(RaftCoreFixture node, long millis, boolean othersFull) {
         for (long i = 0; i < millis; i += 50) {
             node.tickFor(50);
             node.receive(TWO, new HeartbeatResponse(1, 0, 0, 0, 0, othersFull, 1));
@@ -29,20 +29,20 @@ class FullDiskTest {
     void leaderTransfersLeadershipIfItsDiskStaysFull() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-        node.core.diskFull(true);
-        tickAnswered(node, 11_900, false);
+        node.core.setDiskFull(true);
+        tickWithResponses(node, 11_900, false);
         assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
-        tickAnswered(node, 1_000, false);
+        tickWithResponses(node, 1_000, false);
 
         assertThat(node.sentTo(TWO, TimeoutNow.class)).isNotEmpty();
     }
 
     @Test
-    void leaderStaysIfAllDisksAreFull() {
+    void leaderKeepsLeadershipIfAllDisksAreFull() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-        node.core.diskFull(true);
-        tickAnswered(node, 15_000, true);
+        node.core.setDiskFull(true);
+        tickWithResponses(node, 15_000, true);
 
         assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
         assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
@@ -51,8 +51,8 @@ class FullDiskTest {
     @Test
     void manualTransferWorksWhenAllDisksAreFull() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-        node.core.diskFull(true);
-        tickAnswered(node, 100, true);
+        node.core.setDiskFull(true);
+        tickWithResponses(node, 100, true);
 
         assertThat(node.core.transferLeadership(Optional.of(TWO), node.now()))
                 .isInstanceOf(RaftAdminDecision.TransferStarted.class);
@@ -60,40 +60,40 @@ class FullDiskTest {
 
     /** A higher priority alone does not make a full replica the better leader. */
     @Test
-    void brieflyFullLeaderDoesNotTransferToAFullReplica() {
+    void leaderWithABrieflyFullDiskDoesNotTransferToAReplicaWithAFullDisk() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
         MembershipChange higher = new MembershipChange.SetPriority(TWO, 200);
         assertThat(node.core.changeMembership(higher, node.now())).isInstanceOf(RaftAdminDecision.Appended.class);
         node.runUntilIdle();
-        node.accept(TWO, 12, node.core.lastIndex());
-        node.accept(THREE, 13, node.core.lastIndex());
-        node.core.diskFull(true);
-        tickAnswered(node, 5_000, true);
+        node.ackAppend(TWO, 12, node.core.lastIndex());
+        node.ackAppend(THREE, 13, node.core.lastIndex());
+        node.core.setDiskFull(true);
+        tickWithResponses(node, 5_000, true);
 
         assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
     }
 
     @Test
-    void leaderStaysIfItsDiskHasFreeSpaceAgain() {
+    void leaderKeepsLeadershipOnceDiskSpaceIsFreed() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-        node.core.diskFull(true);
-        tickAnswered(node, 11_000, false);
-        node.core.diskFull(false);
-        tickAnswered(node, 15_000, false);
+        node.core.setDiskFull(true);
+        tickWithResponses(node, 11_000, false);
+        node.core.setDiskFull(false);
+        tickWithResponses(node, 15_000, false);
 
         assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
     }
 
     @Test
     void followerReportsAFullDiskAndCampaignsIfNeeded() {
-        RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
-        node.core.diskFull(true);
+        RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
+        node.core.setDiskFull(true);
 
         node.receive(TWO, new RaftMessage.Heartbeat(4, 0, 0, 0));
         node.takeEffects();
 
-        assertThat(node.lastTo(TWO, HeartbeatResponse.class).diskSlow()).isTrue();
+        assertThat(node.lastSentTo(TWO, HeartbeatResponse.class).diskSlow()).isTrue();
         node.tickFor(590);
         assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
         node.tickUntil(RaftRole.PRE_CANDIDATE, 400);

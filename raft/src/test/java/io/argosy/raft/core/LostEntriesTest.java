@@ -40,7 +40,7 @@ class LostEntriesTest {
     /** They were durable once, and nothing tells what they were. */
     private static final LostEntryRange UNKNOWN = new LostEntryRange(4, 5, false, false);
 
-    private static RaftCoreFixture replicaThatLost(int voters, LostEntryRange lost) {
+    private static RaftCoreFixture replicaWithLostEntries(int voters, LostEntryRange lost) {
         RaftCoreFixture node = RaftCoreFixture.of(ONE, voters, 2, 0, 1, 1, 2, 2);
         node.core.onCorruption(List.of(lost));
         return node;
@@ -55,67 +55,67 @@ class LostEntriesTest {
 
         @Test
         void replicaVotesAsIfItStillHadItsLostEntries() {
-            RaftCoreFixture node = replicaThatLost(3, CORRUPT);
+            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
 
             node.receive(TWO, vote(3, 4, 2));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, VoteResponse.class))
+            assertThat(node.lastSentTo(TWO, VoteResponse.class))
                     .isEqualTo(new VoteResponse(3, false, false, VoteRejection.LOG_BEHIND));
         }
 
         @Test
         void voterReportsThatAllEntriesBeyondTheCandidatesLogAreLost() {
-            RaftCoreFixture node = replicaThatLost(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
 
             node.receive(TWO, vote(3, 3, 1));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, VoteResponse.class))
+            assertThat(node.lastSentTo(TWO, VoteResponse.class))
                     .isEqualTo(new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
         }
 
         @Test
         void readableEntryIsNotAbandoned() {
-            RaftCoreFixture node = replicaThatLost(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
 
             node.receive(TWO, abandoningVoteRequest(3, 2, 1));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
         void durableEntryIsNeverAbandoned() {
-            RaftCoreFixture node = replicaThatLost(3, CORRUPT);
+            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
 
             node.receive(TWO, abandoningVoteRequest(3, 3, 1));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
         void tornEntriesAreAbandonedIfNoReplicaHasThem() {
-            RaftCoreFixture node = replicaThatLost(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
 
             node.receive(TWO, abandoningVoteRequest(3, 3, 1));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, VoteResponse.class).granted()).isTrue();
+            assertThat(node.lastSentTo(TWO, VoteResponse.class).granted()).isTrue();
         }
 
         /** It may have been repaired meanwhile. */
         @Test
         void noEntryIsAbandonedDuringSnapshotInstall() {
-            RaftCoreFixture node = replicaThatLost(3, TORN);
-            node.core.needSnapshot(2);
-            assertThat(node.core.beginInstall(2, 1)).isEqualTo(RaftCore.SnapshotAction.STATE_ONLY);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
+            node.core.requestSnapshot(2);
+            assertThat(node.core.beginSnapshotInstall(2, 1)).isEqualTo(RaftCore.SnapshotAction.STATE_ONLY);
 
             node.receive(TWO, abandoningVoteRequest(3, 3, 1));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
@@ -123,26 +123,26 @@ class LostEntriesTest {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1);
             node.receive(TWO, append(2, 3, 1, 1, List.of()));
             node.runUntilIdle();
-            assertThat(node.core.beginInstall(9, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
+            assertThat(node.core.beginSnapshotInstall(9, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
 
             node.receive(TWO, new Heartbeat(2, 3, 0, 77));
             node.runUntilIdle();
             assertThat(node.core.commitIndex()).isEqualTo(1);
-            node.core.onInstalled(9, 2, Optional.empty());
+            node.core.onSnapshotInstalled(9, 2, Optional.empty());
             node.receive(TWO, new Heartbeat(2, 9, 0, 77));
 
             assertThat(node.core.commitIndex()).isEqualTo(9);
         }
 
         @Test
-        void voteIsStillGivenOncePerTerm() {
-            RaftCoreFixture node = replicaThatLost(3, TORN);
+        void replicaWithLostEntriesVotesOncePerTerm() {
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             node.receive(THREE, vote(3, 5, 2));
 
             node.receive(TWO, abandoningVoteRequest(3, 3, 1));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.ALREADY_VOTED);
+            assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.ALREADY_VOTED);
         }
     }
 
@@ -151,19 +151,19 @@ class LostEntriesTest {
 
         @Test
         void replicaCampaignsWithItsIntactPrefixAndWithoutItsOwnVote() {
-            RaftCoreFixture node = replicaThatLost(3, CORRUPT);
+            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
-            assertThat(node.lastTo(TWO, VoteRequest.class)).isEqualTo(preVote(3, 3, 1));
+            assertThat(node.lastSentTo(TWO, VoteRequest.class)).isEqualTo(preVote(3, 3, 1));
             node.receive(TWO, new VoteResponse(3, true, true, VoteRejection.NONE));
             assertThat(node.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
         }
 
         @Test
         void lostEntriesAreAbandonedIfAMajorityNeverHadThem() {
-            RaftCoreFixture node = replicaThatLost(3, CORRUPT);
-            node.core.peerReset(TWO, 12);
+            RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
+            node.core.onPeerReset(TWO, 12);
 
             node.elect(TWO, THREE);
 
@@ -172,14 +172,14 @@ class LostEntriesTest {
             assertThat(node.core.lastIndex()).isEqualTo(4);
             AppendRequest first = node.sentTo(TWO, AppendRequest.class).get(0);
             assertThat(first.prevIndex()).isEqualTo(3);
-            node.accept(TWO, 12, 4);
+            node.ackAppend(TWO, 12, 4);
             node.runUntilIdle();
             assertThat(node.core.commitIndex()).isEqualTo(4);
         }
 
         @Test
         void allVotersMustRespondBeforePossiblyAckedEntriesAreAbandoned() {
-            RaftCoreFixture node = replicaThatLost(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             assertThat(node.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
@@ -190,18 +190,18 @@ class LostEntriesTest {
             node.receive(TWO, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
             node.runUntilIdle();
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
-            assertThat(node.lastTo(TWO, VoteRequest.class)).isEqualTo(vote(3, 3, 1));
+            assertThat(node.lastSentTo(TWO, VoteRequest.class)).isEqualTo(vote(3, 3, 1));
             node.receive(THREE, new VoteResponse(3, true, false, VoteRejection.NONE));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, VoteRequest.class)).isEqualTo(abandoningVoteRequest(3, 3, 1));
+            assertThat(node.lastSentTo(TWO, VoteRequest.class)).isEqualTo(abandoningVoteRequest(3, 3, 1));
             // Its own vote and that of 3 are enough by now.
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
         }
 
         @Test
         void groupContinuesIfAllReplicasLostTheSameEntries() {
-            RaftCoreFixture node = replicaThatLost(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             node.receive(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
@@ -210,7 +210,7 @@ class LostEntriesTest {
             node.receive(THREE, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
             node.runUntilIdle();
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
-            assertThat(node.lastTo(THREE, VoteRequest.class)).isEqualTo(abandoningVoteRequest(3, 3, 1));
+            assertThat(node.lastSentTo(THREE, VoteRequest.class)).isEqualTo(abandoningVoteRequest(3, 3, 1));
 
             node.receive(THREE, new VoteResponse(3, true, false, VoteRejection.NONE));
 
@@ -218,8 +218,8 @@ class LostEntriesTest {
         }
 
         @Test
-        void answerOfAnOlderTermIsNoNack() {
-            RaftCoreFixture node = replicaThatLost(3, TORN);
+        void responseFromAnOlderTermDoesNotCountAsANack() {
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             node.receive(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
@@ -230,12 +230,12 @@ class LostEntriesTest {
             node.runUntilIdle();
 
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
-            assertThat(node.sentTo(THREE, VoteRequest.class)).noneMatch(VoteRequest::abandonsLost);
+            assertThat(node.sentTo(THREE, VoteRequest.class)).noneMatch(VoteRequest::discardsLostEntries);
         }
 
         @Test
         void singleReplicaContinuesWithoutItsTornTail() {
-            RaftCoreFixture node = replicaThatLost(1, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(1, TORN);
 
             node.tickUntil(RaftRole.CANDIDATE, 700);
             node.runUntilIdle();
@@ -246,7 +246,7 @@ class LostEntriesTest {
 
         @Test
         void singleReplicaWaitsForAnOperatorIfLostEntriesWereDurable() {
-            RaftCoreFixture node = replicaThatLost(1, CORRUPT);
+            RaftCoreFixture node = replicaWithLostEntries(1, CORRUPT);
 
             node.tickFor(3_000);
 
@@ -255,7 +255,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void replicaThatLostSomethingCommittedDoesNotCampaign() {
+        void replicaThatLostCommittedEntriesDoesNotCampaign() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             node.core.onCorruption(List.of(new LostEntryRange(1, 1, true, false), TORN));
 
@@ -265,7 +265,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void candidateThatFindsDamageStepsBack() {
+        void candidateThatDetectsCorruptionStepsDown() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(3, true, true, VoteRejection.NONE));
@@ -292,7 +292,7 @@ class LostEntriesTest {
             long index = node.core.lastIndex();
 
             node.core.onCorruption(List.of(new LostEntryRange(index, index, true, false)));
-            node.accept(TWO, 12, index);
+            node.ackAppend(TWO, 12, index);
             node.runUntilIdle();
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -306,12 +306,12 @@ class LostEntriesTest {
         private AppendResponse responseTo(RaftCoreFixture node, AppendRequest request) {
             node.receive(TWO, request);
             node.runUntilIdle();
-            return node.lastTo(TWO, AppendResponse.class);
+            return node.lastSentTo(TWO, AppendResponse.class);
         }
 
         /** For the time in which others may commit the entries. */
         private RaftCoreFixture followerWhoWaitedLongEnough(LostEntryRange lost) {
-            RaftCoreFixture node = replicaThatLost(3, lost);
+            RaftCoreFixture node = replicaWithLostEntries(3, lost);
             waitLongEnough(node, 3);
             return node;
         }
@@ -326,8 +326,8 @@ class LostEntriesTest {
         }
 
         @Test
-        void entriesThatMayBeCommittedByOthersAreNotReplacedAtOnce() {
-            RaftCoreFixture node = replicaThatLost(3, UNKNOWN);
+        void possiblyCommittedLostEntriesAreNotReplacedImmediately() {
+            RaftCoreFixture node = replicaWithLostEntries(3, UNKNOWN);
 
             AppendResponse response = responseTo(node, append(3, 3, 1, 3, entries(4, 2, 2, 3)));
 
@@ -351,7 +351,7 @@ class LostEntriesTest {
 
         @Test
         void lostInitialMembershipIsReplacedByTheSameEntry() {
-            RestoredRaftState whole = RaftCoreFixture.restored(3, 2, 0, 1, 1, 2, 2);
+            RestoredRaftState whole = RaftCoreFixture.restoredState(3, 2, 0, 1, 1, 2, 2);
             RaftCoreFixture node = new RaftCoreFixture(
                     RaftCoreFixture.config(ONE),
                     new RestoredRaftState(whole.hardState(), whole.memberships(), 1, 5, whole.terms(), 0, true));
@@ -372,7 +372,7 @@ class LostEntriesTest {
 
         /** The header of the file after the lost entries says that the last of them was of term 2. */
         @Test
-        void lostEntryThatMustHaveBeenOfALaterTermThanTheLeadersIsReplacedAtOnce() {
+        void lostEntryWithAProvablyLaterTermThanTheLeadersEntryIsReplacedImmediately() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 1, 2, 2);
             node.core.onCorruption(List.of(new LostEntryRange(4, 5, false, false)));
 
@@ -394,14 +394,14 @@ class LostEntriesTest {
             node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
             node.receive(THREE, vote(4, 4, 2));
             node.runUntilIdle();
-            assertThat(node.lastTo(THREE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(node.lastSentTo(THREE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
 
             node.receive(TWO, append(5, 4, 2, 3, entries(5, 3)));
             node.runUntilIdle();
             node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
             node.receive(THREE, vote(9, 5, 3));
             node.runUntilIdle();
-            assertThat(node.lastTo(THREE, VoteResponse.class).granted()).isTrue();
+            assertThat(node.lastSentTo(THREE, VoteResponse.class).granted()).isTrue();
         }
 
         /**
@@ -424,7 +424,7 @@ class LostEntriesTest {
         }
 
         @Test
-        void lostPrecedingTermCausesNoConflict() {
+        void lostPrevLogTermCausesNoAppendConflict() {
             RaftCoreFixture node = replicaThatLostItsOnlyFile();
 
             assertThat(responseTo(node, append(3, 8, 2, 8, List.of())).hintIndex())
@@ -470,7 +470,7 @@ class LostEntriesTest {
 
         @Test
         void repairedMembershipTakesEffectBeforeTheReplicaCanLead() {
-            RaftCoreFixture node = replicaThatLost(3, UNKNOWN);
+            RaftCoreFixture node = replicaWithLostEntries(3, UNKNOWN);
             Membership later = node.core.membership().orElseThrow().membership().withFlush(RaftConfig.FlushMode.ASYNC);
             List<IndexedMembership> onDisk =
                     List.of(new IndexedMembership(1, RaftCoreFixture.group(3)), new IndexedMembership(4, later));
@@ -480,12 +480,12 @@ class LostEntriesTest {
             node.core.onRepaired(List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 2)), onDisk);
 
             assertThat(node.core.membership()).contains(new IndexedMembership(4, later));
-            assertThat(node.core.isIntact()).isFalse();
+            assertThat(node.core.isLogIntact()).isFalse();
         }
 
         @Test
         void membershipIsNoLongerInEffectWhenARepairReplacesItsEntry() {
-            RaftCoreFixture node = replicaThatLost(3, UNKNOWN);
+            RaftCoreFixture node = replicaWithLostEntries(3, UNKNOWN);
             IndexedMembership founding = node.core.membership().orElseThrow();
             Membership later = founding.membership().withFlush(RaftConfig.FlushMode.ASYNC);
             node.receive(TWO, append(3, 5, 2, 5, entries(6, 3)));
@@ -500,7 +500,7 @@ class LostEntriesTest {
 
         @Test
         void candidateRestartsItsElectionOnAMembershipChange() {
-            RaftCoreFixture node = replicaThatLost(3, TORN);
+            RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             IndexedMembership founding = node.core.membership().orElseThrow();
             Membership later = founding.membership().withFlush(RaftConfig.FlushMode.ASYNC);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
@@ -527,21 +527,21 @@ class LostEntriesTest {
 
         /** The entries after it may have been acknowledged, whatever the term of the lost entry was. */
         @Test
-        void snapshotOfALostEntryKeepsTheEntriesAfterIt() {
+        void snapshotEndingAtALostEntryKeepsLaterEntries() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
             node.core.onCorruption(List.of(new LostEntryRange(4, 7, false, false)));
 
-            assertThat(node.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
+            assertThat(node.core.beginSnapshotInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
             RaftOutput.PersistRequest persist = node.takeEffects().persist().orElseThrow();
             assertThat(persist.hardState()).contains(new HardState(2, Optional.empty(), new LogEnd(2, 7)));
-            assertThat(node.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
+            assertThat(node.core.beginSnapshotInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
             node.runUntilIdle();
-            assertThat(node.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
-            node.core.onInstalled(5, 2, Optional.empty());
+            assertThat(node.core.beginSnapshotInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
+            node.core.onSnapshotInstalled(5, 2, Optional.empty());
 
             node.receive(TWO, vote(3, 5, 2));
             node.runUntilIdle();
-            assertThat(node.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
         @Test
@@ -549,18 +549,18 @@ class LostEntriesTest {
         void snapshotOlderThanTheAppliedStateIsDiscarded() {
             RaftCoreFixture node = followerThatCommittedAllOfFive();
             node.core.onCorruption(List.of(new LostEntryRange(4, 4, true, false)));
-            node.core.needSnapshot(4);
+            node.core.requestSnapshot(4);
 
             node.core.onApplied(5); // repaired, which is told in a moment
 
-            assertThat(node.core.beginInstall(4, 2)).isEqualTo(RaftCore.SnapshotAction.NO);
+            assertThat(node.core.beginSnapshotInstall(4, 2)).isEqualTo(RaftCore.SnapshotAction.NO);
         }
 
         @Test
-        void snapshotIsNoLongerNeededOnceTheEntryThatStoppedTheStateIsRepaired() {
+        void snapshotIsNotNeededOnceTheEntryThatBlockedApplyingIsRepaired() {
             RaftCoreFixture node = followerThatCommittedAllOfFive();
             node.core.onCorruption(List.of(new LostEntryRange(4, 4, true, false)));
-            node.core.needSnapshot(4);
+            node.core.requestSnapshot(4);
 
             node.core.onCorruption(List.of());
 
@@ -569,11 +569,11 @@ class LostEntriesTest {
         }
 
         @Test
-        void lostStateStillNeedsASnapshotOnceADamagedEntryIsRepaired() {
+        void lostStateMachineStillNeedsASnapshotAfterLogRepair() {
             RaftCoreFixture node = followerThatCommittedAllOfFive();
             node.core.onCorruption(List.of(new LostEntryRange(4, 4, true, false)));
-            node.core.needSnapshot(2);
-            node.core.needSnapshot(4);
+            node.core.requestSnapshot(2);
+            node.core.requestSnapshot(4);
 
             node.core.onCorruption(List.of());
 
@@ -586,23 +586,23 @@ class LostEntriesTest {
         void entriesAbandonedForASnapshotAreRememberedDuringItsInstallation() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 1, 1, 1, 2);
             node.core.onCorruption(List.of(new LostEntryRange(4, 6, false, false)));
-            assertThat(node.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
+            assertThat(node.core.beginSnapshotInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.NOT_YET);
             node.runUntilIdle();
-            assertThat(node.core.beginInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
+            assertThat(node.core.beginSnapshotInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
 
             node.core.onCorruption(List.of());
             node.receive(THREE, vote(3, 3, 1));
             node.runUntilIdle();
-            node.core.onInstalled(5, 2, Optional.empty());
+            node.core.onSnapshotInstalled(5, 2, Optional.empty());
             node.receive(TWO, vote(4, 5, 2));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, VoteResponse.class).granted()).isFalse();
+            assertThat(node.lastSentTo(TWO, VoteResponse.class).granted()).isFalse();
         }
 
         /** It was not lost yet when this process started, in an earlier term than that of the lost entries. */
         @Test
-        void logEndIsNoLowerThanTheKnownEntriesBeforeTheLostOnes() {
+        void logEndIsAtLeastTheLastKnownEntryBeforeTheLostRange() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
             node.receive(TWO, append(3, 5, 2, 5, entries(6, 3, 3, 3)));
             node.runUntilIdle();
@@ -614,7 +614,7 @@ class LostEntriesTest {
             node.receive(THREE, vote(9, 6, 3));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(THREE, VoteResponse.class).granted()).isFalse();
+            assertThat(node.lastSentTo(THREE, VoteResponse.class).granted()).isFalse();
         }
 
         /** What is taken for the lost term happens to be right. */
@@ -625,9 +625,9 @@ class LostEntriesTest {
 
             node.receive(TWO, new RaftMessage.SnapshotOffer(3, 6, 2));
 
-            assertThat(node.takeEffects().fetchSnapshot()).contains(TWO);
+            assertThat(node.takeEffects().snapshotSource()).contains(TWO);
             node.runUntilIdle();
-            assertThat(node.core.beginInstall(7, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
+            assertThat(node.core.beginSnapshotInstall(7, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
         }
 
         private static RaftCoreFixture followerThatCommittedAllOfFive() {
@@ -653,7 +653,7 @@ class LostEntriesTest {
 
         /** An entry of term 1 that follows the lost ones is whole. */
         @Test
-        void lostEntryThatMustHaveBeenOfAnEarlierTermThanTheLeadersIsReplacedAtOnce() {
+        void lostEntryWithAProvablyEarlierTermThanTheLeadersEntryIsReplacedImmediately() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 3, 0, 1, 1, 1, 1, 1, 1);
             node.core.onCorruption(List.of(new LostEntryRange(4, 6, false, false)));
             responseTo(node, append(3, 3, 1, 5, entries(4, 3, 3)));
@@ -663,7 +663,7 @@ class LostEntriesTest {
 
         @Test
         void abandonedEntriesAreRememberedAcrossRestarts() {
-            RestoredRaftState whole = RaftCoreFixture.restored(3, 3, 0, 1, 1, 2);
+            RestoredRaftState whole = RaftCoreFixture.restoredState(3, 3, 0, 1, 1, 2);
             RaftCoreFixture node = new RaftCoreFixture(
                     RaftCoreFixture.config(ONE),
                     new RestoredRaftState(
@@ -678,7 +678,7 @@ class LostEntriesTest {
             node.receive(TWO, vote(4, 4, 2));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
     }
 }

@@ -24,20 +24,22 @@ import org.junit.jupiter.api.Test;
 class MembershipRejectionTextsTest {
 
     private static final ReplicaId FOUR = new ReplicaId(4);
-    private static final RaftMember FOURTH = new RaftMember(FOUR, new UUID(9, 4));
+    private static final RaftMember FOURTH_MEMBER = new RaftMember(FOUR, new UUID(9, 4));
 
     @Test
-    void newLeaderAsksToRetryLater() {
+    void newLeaderRejectsChangesWithAdviceToRetry() {
         RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
 
         assertRejected(
-                node, new AddLearner(FOURTH), "the leader has not committed anything in its term yet: try again");
+                node,
+                new AddLearner(FOURTH_MEMBER),
+                "the leader has not committed anything in its term yet: try again");
     }
 
     @Test
-    void changeInProgressIsNamed() {
+    void rejectionNamesTheChangeInProgress() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-        node.core.changeMembership(new AddLearner(FOURTH), node.now());
+        node.core.changeMembership(new AddLearner(FOURTH_MEMBER), node.now());
 
         assertRejected(
                 node,
@@ -73,10 +75,10 @@ class MembershipRejectionTextsTest {
     @Test
     void laggingLearnerIsRejectedWithItsProgress() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-        node.core.peerReset(FOUR, 14);
-        node.core.changeMembership(new AddLearner(FOURTH), node.now());
+        node.core.onPeerReset(FOUR, 14);
+        node.core.changeMembership(new AddLearner(FOURTH_MEMBER), node.now());
         node.runUntilIdle();
-        node.accept(TWO, 12, node.core.lastIndex());
+        node.ackAppend(TWO, 12, node.core.lastIndex());
 
         assertRejected(
                 node,
@@ -88,26 +90,28 @@ class MembershipRejectionTextsTest {
     void backfillingReplicaBlocksChangesThatCouldLoseTheLastCopy() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
         node.core.setLogRange(1, 1);
-        completeFrom(node, TWO, 1);
+        reportLogStart(node, TWO, 1);
 
         assertRejected(
                 node, new Remove(TWO), "replica 3 has not reported the range of its log to this leader yet: try again");
-        notHandedTo(node, THREE, "replica 3 has not reported the range of its log to this leader yet: try again");
+        assertTransferRejected(
+                node, THREE, "replica 3 has not reported the range of its log to this leader yet: try again");
 
-        completeFrom(node, THREE, 2);
+        reportLogStart(node, THREE, 2);
 
         assertRejected(
                 node,
                 new Remove(TWO),
                 "replica 3 is still backfilling older messages, and replica 2 may have the last copy: wait until"
                         + " the backfill has finished");
-        notHandedTo(node, THREE, "replica 3 is still backfilling older messages: wait until it has finished");
+        assertTransferRejected(
+                node, THREE, "replica 3 is still backfilling older messages: wait until it has finished");
     }
 
     @Test
     void removalThatWouldLoseQuorumNamesTheReplicaToStart() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-        node.core.peerUnreachable(THREE);
+        node.core.onPeerUnreachable(THREE);
 
         assertRejected(
                 node,
@@ -120,25 +124,26 @@ class MembershipRejectionTextsTest {
     void ineligibleTransferTargetIsRejectedWithTheReason() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
         node.receive(TWO, new AppendResponse(1, 12, false, node.core.lastIndex(), 0, 0, 0, true));
-        node.core.peerUnreachable(THREE);
+        node.core.onPeerUnreachable(THREE);
 
-        notHandedTo(
+        assertTransferRejected(
                 node,
                 TWO,
                 "replica 2 reports a slow or full disk or a wrong clock, or is drained: choose another replica");
-        notHandedTo(node, THREE, "replica 3 does not respond to the leader: start it, or choose another replica");
+        assertTransferRejected(
+                node, THREE, "replica 3 does not respond to the leader: start it, or choose another replica");
         rejection(
                 node.core.transferLeadership(Optional.empty(), node.now()),
                 "no other voter is reachable, caught up and has a healthy disk: run 'argosy cluster status' for details");
-        notHandedTo(node, ONE, "replica 1 is already the leader: no change is needed");
+        assertTransferRejected(node, ONE, "replica 1 is already the leader: no change is needed");
     }
 
     @Test
-    void oneTransferAtATime() {
+    void concurrentLeadershipTransferIsRejected() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
         node.core.transferLeadership(Optional.of(TWO), node.now());
 
-        notHandedTo(node, THREE, "a leadership transfer to replica 2 is already in progress: try again");
+        assertTransferRejected(node, THREE, "a leadership transfer to replica 2 is already in progress: try again");
         assertRejected(node, new Remove(THREE), "a leadership transfer is in progress: try again");
     }
 
@@ -146,7 +151,7 @@ class MembershipRejectionTextsTest {
         rejection(node.core.changeMembership(change, node.now()), text);
     }
 
-    private static void notHandedTo(RaftCoreFixture node, ReplicaId to, String text) {
+    private static void assertTransferRejected(RaftCoreFixture node, ReplicaId to, String text) {
         rejection(node.core.transferLeadership(Optional.of(to), node.now()), text);
     }
 
@@ -157,7 +162,7 @@ class MembershipRejectionTextsTest {
                         rejected -> assertThat(rejected.reason().text()).isEqualTo(text));
     }
 
-    private static void completeFrom(RaftCoreFixture node, ReplicaId peer, long index) {
+    private static void reportLogStart(RaftCoreFixture node, ReplicaId peer, long index) {
         node.receive(peer, new HeartbeatResponse(node.core.term(), 0, 0, 0, 0, false, index));
     }
 }

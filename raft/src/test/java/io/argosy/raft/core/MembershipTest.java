@@ -9,7 +9,7 @@ import static io.argosy.raft.core.RaftCoreFixture.entries;
 import static io.argosy.raft.core.RaftCoreFixture.entry;
 import static io.argosy.raft.core.RaftCoreFixture.group;
 import static io.argosy.raft.core.RaftCoreFixture.preVote;
-import static io.argosy.raft.core.RaftCoreFixture.restored;
+import static io.argosy.raft.core.RaftCoreFixture.restoredState;
 import static io.argosy.raft.core.RaftCoreFixture.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -52,28 +52,28 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MembershipTest {
 
     private static final ReplicaId FOUR = new ReplicaId(4);
-    private static final RaftMember FOURTH =
+    private static final RaftMember FOURTH_MEMBER =
             new RaftMember(FOUR, new UUID(7, 4), "host:4", "", RaftMember.PRIORITY_DEFAULT);
 
     /** Leader of three with replica 4 as a learner that has everything; nothing is under way. */
     private static RaftCoreFixture leaderWithLearner() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-        node.core.peerReset(FOUR, 14);
-        change(node, new AddLearner(FOURTH));
+        node.core.onPeerReset(FOUR, 14);
+        changeMembership(node, new AddLearner(FOURTH_MEMBER));
         node.runUntilIdle();
-        everybodyHasEverything(node);
-        node.sent.clear();
+        replicateToAll(node);
+        node.sentMessages.clear();
         return node;
     }
 
-    private static void everybodyHasEverything(RaftCoreFixture node) {
+    private static void replicateToAll(RaftCoreFixture node) {
         for (PeerStatus peer : node.core.peers()) {
-            node.accept(peer.id(), 10 + peer.id().value(), node.core.lastIndex());
+            node.ackAppend(peer.id(), 10 + peer.id().value(), node.core.lastIndex());
         }
         node.runUntilIdle();
     }
 
-    private static long change(RaftCoreFixture node, MembershipChange change) {
+    private static long changeMembership(RaftCoreFixture node, MembershipChange change) {
         RaftAdminDecision decision = node.core.changeMembership(change, node.now());
         assertThat(decision).isInstanceOf(RaftAdminDecision.Appended.class);
         return ((RaftAdminDecision.Appended) decision).index();
@@ -101,27 +101,27 @@ class MembershipTest {
         return LogEntry.of(index, term, EntryType.CONFIG, membership.encode());
     }
 
-    private static Membership inForce(RaftCoreFixture node) {
+    private static Membership currentMembership(RaftCoreFixture node) {
         return node.core.membership().orElseThrow().membership();
     }
 
     /** From now on bodies from entry 1 on are needed. */
-    private static void allComplete(RaftCoreFixture node) {
+    private static void reportCompleteLogs(RaftCoreFixture node) {
         node.core.setLogRange(1, 1);
-        List.of(TWO, THREE, FOUR).forEach(peer -> completeFrom(node, peer, 1));
+        List.of(TWO, THREE, FOUR).forEach(peer -> reportLogStart(node, peer, 1));
     }
 
-    private static void completeFrom(RaftCoreFixture node, ReplicaId peer, long index) {
+    private static void reportLogStart(RaftCoreFixture node, ReplicaId peer, long index) {
         node.receive(peer, new HeartbeatResponse(node.core.term(), 0, 0, 0, 0, false, index));
     }
 
     /** Time passes, and the other voters hear of it. */
-    private static void tickAndAnswer(RaftCoreFixture node, long millis, long completeFrom) {
+    private static void tickWithResponses(RaftCoreFixture node, long millis, long completeFrom) {
         for (long i = 0; i < millis; i += 10) {
             node.tickFor(10);
             node.runUntilIdle();
-            completeFrom(node, TWO, completeFrom);
-            completeFrom(node, THREE, completeFrom);
+            reportLogStart(node, TWO, completeFrom);
+            reportLogStart(node, THREE, completeFrom);
         }
     }
 
@@ -131,28 +131,28 @@ class MembershipTest {
         /** R49, the single-server bug: without it two leaders can each change the old membership and both commit. */
         @Test
         @Tag("R49")
-        void nothingChangesBeforeAnEntryOfTheTermIsCommitted() {
+        void membershipChangeRequiresACommitInTheCurrentTerm() {
             RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
-            node.core.peerReset(FOUR, 14);
+            node.core.onPeerReset(FOUR, 14);
 
-            assertThat(rejection(node, new AddLearner(FOURTH))).isEqualTo(Reason.TERM_NOT_OPEN);
+            assertThat(rejection(node, new AddLearner(FOURTH_MEMBER))).isEqualTo(Reason.TERM_NOT_OPEN);
             node.runUntilIdle();
-            node.accept(TWO, 12, node.core.lastIndex());
+            node.ackAppend(TWO, 12, node.core.lastIndex());
 
-            change(node, new AddLearner(FOURTH));
+            changeMembership(node, new AddLearner(FOURTH_MEMBER));
         }
 
         @Test
         @Tag("R50")
-        void oneChangeAtATime() {
+        void concurrentMembershipChangeIsRejected() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            change(node, new AddLearner(FOURTH));
+            changeMembership(node, new AddLearner(FOURTH_MEMBER));
 
             assertThat(rejection(node, new Remove(FOUR))).isEqualTo(Reason.CHANGE_UNDER_WAY);
             node.runUntilIdle();
-            node.accept(TWO, 12, node.core.lastIndex());
+            node.ackAppend(TWO, 12, node.core.lastIndex());
 
-            change(node, new Remove(FOUR));
+            changeMembership(node, new Remove(FOUR));
         }
 
         /** R50: in force when appended, at the leader as at a follower. */
@@ -162,15 +162,16 @@ class MembershipTest {
             RaftCoreFixture leader = RaftCoreFixture.establishedLeader();
             RaftCoreFixture follower = RaftCoreFixture.of(TWO, 3, 1, 0, 1);
 
-            long index = change(leader, new AddLearner(FOURTH));
+            long index = changeMembership(leader, new AddLearner(FOURTH_MEMBER));
             assertThat(leader.takeEffects().membership().orElseThrow().index()).isEqualTo(index);
             follower.receive(
-                    ONE, append(1, 2, 1, 0, List.of(leader.core.cached(index).orElseThrow())));
+                    ONE,
+                    append(1, 2, 1, 0, List.of(leader.core.cachedEntry(index).orElseThrow())));
 
             assertThat(leader.core.commitIndex()).isLessThan(index);
-            assertThat(inForce(leader).learner(FOUR)).contains(FOURTH);
+            assertThat(currentMembership(leader).learner(FOUR)).contains(FOURTH_MEMBER);
             assertThat(follower.core.commitIndex()).isLessThan(index);
-            assertThat(inForce(follower)).isEqualTo(inForce(leader));
+            assertThat(currentMembership(follower)).isEqualTo(currentMembership(leader));
         }
 
         /** R50: a truncation puts the membership before back in force, also if it was restored from the disk. */
@@ -178,8 +179,8 @@ class MembershipTest {
         @Tag("R20")
         @Tag("R50")
         void truncationUndoesAMembership() {
-            Membership four = group(3).withLearner(FOURTH);
-            RestoredRaftState three = restored(3, 2, 0, 2, 2);
+            Membership four = group(3).withLearner(FOURTH_MEMBER);
+            RestoredRaftState three = restoredState(3, 2, 0, 2, 2);
             RaftCoreFixture node = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
@@ -190,18 +191,18 @@ class MembershipTest {
                             three.terms(),
                             1,
                             true));
-            assertThat(inForce(node)).isEqualTo(four);
+            assertThat(currentMembership(node)).isEqualTo(four);
 
             node.receive(TWO, append(3, 2, 2, 0, entries(3, 3)));
 
-            assertThat(inForce(node)).isEqualTo(group(3));
+            assertThat(currentMembership(node)).isEqualTo(group(3));
             assertThat(node.takeEffects().membership()).contains(new IndexedMembership(1, group(3)));
         }
 
         /** R50: of several memberships that are cut at once the last one before the cut is in force. */
         @Test
         void truncationRevertsTwoMemberships() {
-            Membership four = group(3).withLearner(FOURTH);
+            Membership four = group(3).withLearner(FOURTH_MEMBER);
             Membership five = four.withLearner(new RaftMember(new ReplicaId(5), new UUID(7, 5)));
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             node.receive(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, four), configEntry(4, 1, five))));
@@ -209,25 +210,25 @@ class MembershipTest {
 
             node.receive(THREE, append(2, 2, 1, 0, List.of(entry(3, 2))));
 
-            assertThat(inForce(node)).isEqualTo(group(3));
+            assertThat(currentMembership(node)).isEqualTo(group(3));
         }
 
         @Test
         @Tag("R37")
-        void idOfARemovedReplicaIsNeverGivenAgain() {
+        void idOfARemovedReplicaIsNeverReused() {
             RaftCoreFixture node = leaderWithLearner();
-            change(node, new Remove(FOUR));
+            changeMembership(node, new Remove(FOUR));
             node.runUntilIdle();
-            everybodyHasEverything(node);
+            replicateToAll(node);
 
             assertThat(rejection(node, new AddLearner(new RaftMember(FOUR, new UUID(9, 9)))))
                     .isEqualTo(Reason.ID_RETIRED);
-            assertThat(rejection(node, new AddLearner(FOURTH))).isEqualTo(Reason.ID_RETIRED);
+            assertThat(rejection(node, new AddLearner(FOURTH_MEMBER))).isEqualTo(Reason.ID_RETIRED);
         }
 
         @Test
         @Tag("R36")
-        void idOrStoreOfAMemberIsNotGivenToAnother() {
+        void duplicateReplicaIdOrStoreUuidIsRejected() {
             RaftCoreFixture node = leaderWithLearner();
 
             assertThat(rejection(node, new AddLearner(new RaftMember(TWO, new UUID(9, 9)))))
@@ -248,10 +249,10 @@ class MembershipTest {
         }
 
         @Test
-        void followerNamesTheLeader() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void followerRejectsChangesWithALeaderHint() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
-            assertThat(node.core.changeMembership(new AddLearner(FOURTH), node.now()))
+            assertThat(node.core.changeMembership(new AddLearner(FOURTH_MEMBER), node.now()))
                     .isEqualTo(new RaftAdminDecision.NotLeader(Optional.of(TWO)));
         }
 
@@ -266,41 +267,41 @@ class MembershipTest {
 
         /** Of {1, 2, 3} without 3 that answers, 2 can't be removed: {1, 3} could not even commit the removal. */
         @Test
-        void removalThatLeavesNoMajorityWhichAnswersIsRejected() {
+        void removalThatLeavesNoResponsiveMajorityIsRejected() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.peerUnreachable(THREE);
+            node.core.onPeerUnreachable(THREE);
 
             assertThat(rejection(node, new Remove(TWO))).isEqualTo(Reason.QUORUM_AT_RISK);
 
-            change(node, new Remove(THREE));
+            changeMembership(node, new Remove(THREE));
         }
 
         /** D2: what a hollow voter lacks, the removed one may have had alone. */
         @Test
         void noReplicaIsRemovedWhileAnotherVoterIsBackfilling() {
             RaftCoreFixture node = leaderWithLearner();
-            allComplete(node);
-            completeFrom(node, THREE, 2);
+            reportCompleteLogs(node);
+            reportLogStart(node, THREE, 2);
 
             assertThat(rejection(node, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
 
-            change(node, new Remove(THREE));
+            changeMembership(node, new Remove(THREE));
         }
 
         /** A voter that is sent a snapshot will lack the entries below it, whatever it holds now. */
         @Test
-        void nobodyIsRemovedWhileAnotherVoterIsSentASnapshot() {
+        void noReplicaIsRemovedWhileAnotherVoterReceivesASnapshot() {
             RestoredRaftState trimmed = RaftCoreFixture.trimmedLog(8, 6);
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), trimmed);
-            node.core.peerReset(TWO, 12);
-            node.core.peerReset(THREE, 13);
+            node.core.onPeerReset(TWO, 12);
+            node.core.onPeerReset(THREE, 13);
             node.elect(TWO);
             node.runUntilIdle();
-            node.reject(TWO, 12, 8, 0, 2);
-            node.accept(THREE, 13, node.core.lastIndex());
+            node.rejectAppend(TWO, 12, 8, 0, 2);
+            node.ackAppend(THREE, 13, node.core.lastIndex());
             node.core.setLogRange(5, 5);
-            completeFrom(node, TWO, 1);
-            completeFrom(node, THREE, 5);
+            reportLogStart(node, TWO, 1);
+            reportLogStart(node, THREE, 5);
 
             assertThat(rejection(node, new Remove(THREE))).isEqualTo(Reason.HOLLOW);
         }
@@ -309,26 +310,26 @@ class MembershipTest {
         @Test
         void backfillingLeaderRemovesNoOtherReplica() {
             RaftCoreFixture node = leaderWithLearner();
-            allComplete(node);
+            reportCompleteLogs(node);
             node.core.setLogRange(2, 1);
 
             assertThat(rejection(node, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
 
-            change(node, new Remove(ONE));
+            changeMembership(node, new Remove(ONE));
         }
 
         /** A question whether a removal is allowed begins none, neither of another replica nor of the leader. */
         @Test
         void dryRunChangesNothing() {
             RaftCoreFixture node = leaderWithLearner();
-            allComplete(node);
+            reportCompleteLogs(node);
             long last = node.core.lastIndex();
             long term = node.core.term();
-            Membership before = inForce(node);
+            Membership before = currentMembership(node);
 
             assertThat(dryRun(node, new Remove(ONE))).isEqualTo(new RaftAdminDecision.Allowed(before.without(ONE)));
             assertThat(dryRun(node, new Remove(TWO))).isEqualTo(new RaftAdminDecision.Allowed(before.without(TWO)));
-            completeFrom(node, THREE, 2);
+            reportLogStart(node, THREE, 2);
             assertThat(dryRunRejection(node, new Remove(ONE))).isEqualTo(Reason.HOLLOW);
             assertThat(dryRunRejection(node, new Remove(TWO))).isEqualTo(Reason.HOLLOW);
             assertThat(dryRunRejection(node, new Remove(new ReplicaId(9)))).isEqualTo(Reason.UNKNOWN_REPLICA);
@@ -338,7 +339,7 @@ class MembershipTest {
             assertThat(node.core.term()).isEqualTo(term);
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
             assertThat(node.core.transferTarget()).isEmpty();
-            assertThat(inForce(node)).isEqualTo(before);
+            assertThat(currentMembership(node)).isEqualTo(before);
         }
 
         /** The leader that is to be removed does not count among those that would be left. */
@@ -346,11 +347,11 @@ class MembershipTest {
         void dryRunValidatesLeaderRemovalLikeAnyOther() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.core.setLogRange(1, 1);
-            completeFrom(node, TWO, 1);
+            reportLogStart(node, TWO, 1);
             assertThat(dryRunRejection(node, new Remove(ONE))).isEqualTo(Reason.NOT_HEARD_YET);
-            completeFrom(node, THREE, 1);
+            reportLogStart(node, THREE, 1);
 
-            node.core.peerUnreachable(THREE);
+            node.core.onPeerUnreachable(THREE);
 
             assertThat(dryRunRejection(node, new Remove(ONE))).isEqualTo(Reason.QUORUM_AT_RISK);
             assertThat(dryRunRejection(node, new Remove(TWO))).isEqualTo(Reason.QUORUM_AT_RISK);
@@ -371,29 +372,29 @@ class MembershipTest {
         void noReplicaIsRemovedBeforeTheOthersHaveReportedTheirLogs() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.core.setLogRange(1, 1);
-            completeFrom(node, TWO, 1);
+            reportLogStart(node, TWO, 1);
 
             assertThat(rejection(node, new Remove(TWO))).isEqualTo(Reason.NOT_HEARD_YET);
 
-            completeFrom(node, THREE, 1);
-            change(node, new Remove(TWO));
+            reportLogStart(node, THREE, 1);
+            changeMembership(node, new Remove(TWO));
         }
 
         /** Entries that every replica has trimmed are needed by none. */
         @Test
-        void replicaThatLacksOnlyTrimmedEntriesIsComplete() {
+        void replicaThatLacksOnlyTrimmedEntriesCountsAsHavingTheFullLog() {
             RaftCoreFixture node = leaderWithLearner();
-            allComplete(node);
-            completeFrom(node, THREE, 2);
+            reportCompleteLogs(node);
+            reportLogStart(node, THREE, 2);
 
             node.core.setLogRange(1, 2);
 
-            change(node, new Remove(TWO));
+            changeMembership(node, new Remove(TWO));
         }
 
         @Test
-        void membershipSurvivesItsEncoding() {
-            Membership membership = group(3).withLearner(FOURTH)
+        void membershipEncodingRoundTrips() {
+            Membership membership = group(3).withLearner(FOURTH_MEMBER)
                     .withPriority(TWO, 200)
                     .withPromoted(FOUR)
                     .without(ONE)
@@ -401,7 +402,7 @@ class MembershipTest {
                     .without(new ReplicaId(ReplicaId.MAX));
 
             assertThat(Membership.decode(membership.encode())).isEqualTo(membership);
-            assertThat(membership.retired()).containsExactly(ONE, new ReplicaId(ReplicaId.MAX));
+            assertThat(membership.retiredIds()).containsExactly(ONE, new ReplicaId(ReplicaId.MAX));
         }
     }
 
@@ -411,14 +412,14 @@ class MembershipTest {
         /** R51: four members, but two of the three voters still commit, and the learner is none of them. */
         @Test
         @Tag("R51")
-        void learnerCountsForNoMajority() {
+        void learnerDoesNotCountTowardsQuorum() {
             RaftCoreFixture node = leaderWithLearner();
 
             node.propose(10);
             node.runUntilIdle();
-            node.accept(FOUR, 14, node.core.lastIndex());
+            node.ackAppend(FOUR, 14, node.core.lastIndex());
             assertThat(node.core.commitIndex()).isLessThan(node.core.lastIndex());
-            node.accept(TWO, 12, node.core.lastIndex());
+            node.ackAppend(TWO, 12, node.core.lastIndex());
 
             assertThat(node.core.commitIndex()).isEqualTo(node.core.lastIndex());
         }
@@ -430,7 +431,7 @@ class MembershipTest {
 
             for (int i = 0; i < 70; i++) {
                 node.tickFor(10);
-                node.answerHeartbeat(FOUR, 0);
+                node.ackHeartbeat(FOUR, 0);
             }
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -438,16 +439,16 @@ class MembershipTest {
 
         /** R44, R51. */
         @Test
-        void learnersAnswerConfirmsNoRead() {
+        void learnerResponseDoesNotConfirmAReadIndex() {
             RaftCoreFixture node = leaderWithLearner();
             node.core.requestRead(5);
             node.takeEffects();
-            long round = node.lastTo(FOUR, Heartbeat.class).readRound();
+            long round = node.lastSentTo(FOUR, Heartbeat.class).readRound();
 
-            node.answerHeartbeat(FOUR, round);
+            node.ackHeartbeat(FOUR, round);
             node.takeEffects();
             assertThat(node.readsReady).isEmpty();
-            node.answerHeartbeat(TWO, round);
+            node.ackHeartbeat(TWO, round);
             node.takeEffects();
 
             assertThat(node.readsReady).hasSize(1);
@@ -456,49 +457,49 @@ class MembershipTest {
         @Test
         void newLearnerGetsTheLog() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.peerReset(FOUR, 14);
+            node.core.onPeerReset(FOUR, 14);
 
-            change(node, new AddLearner(FOURTH));
+            changeMembership(node, new AddLearner(FOURTH_MEMBER));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(FOUR, AppendRequest.class).session()).isEqualTo(14);
+            assertThat(node.lastSentTo(FOUR, AppendRequest.class).session()).isEqualTo(14);
         }
 
         /** R53: neither by silence, nor because a leader asks, nor because the leader died. */
         @Test
         @Tag("R53")
         void learnerNeverCampaigns() {
-            RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restored(3, 1, 0, 1));
-            four.receive(ONE, append(1, 2, 1, 2, List.of(configEntry(3, 1, group(3).withLearner(FOURTH)))));
+            RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restoredState(3, 1, 0, 1));
+            four.receive(ONE, append(1, 2, 1, 2, List.of(configEntry(3, 1, group(3).withLearner(FOURTH_MEMBER)))));
             four.runUntilIdle();
-            four.sent.clear();
+            four.sentMessages.clear();
 
             four.receive(ONE, new TimeoutNow(1));
-            four.core.peerLost(ONE, four.now());
+            four.core.onPeerLost(ONE, four.now());
             four.tickFor(5_000);
             four.runUntilIdle();
 
             assertThat(four.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(four.core.term()).isEqualTo(1);
-            assertThat(four.sent).isEmpty();
+            assertThat(four.sentMessages).isEmpty();
         }
 
         /** Entry 1, which is older than itself, doesn't name a replica that was added; it follows all the same. */
         @Test
         void replicaNotYetInTheMembershipFollowsAndAcks() {
-            RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restored(3, 0, 0));
+            RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restoredState(3, 0, 0));
 
             four.receive(ONE, append(1, 1, 0, 1, entries(2, 1)));
             four.runUntilIdle();
 
-            assertThat(four.lastTo(ONE, AppendResponse.class))
+            assertThat(four.lastSentTo(ONE, AppendResponse.class))
                     .isEqualTo(new AppendResponse(1, 77, false, 2, 0, 0, 1, false));
         }
 
         /** It was promoted in an entry that it lacks. The candidate knows that its vote counts (thesis 4.1). */
         @Test
-        void replicaThatDoesNotKnowItIsAVoterVotes() {
-            RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restored(3, 1, 0, 1));
+        void replicaUnawareOfItsPromotionStillVotes() {
+            RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restoredState(3, 1, 0, 1));
 
             four.receive(TWO, vote(2, 3, 1));
             four.runUntilIdle();
@@ -525,17 +526,17 @@ class MembershipTest {
         @Test
         void learnerThatLagsIsNotPromoted() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.peerReset(FOUR, 14);
-            change(node, new AddLearner(FOURTH));
+            node.core.onPeerReset(FOUR, 14);
+            changeMembership(node, new AddLearner(FOURTH_MEMBER));
             node.runUntilIdle();
-            node.accept(TWO, 12, node.core.lastIndex());
+            node.ackAppend(TWO, 12, node.core.lastIndex());
 
             assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
-            node.reject(FOUR, 14, node.core.lastIndex(), 0, 1);
+            node.rejectAppend(FOUR, 14, node.core.lastIndex(), 0, 1);
             node.runUntilIdle();
-            node.accept(FOUR, 14, node.core.lastIndex());
+            node.ackAppend(FOUR, 14, node.core.lastIndex());
 
-            change(node, new Promote(FOUR));
+            changeMembership(node, new Promote(FOUR));
         }
 
         /** R51: it got all that was there a second ago, but too much was written since. */
@@ -547,12 +548,12 @@ class MembershipTest {
                 node.propose(0);
             }
             node.runUntilIdle();
-            node.accept(TWO, 12, node.core.lastIndex());
+            node.ackAppend(TWO, 12, node.core.lastIndex());
 
             assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
-            node.accept(FOUR, 14, node.core.lastIndex() - 1_000);
+            node.ackAppend(FOUR, 14, node.core.lastIndex() - 1_000);
 
-            change(node, new Promote(FOUR));
+            changeMembership(node, new Promote(FOUR));
         }
 
         /** R51: close enough in entries, but not what was there a second ago and more. */
@@ -564,8 +565,8 @@ class MembershipTest {
             for (int i = 0; i < 300; i++) {
                 node.tickFor(10);
                 node.runUntilIdle();
-                node.accept(TWO, 12, node.core.lastIndex());
-                node.answerHeartbeat(FOUR, 0);
+                node.ackAppend(TWO, 12, node.core.lastIndex());
+                node.ackHeartbeat(FOUR, 0);
             }
 
             assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
@@ -577,7 +578,7 @@ class MembershipTest {
             RaftCoreFixture node = leaderWithLearner();
             assertThat(node.core.peers()).noneMatch(PeerStatus::unresponsive);
 
-            tickAndAnswer(node, 1_000, 1);
+            tickWithResponses(node, 1_000, 1);
 
             for (PeerStatus peer : node.core.peers()) {
                 assertThat(peer.unresponsive())
@@ -588,10 +589,10 @@ class MembershipTest {
             }
             assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.UNREACHABLE);
 
-            completeFrom(node, FOUR, 1);
+            reportLogStart(node, FOUR, 1);
             assertThat(node.core.peers()).noneMatch(PeerStatus::unresponsive);
 
-            node.core.peerUnreachable(FOUR);
+            node.core.onPeerUnreachable(FOUR);
             assertThat(node.core.peers())
                     .filteredOn(PeerStatus::unresponsive)
                     .extracting(PeerStatus::id)
@@ -603,14 +604,14 @@ class MembershipTest {
         void statusShowsPeersThatNeverResponded() {
             RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
             node.runUntilIdle();
-            node.accept(TWO, 12, node.core.lastIndex());
+            node.ackAppend(TWO, 12, node.core.lastIndex());
 
             assertThat(node.core.peers())
                     .filteredOn(PeerStatus::hasResponded)
                     .extracting(PeerStatus::id)
                     .containsExactly(TWO);
 
-            node.answerHeartbeat(THREE, 0);
+            node.ackHeartbeat(THREE, 0);
             assertThat(node.core.peers()).allMatch(PeerStatus::hasResponded);
         }
 
@@ -618,11 +619,11 @@ class MembershipTest {
         void unresponsiveOrBackfillingLearnerIsNotPromoted() {
             RaftCoreFixture node = leaderWithLearner();
 
-            allComplete(node);
-            completeFrom(node, FOUR, 2);
+            reportCompleteLogs(node);
+            reportLogStart(node, FOUR, 2);
             assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.HOLLOW);
-            completeFrom(node, FOUR, 1);
-            node.core.peerUnreachable(FOUR);
+            reportLogStart(node, FOUR, 1);
+            node.core.onPeerUnreachable(FOUR);
             assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.UNREACHABLE);
         }
 
@@ -630,11 +631,11 @@ class MembershipTest {
         void promotedReplicaCountsTowardsQuorum() {
             RaftCoreFixture node = leaderWithLearner();
 
-            long index = change(node, new Promote(FOUR));
+            long index = changeMembership(node, new Promote(FOUR));
             node.runUntilIdle();
-            node.accept(TWO, 12, index);
+            node.ackAppend(TWO, 12, index);
             assertThat(node.core.commitIndex()).isLessThan(index);
-            node.accept(FOUR, 14, index);
+            node.ackAppend(FOUR, 14, index);
 
             assertThat(node.core.commitIndex()).isEqualTo(index);
         }
@@ -648,16 +649,16 @@ class MembershipTest {
         @Tag("R46")
         void pendingReadsAreRecheckedWhenTheQuorumShrinks() {
             RaftCoreFixture node = leaderWithLearner();
-            change(node, new Promote(FOUR));
+            changeMembership(node, new Promote(FOUR));
             node.runUntilIdle();
-            everybodyHasEverything(node);
+            replicateToAll(node);
             node.core.requestRead(5);
             node.takeEffects();
-            node.answerHeartbeat(TWO, node.lastTo(TWO, Heartbeat.class).readRound());
+            node.ackHeartbeat(TWO, node.lastSentTo(TWO, Heartbeat.class).readRound());
             node.takeEffects();
             assertThat(node.readsReady).isEmpty();
 
-            change(node, new Remove(FOUR));
+            changeMembership(node, new Remove(FOUR));
             node.takeEffects();
 
             assertThat(node.readsReady).hasSize(1);
@@ -666,48 +667,48 @@ class MembershipTest {
         /** R52: its own copy doesn't count for its removal; once that is committed it hands over and leaves. */
         @Test
         @Tag("R52")
-        void removedLeaderCommitsWithoutItselfThenHandsOverAndLeaves() {
+        void removedLeaderCommitsWithoutCountingItselfThenTransfersLeadership() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            long index = change(node, new Remove(ONE));
+            long index = changeMembership(node, new Remove(ONE));
             node.runUntilIdle();
-            node.accept(TWO, 12, index);
+            node.ackAppend(TWO, 12, index);
             assertThat(node.core.commitIndex()).isLessThan(index);
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
-            node.accept(THREE, 13, index);
+            node.ackAppend(THREE, 13, index);
             node.runUntilIdle();
 
             assertThat(node.core.commitIndex()).isEqualTo(index);
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            assertThat(node.lastTo(TWO, Heartbeat.class).commitIndex()).isEqualTo(index);
+            assertThat(node.lastSentTo(TWO, Heartbeat.class).commitIndex()).isEqualTo(index);
             assertThat(node.sentTo(TWO, TimeoutNow.class)).containsExactly(new TimeoutNow(1));
             assertThat(node.sentTo(THREE, TimeoutNow.class)).isEmpty();
-            node.sent.clear();
+            node.sentMessages.clear();
             node.tickFor(5_000);
-            assertThat(node.sent).isEmpty();
+            assertThat(node.sentMessages).isEmpty();
         }
 
         /** R52, found by simulation: without it {1, 2} hangs when only 1 holds the entry that removes 1. */
         @Test
         @Tag("R52")
-        void replicaWhoseOwnRemovalIsNotCommittedLeadsWithoutItsOwnVoteToCommitIt() {
+        void replicaWithAnUncommittedRemovalIsElectedWithoutItsOwnVoteAndCommitsIt() {
             RestoredRaftState state = new RestoredRaftState(
                     new HardState(1, Optional.empty()),
                     List.of(new IndexedMembership(1, group(2)), new IndexedMembership(3, group(2).without(ONE))),
                     1,
                     3,
-                    restored(2, 1, 0, 1, 1).terms(),
+                    restoredState(2, 1, 0, 1, 1).terms(),
                     2,
                     true);
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), state);
-            node.core.peerReset(TWO, 12);
+            node.core.onPeerReset(TWO, 12);
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             assertThat(node.core.term()).isEqualTo(1);
             node.elect(TWO);
             node.runUntilIdle();
             assertThat(node.core.commitIndex()).isEqualTo(2);
-            node.accept(TWO, 12, node.core.lastIndex());
+            node.ackAppend(TWO, 12, node.core.lastIndex());
             node.runUntilIdle();
 
             assertThat(node.core.commitIndex()).isEqualTo(4);
@@ -719,7 +720,7 @@ class MembershipTest {
         @ParameterizedTest
         @ValueSource(longs = {0, 1, 2})
         @Tag("R52")
-        void replicaThatForgotWhatIsCommittedLeadsToCommitItsOwnRemoval(long applied) {
+        void replicaThatLostItsCommitIndexBecomesLeaderToCommitItsOwnRemoval(long applied) {
             RestoredRaftState state = new RestoredRaftState(
                     new HardState(1, Optional.empty()),
                     List.of(
@@ -729,16 +730,16 @@ class MembershipTest {
                             new IndexedMembership(5, group(2).without(ONE))),
                     1,
                     5,
-                    restored(2, 1, 0, 1, 1, 1, 1).terms(),
+                    restoredState(2, 1, 0, 1, 1, 1, 1).terms(),
                     applied,
                     true);
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), state);
-            node.core.peerReset(TWO, 12);
+            node.core.onPeerReset(TWO, 12);
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.elect(TWO);
             node.runUntilIdle();
-            node.accept(TWO, 12, node.core.lastIndex());
+            node.ackAppend(TWO, 12, node.core.lastIndex());
             node.runUntilIdle();
 
             assertThat(node.core.commitIndex()).isEqualTo(6);
@@ -747,42 +748,42 @@ class MembershipTest {
 
         /** The leader could not commit entries that follow its own removal. */
         @Test
-        void leaderThatRemovesItselfTakesNoProposals() {
+        void selfRemovingLeaderRejectsProposals() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            change(node, new Remove(ONE));
+            changeMembership(node, new Remove(ONE));
 
             assertThat(node.propose(10)).isInstanceOf(ProposalDecision.NotLeader.class);
         }
 
         /** R12: it still gets the news of its removal, then nothing; it is no voter any more, so it stays quiet. */
         @Test
-        void removedReplicaHearsOfItAndNeverCampaigns() {
+        void removedReplicaIsNotifiedAndNeverCampaigns() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 1, 0, 1);
 
-            long index = change(node, new Remove(THREE));
+            long index = changeMembership(node, new Remove(THREE));
             node.runUntilIdle();
-            three.receive(ONE, node.lastTo(THREE, AppendRequest.class));
+            three.receive(ONE, node.lastSentTo(THREE, AppendRequest.class));
             three.runUntilIdle();
-            node.accept(TWO, 12, index);
-            node.accept(THREE, 13, index);
+            node.ackAppend(TWO, 12, index);
+            node.ackAppend(THREE, 13, index);
             node.runUntilIdle();
-            assertThat(node.lastTo(THREE, Heartbeat.class).commitIndex()).isEqualTo(index);
-            three.receive(ONE, node.lastTo(THREE, Heartbeat.class));
+            assertThat(node.lastSentTo(THREE, Heartbeat.class).commitIndex()).isEqualTo(index);
+            three.receive(ONE, node.lastSentTo(THREE, Heartbeat.class));
             three.runUntilIdle();
-            node.sent.clear();
+            node.sentMessages.clear();
             for (int i = 0; i < 100; i++) {
                 node.tickFor(10);
-                node.answerHeartbeat(TWO, 0);
+                node.ackHeartbeat(TWO, 0);
             }
-            node.sent.clear();
+            node.sentMessages.clear();
             node.tickFor(100);
-            three.sent.clear();
+            three.sentMessages.clear();
             three.tickFor(5_000);
 
             assertThat(node.sentTo(THREE)).isEmpty();
             assertThat(node.sentTo(TWO)).isNotEmpty();
-            assertThat(three.sent).isEmpty();
+            assertThat(three.sentMessages).isEmpty();
             assertThat(three.core.term()).isEqualTo(1);
         }
 
@@ -793,7 +794,7 @@ class MembershipTest {
             node.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).without(THREE)))));
             node.runUntilIdle();
             node.tickFor(290);
-            node.sent.clear();
+            node.sentMessages.clear();
 
             node.receive(THREE, preVote(7, 9, 6));
             node.receive(THREE, vote(7, 9, 6));
@@ -811,22 +812,22 @@ class MembershipTest {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             node.receive(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, group(3).without(THREE)))));
             node.runUntilIdle();
-            node.sleepFor(100);
+            node.advanceWithoutTicks(100);
             node.tickFor(300);
-            node.sent.clear();
+            node.sentMessages.clear();
 
             node.receive(THREE, vote(7, 3, 6));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(THREE, VoteResponse.class).granted()).isTrue();
+            assertThat(node.lastSentTo(THREE, VoteResponse.class).granted()).isTrue();
         }
 
         @Test
-        void candidateAsksVotersOnly() {
+        void candidateRequestsVotesOnlyFromVoters() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            node.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).withLearner(FOURTH)))));
+            node.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).withLearner(FOURTH_MEMBER)))));
             node.runUntilIdle();
-            node.sent.clear();
+            node.sentMessages.clear();
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
 
@@ -848,12 +849,12 @@ class MembershipTest {
                 List.of(new IndexedMembership(1, new Membership(withFive.groupUuid(), fourVoters()))),
                 1,
                 2,
-                restored(3, 1, 0, 1).terms(),
+                restoredState(3, 1, 0, 1).terms(),
                 1,
                 true);
         RaftCoreFixture two = new RaftCoreFixture(config(TWO), state);
-        two.core.peerReset(THREE, 13);
-        two.core.peerReset(FOUR, 14);
+        two.core.onPeerReset(THREE, 13);
+        two.core.onPeerReset(FOUR, 14);
         two.elect(THREE, FOUR);
         two.runUntilIdle();
 
@@ -862,16 +863,16 @@ class MembershipTest {
         // 5} of {1, 2, 3, 4, 5} commits its own change. With the rule, 2 must first commit an entry of its term, which
         // needs three of {1, 2, 3, 4}: after that, neither 1 nor anyone without that entry is elected.
         assertThat(rejection(two, new Remove(ONE))).isEqualTo(Reason.TERM_NOT_OPEN);
-        two.accept(THREE, 13, two.core.lastIndex());
+        two.ackAppend(THREE, 13, two.core.lastIndex());
         assertThat(rejection(two, new Remove(ONE))).isEqualTo(Reason.TERM_NOT_OPEN);
-        two.accept(FOUR, 14, two.core.lastIndex());
+        two.ackAppend(FOUR, 14, two.core.lastIndex());
 
-        change(two, new Remove(ONE));
+        changeMembership(two, new Remove(ONE));
     }
 
     private static List<RaftMember> fourVoters() {
         List<RaftMember> members = new ArrayList<>(group(3).voters());
-        members.add(FOURTH);
+        members.add(FOURTH_MEMBER);
         return members;
     }
 
@@ -907,8 +908,8 @@ class MembershipTest {
             node.runUntilIdle();
             assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
 
-            node.accept(TWO, 12, node.core.lastIndex());
-            node.accept(TWO, 12, node.core.lastIndex());
+            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackAppend(TWO, 12, node.core.lastIndex());
             node.takeEffects();
 
             assertThat(node.sentTo(TWO, TimeoutNow.class)).hasSize(1);
@@ -923,8 +924,8 @@ class MembershipTest {
             node.tickFor(200);
             assertThat(node.core.transferTarget()).contains(TWO);
 
-            node.answerHeartbeat(TWO, 0);
-            node.answerHeartbeat(THREE, 0);
+            node.ackHeartbeat(TWO, 0);
+            node.ackHeartbeat(THREE, 0);
             node.tickFor(110);
 
             assertThat(node.core.transferTarget()).isEmpty();
@@ -943,7 +944,7 @@ class MembershipTest {
         }
 
         @Test
-        void leaderVotesForItsTarget() {
+        void leaderVotesForItsTransferTarget() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.core.transferLeadership(Optional.of(TWO), node.now());
 
@@ -952,7 +953,7 @@ class MembershipTest {
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(node.core.transferTarget()).isEmpty();
-            assertThat(node.lastTo(TWO, VoteResponse.class).granted()).isTrue();
+            assertThat(node.lastSentTo(TWO, VoteResponse.class).granted()).isTrue();
         }
 
         /** R13: a target that can't begin at once would leave the group without a leader. */
@@ -963,13 +964,13 @@ class MembershipTest {
             assertThat(rejection(node, FOUR)).isEqualTo(Reason.NOT_A_VOTER);
             assertThat(rejection(node, ONE)).isEqualTo(Reason.ALREADY_LEADER);
             assertThat(rejection(node, new ReplicaId(9))).isEqualTo(Reason.UNKNOWN_REPLICA);
-            allComplete(node);
-            completeFrom(node, TWO, 2);
+            reportCompleteLogs(node);
+            reportLogStart(node, TWO, 2);
             assertThat(rejection(node, TWO)).isEqualTo(Reason.HOLLOW);
-            completeFrom(node, TWO, 1);
+            reportLogStart(node, TWO, 1);
             node.receive(TWO, new AppendResponse(1, 12, false, node.core.lastIndex(), 0, 0, 0, true));
             assertThat(rejection(node, TWO)).isEqualTo(Reason.DISK_SLOW);
-            node.core.peerUnreachable(THREE);
+            node.core.onPeerUnreachable(THREE);
             assertThat(rejection(node, THREE)).isEqualTo(Reason.UNREACHABLE);
             assertThat(node.core.transferLeadership(Optional.empty(), node.now()))
                     .isInstanceOfSatisfying(
@@ -985,7 +986,7 @@ class MembershipTest {
                 node.propose(0);
             }
             node.runUntilIdle();
-            everybodyHasEverything(node);
+            replicateToAll(node);
             long last = node.core.lastIndex();
             assertThat(node.core.commitIndex()).isEqualTo(last);
 
@@ -998,11 +999,12 @@ class MembershipTest {
         }
 
         @Test
-        void nothingChangesWhileLeadershipIsHandedOver() {
+        void membershipChangeIsRejectedDuringLeadershipTransfer() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.core.transferLeadership(Optional.of(TWO), node.now());
 
-            assertThat(MembershipTest.rejection(node, new AddLearner(FOURTH))).isEqualTo(Reason.TRANSFER_UNDER_WAY);
+            assertThat(MembershipTest.rejection(node, new AddLearner(FOURTH_MEMBER)))
+                    .isEqualTo(Reason.TRANSFER_UNDER_WAY);
             RaftAdminDecision again = node.core.transferLeadership(Optional.of(THREE), node.now());
             assertThat(again).isInstanceOf(RaftAdminDecision.Rejected.class);
             assertThat(node.core.transferTarget()).contains(TWO);
@@ -1013,7 +1015,7 @@ class MembershipTest {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.propose(10);
             node.runUntilIdle();
-            node.accept(THREE, 13, node.core.lastIndex());
+            node.ackAppend(THREE, 13, node.core.lastIndex());
 
             assertThat(node.core.transferLeadership(Optional.empty(), node.now()))
                     .isEqualTo(new TransferStarted(THREE));
@@ -1022,9 +1024,9 @@ class MembershipTest {
         @Test
         void transferWithoutTargetPrefersPriority() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            change(node, new SetPriority(TWO, 101));
+            changeMembership(node, new SetPriority(TWO, 101));
             node.runUntilIdle();
-            node.accept(THREE, 13, node.core.lastIndex());
+            node.ackAppend(THREE, 13, node.core.lastIndex());
 
             assertThat(node.core.transferLeadership(Optional.empty(), node.now()))
                     .isEqualTo(new TransferStarted(TWO));
@@ -1038,11 +1040,11 @@ class MembershipTest {
         private static VoteRequest preVoteOf(RaftCoreFixture hollow) {
             hollow.core.setLogRange(2, 1);
             hollow.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            return hollow.lastTo(THREE, VoteRequest.class);
+            return hollow.lastSentTo(THREE, VoteRequest.class);
         }
 
         @Test
-        void completeVoterCampaignsInsteadOfABackfillingVoter() {
+        void voterWithTheFullLogCampaignsInsteadOfABackfillingVoter() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 1, 0, 1);
             three.core.setLogRange(1, 1);
@@ -1052,7 +1054,7 @@ class MembershipTest {
             three.runUntilIdle();
 
             assertThat(request.backfilling()).isTrue();
-            assertThat(three.lastTo(ONE, VoteResponse.class).granted()).isFalse();
+            assertThat(three.lastSentTo(ONE, VoteResponse.class).granted()).isFalse();
             assertThat(three.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
         }
 
@@ -1068,7 +1070,7 @@ class MembershipTest {
                 voter.receive(ONE, request);
                 voter.runUntilIdle();
 
-                assertThat(voter.lastTo(ONE, VoteResponse.class).granted()).isTrue();
+                assertThat(voter.lastSentTo(ONE, VoteResponse.class).granted()).isTrue();
             }
         }
 
@@ -1080,15 +1082,15 @@ class MembershipTest {
 
             node.tickFor(2_000);
 
-            assertThat(node.lastTo(THREE, VoteRequest.class).backfilling()).isFalse();
+            assertThat(node.lastSentTo(THREE, VoteRequest.class).backfilling()).isFalse();
         }
 
         @Test
-        void backfillingLeaderTransfersLeadershipToACompleteVoter() {
+        void backfillingLeaderTransfersLeadershipToAVoterWithTheFullLog() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.core.setLogRange(2, 1);
 
-            tickAndAnswer(node, 1_500, 1);
+            tickWithResponses(node, 1_500, 1);
 
             assertThat(node.sentTo(TWO, TimeoutNow.class)).isNotEmpty();
         }
@@ -1100,27 +1102,27 @@ class MembershipTest {
         @Test
         void leadershipGoesToTheHighestPriorityOnceItHasCaughtUp() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            change(node, new SetPriority(THREE, 101));
+            changeMembership(node, new SetPriority(THREE, 101));
             node.runUntilIdle();
-            node.accept(TWO, 12, node.core.lastIndex());
-            node.core.peerUnreachable(THREE);
-            tickAndAnswer(node, 3_000, 1);
+            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.core.onPeerUnreachable(THREE);
+            tickWithResponses(node, 3_000, 1);
             assertThat(node.core.transferTarget()).isEmpty();
 
-            node.core.peerReset(THREE, 14);
+            node.core.onPeerReset(THREE, 14);
             node.runUntilIdle();
-            node.accept(THREE, 14, node.core.lastIndex());
-            tickAndAnswer(node, 700, 1);
+            node.ackAppend(THREE, 14, node.core.lastIndex());
+            tickWithResponses(node, 700, 1);
 
-            assertThat(node.lastTo(THREE, TimeoutNow.class)).isNotNull();
+            assertThat(node.lastSentTo(THREE, TimeoutNow.class)).isNotNull();
             assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
         }
 
         @Test
-        void leadershipStaysWherePrioritiesAreEqual() {
+        void equalPrioritiesCauseNoLeadershipTransfer() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            tickAndAnswer(node, 5_000, 1);
+            tickWithResponses(node, 5_000, 1);
 
             assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
             assertThat(node.sentTo(THREE, TimeoutNow.class)).isEmpty();
@@ -1130,17 +1132,17 @@ class MembershipTest {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
             node.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, membership))));
             node.runUntilIdle();
-            node.sent.clear();
+            node.sentMessages.clear();
             return node;
         }
 
         /** One election timeout more, and not a veto: then it campaigns. */
         @Test
-        void lowerPriorityWaitsAnElectionTimeoutMore() {
+        void lowerPriorityReplicaWaitsAnExtraElectionTimeout() {
             RaftCoreFixture node = follower(group(3).withPriority(THREE, 101));
             node.receive(TWO, new Heartbeat(1, 3, 0, 0));
             node.takeEffects();
-            node.sent.clear();
+            node.sentMessages.clear();
 
             node.tickFor(590);
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -1163,8 +1165,8 @@ class MembershipTest {
             RaftCoreFixture behind = follower(group(3).withPriority(THREE, 101));
             RaftCoreFixture ahead = follower(group(3).withPriority(ONE, 101));
 
-            behind.core.peerLost(TWO, behind.now());
-            ahead.core.peerLost(TWO, ahead.now());
+            behind.core.onPeerLost(TWO, behind.now());
+            ahead.core.onPeerLost(TWO, ahead.now());
 
             assertThat(behind.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(ahead.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);

@@ -39,10 +39,10 @@ final class RaftCoreFixture {
 
     final RaftCore core;
     private final ReplicaId self;
-    final List<OutboundMessage> sent = new ArrayList<>();
+    final List<OutboundMessage> sentMessages = new ArrayList<>();
     final ArrayDeque<PersistRequest> pendingWrites = new ArrayDeque<>();
     final List<ReadReady> readsReady = new ArrayList<>();
-    final List<Long> readsFailed = new ArrayList<>();
+    final List<Long> failedReads = new ArrayList<>();
     final List<LogRead> logReads = new ArrayList<>();
     final List<RoleChangeReason> reasons = new ArrayList<>();
     long applyIndex;
@@ -75,7 +75,7 @@ final class RaftCoreFixture {
     }
 
     /** A replica of a group whose log holds entries of these terms from index 1 on; all on disk, none in memory. */
-    static RestoredRaftState restored(int voters, long term, long... entryTerms) {
+    static RestoredRaftState restoredState(int voters, long term, long... entryTerms) {
         List<TermStart> terms = new ArrayList<>();
         terms.add(new TermStart(0, 0));
         for (int i = 0; i < entryTerms.length; i++) {
@@ -94,14 +94,14 @@ final class RaftCoreFixture {
     }
 
     static RaftCoreFixture of(ReplicaId self, int voters, long term, long... entryTerms) {
-        return new RaftCoreFixture(config(self), restored(voters, term, entryTerms));
+        return new RaftCoreFixture(config(self), restoredState(voters, term, entryTerms));
     }
 
     /** Leader of three in term 1: entry 1 is the membership, entry 2 its no-op; streams open, nothing answered yet. */
     static RaftCoreFixture leaderOfThree() {
         RaftCoreFixture node = of(ONE, 3, 0, 0);
-        node.core.peerReset(TWO, 12);
-        node.core.peerReset(THREE, 13);
+        node.core.onPeerReset(TWO, 12);
+        node.core.onPeerReset(THREE, 13);
         node.elect(TWO);
         return node;
     }
@@ -110,18 +110,18 @@ final class RaftCoreFixture {
     static RaftCoreFixture establishedLeader() {
         RaftCoreFixture node = leaderOfThree();
         node.runUntilIdle();
-        node.accept(TWO, 12, node.core.lastIndex());
-        node.accept(THREE, 13, node.core.lastIndex());
+        node.ackAppend(TWO, 12, node.core.lastIndex());
+        node.ackAppend(THREE, 13, node.core.lastIndex());
         node.runUntilIdle();
-        node.sent.clear();
+        node.sentMessages.clear();
         return node;
     }
 
     /** Follower of leader 2 in the term. */
-    RaftCoreFixture following(long term) {
+    RaftCoreFixture becomeFollower(long term) {
         receive(TWO, new RaftMessage.Heartbeat(term, 0, 0, 0));
         runUntilIdle();
-        sent.clear();
+        sentMessages.clear();
         return this;
     }
 
@@ -153,15 +153,15 @@ final class RaftCoreFixture {
         core.receive(from, message, nowNanos);
     }
 
-    void accept(ReplicaId from, long session, long index) {
+    void ackAppend(ReplicaId from, long session, long index) {
         receive(from, new AppendResponse(core.term(), session, false, index, 0, 0, 0, false));
     }
 
-    void reject(ReplicaId from, long session, long rejected, long hintTerm, long hintIndex) {
+    void rejectAppend(ReplicaId from, long session, long rejected, long hintTerm, long hintIndex) {
         receive(from, new AppendResponse(core.term(), session, true, rejected, hintTerm, hintIndex, 0, false));
     }
 
-    void answerHeartbeat(ReplicaId from, long round) {
+    void ackHeartbeat(ReplicaId from, long round) {
         receive(from, new HeartbeatResponse(core.term(), round, 0, 0, 0, false, 1));
     }
 
@@ -174,10 +174,10 @@ final class RaftCoreFixture {
     RaftOutput takeEffects() {
         RaftOutput effects = core.takeEffects();
         effects.persist().ifPresent(pendingWrites::add);
-        sent.addAll(effects.sendNow());
+        sentMessages.addAll(effects.immediateMessages());
         effects.roleChange().ifPresent(change -> reasons.addAll(change.reasons()));
         readsReady.addAll(effects.readsReady());
-        readsFailed.addAll(effects.readsFailed());
+        failedReads.addAll(effects.failedReads());
         logReads.addAll(effects.logReads());
         assertThat(effects.commitIndex()).isGreaterThanOrEqualTo(applyIndex);
         applyIndex = effects.commitIndex();
@@ -185,10 +185,10 @@ final class RaftCoreFixture {
     }
 
     /** Completes the oldest disk request. */
-    PersistRequest persistOne() {
+    PersistRequest completeNextWrite() {
         PersistRequest done = pendingWrites.removeFirst();
         core.onPersisted(done.sequence());
-        sent.addAll(done.sendAfterDurable());
+        sentMessages.addAll(done.sendAfterDurable());
         return done;
     }
 
@@ -197,7 +197,7 @@ final class RaftCoreFixture {
         takeEffects();
         while (!pendingWrites.isEmpty() || core.hasEffects()) {
             if (!pendingWrites.isEmpty()) {
-                persistOne();
+                completeNextWrite();
             }
             takeEffects();
         }
@@ -220,7 +220,7 @@ final class RaftCoreFixture {
     }
 
     /** Time passes without the core seeing it. */
-    void sleepFor(long millis) {
+    void advanceWithoutTicks(long millis) {
         nowNanos += millis * MILLI;
     }
 
@@ -228,7 +228,7 @@ final class RaftCoreFixture {
 
     List<RaftMessage> sentTo(ReplicaId to) {
         List<RaftMessage> messages = new ArrayList<>();
-        for (OutboundMessage outbound : sent) {
+        for (OutboundMessage outbound : sentMessages) {
             if (outbound.to().equals(to)) {
                 messages.add(outbound.message());
             }
@@ -240,10 +240,10 @@ final class RaftCoreFixture {
         return sentTo(to).stream().filter(type::isInstance).map(type::cast).toList();
     }
 
-    <M extends RaftMessage> M lastTo(ReplicaId to, Class<M> type) {
+    <M extends RaftMessage> M lastSentTo(ReplicaId to, Class<M> type) {
         List<M> messages = sentTo(to, type);
         assertThat(messages)
-                .as("%s to %s among %s", type.getSimpleName(), to, sent)
+                .as("%s to %s among %s", type.getSimpleName(), to, sentMessages)
                 .isNotEmpty();
         return messages.get(messages.size() - 1);
     }
@@ -279,7 +279,7 @@ final class RaftCoreFixture {
     static RestoredRaftState trimmedLog(long lastIndex, long appliedIndex) {
         return new RestoredRaftState(
                 new HardState(4, Optional.empty()),
-                restored(3, 4, 0).memberships(),
+                restoredState(3, 4, 0).memberships(),
                 5,
                 lastIndex,
                 List.of(new TermStart(2, 4)),

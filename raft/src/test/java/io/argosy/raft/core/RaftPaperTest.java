@@ -10,7 +10,7 @@ import static io.argosy.raft.core.RaftCoreFixture.entries;
 import static io.argosy.raft.core.RaftCoreFixture.entry;
 import static io.argosy.raft.core.RaftCoreFixture.group;
 import static io.argosy.raft.core.RaftCoreFixture.preVote;
-import static io.argosy.raft.core.RaftCoreFixture.restored;
+import static io.argosy.raft.core.RaftCoreFixture.restoredState;
 import static io.argosy.raft.core.RaftCoreFixture.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -52,7 +52,7 @@ class RaftPaperTest {
     class Elections {
 
         @Test
-        void silenceOfAnElectionTimeoutStartsAPreVoteThatChangesNoTerm() {
+        void electionTimeoutStartsAPreVoteWithoutChangingTheTerm() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
             node.tickFor(290);
@@ -69,12 +69,12 @@ class RaftPaperTest {
         void voteRequestsAreSentOnlyAfterTheOwnVoteIsDurable() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            node.sent.clear();
+            node.sentMessages.clear();
 
             node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             RaftOutput effects = node.takeEffects();
 
-            assertThat(effects.sendNow()).isEmpty();
+            assertThat(effects.immediateMessages()).isEmpty();
             PersistRequest persist = effects.persist().orElseThrow();
             assertThat(persist.hardState()).contains(new HardState(5, Optional.of(ONE)));
             assertThat(persist.sendAfterDurable()).hasSize(2);
@@ -87,7 +87,7 @@ class RaftPaperTest {
 
             node.tickUntil(RaftRole.CANDIDATE, 700);
             assertThat(node.pendingWrites).hasSize(1);
-            node.persistOne();
+            node.completeNextWrite();
 
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
         }
@@ -99,8 +99,8 @@ class RaftPaperTest {
 
             node.receive(TWO, vote(5, 2, 4));
             node.takeEffects();
-            assertThat(node.sent).isEmpty();
-            PersistRequest persist = node.persistOne();
+            assertThat(node.sentMessages).isEmpty();
+            PersistRequest persist = node.completeNextWrite();
 
             assertThat(persist.hardState()).contains(new HardState(5, Optional.of(TWO)));
             assertThat(node.sentTo(TWO)).containsExactly(new VoteResponse(5, true, false, VoteRejection.NONE));
@@ -108,13 +108,13 @@ class RaftPaperTest {
 
         /** R1: docs/internals/raft-rules.md, 7. */
         @Test
-        void rejectionWithANewlyAdoptedTermWaitsForTheDisk() {
+        void voteRejectionIsSentOnlyAfterTheNewTermIsDurable() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
             node.receive(TWO, vote(9, 1, 0));
             node.takeEffects();
-            assertThat(node.sent).isEmpty();
-            node.persistOne();
+            assertThat(node.sentMessages).isEmpty();
+            node.completeNextWrite();
 
             assertThat(node.sentTo(TWO)).containsExactly(new VoteResponse(9, false, false, VoteRejection.LOG_BEHIND));
         }
@@ -134,7 +134,7 @@ class RaftPaperTest {
 
         @Test
         @Tag("R6")
-        void sameCandidateIsGrantedAgain() {
+        void repeatedVoteRequestOfTheSameCandidateIsGranted() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             node.receive(TWO, vote(5, 2, 4));
             node.runUntilIdle();
@@ -158,9 +158,9 @@ class RaftPaperTest {
 
             node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             node.takeEffects();
-            node.sent.clear();
+            node.sentMessages.clear();
             node.tickFor(100);
-            assertThat(node.sent).as("the own vote is not durable").isEmpty();
+            assertThat(node.sentMessages).as("the own vote is not durable").isEmpty();
             node.runUntilIdle();
             node.tickFor(50);
 
@@ -178,14 +178,14 @@ class RaftPaperTest {
             node.runUntilIdle();
             node.tickUntil(RaftRole.PRE_CANDIDATE, 1_500);
 
-            node.sent.clear();
+            node.sentMessages.clear();
             node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             node.tickFor(50);
             assertThat(node.sentTo(TWO, VoteRequest.class)).contains(preVote(6, 2, 4));
 
             node.receive(THREE, new VoteResponse(6, true, true, VoteRejection.NONE));
             node.runUntilIdle();
-            node.sent.clear();
+            node.sentMessages.clear();
             node.receive(TWO, new VoteResponse(5, false, false, VoteRejection.ALREADY_VOTED));
             node.tickFor(50);
             assertThat(node.sentTo(TWO, VoteRequest.class)).contains(vote(6, 2, 4));
@@ -193,7 +193,7 @@ class RaftPaperTest {
 
         @Test
         @Tag("R7")
-        void higherTermInAResponseIsNeverAGrant() {
+        void responseWithAHigherTermNeverCountsAsAVote() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
@@ -207,7 +207,7 @@ class RaftPaperTest {
 
         /** R7: nor is a grant that belongs to another term, or to a pre-vote. */
         @Test
-        void grantOfAnotherRoundDoesNotCount() {
+        void voteFromAnotherElectionRoundIsIgnored() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
@@ -247,8 +247,8 @@ class RaftPaperTest {
         /** R12, thesis 4.2.3. */
         @Test
         @Tag("R12")
-        void voterThatHearsALeaderRejectsAndKeepsItsTerm() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void voterWithALiveLeaderRejectsVotesAndKeepsItsTerm() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
             node.receive(THREE, preVote(5, 9, 4));
             node.receive(THREE, vote(9, 9, 4));
@@ -270,25 +270,25 @@ class RaftPaperTest {
             node.runUntilIdle();
 
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
-            assertThat(node.lastTo(THREE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
+            assertThat(node.lastSentTo(THREE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
         }
 
         /** R13: a candidate whom the leader asked to campaign is not held back by stickiness. */
         @Test
         @Tag("R13")
-        void transferOverridesStickiness() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void leadershipTransferOverridesLeaderStickiness() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
             node.receive(THREE, new VoteRequest(5, 2, 4, false, true, false, false));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(THREE, VoteResponse.class).granted()).isTrue();
+            assertThat(node.lastSentTo(THREE, VoteResponse.class).granted()).isTrue();
         }
 
         /** R13, thesis 3.10. */
         @Test
-        void followerCampaignsAtOnceWhenItsLeaderAsks() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void followerCampaignsImmediatelyOnTimeoutNow() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
             node.receive(THREE, new TimeoutNow(4));
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -296,28 +296,29 @@ class RaftPaperTest {
             node.runUntilIdle();
 
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
-            assertThat(node.lastTo(THREE, VoteRequest.class))
+            assertThat(node.lastSentTo(THREE, VoteRequest.class))
                     .isEqualTo(new VoteRequest(5, 2, 4, false, true, false, false));
         }
 
         @Test
         @Tag("R9")
-        void leaderOfALowerTermIsToldTheHigherOne() {
+        void staleLeaderGetsAResponseWithTheHigherTerm() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 7, 0, 4);
 
             node.receive(TWO, append(4, 2, 4, 2, List.of()));
             node.receive(TWO, new Heartbeat(4, 0, 3, 77));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, AppendResponse.class).term()).isEqualTo(7);
-            assertThat(node.lastTo(TWO, AppendResponse.class).rejected()).isTrue();
-            assertThat(node.lastTo(TWO, HeartbeatResponse.class).term()).isEqualTo(7);
-            assertThat(node.lastTo(TWO, HeartbeatResponse.class).readRound()).isZero();
+            assertThat(node.lastSentTo(TWO, AppendResponse.class).term()).isEqualTo(7);
+            assertThat(node.lastSentTo(TWO, AppendResponse.class).rejected()).isTrue();
+            assertThat(node.lastSentTo(TWO, HeartbeatResponse.class).term()).isEqualTo(7);
+            assertThat(node.lastSentTo(TWO, HeartbeatResponse.class).readRound())
+                    .isZero();
         }
 
         /** R9. */
         @Test
-        void leaderStepsDownWhenItHearsOfAHigherTerm() {
+        void leaderStepsDownOnAHigherTerm() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             node.receive(TWO, new HeartbeatResponse(8, 0, 0, 0, 0, false, 1));
@@ -329,7 +330,7 @@ class RaftPaperTest {
         }
 
         @Test
-        void leaderThatHearsNoMajorityForAnElectionTimeoutStepsDown() {
+        void leaderStepsDownAfterAnElectionTimeoutWithoutQuorum() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             node.tickFor(590);
@@ -341,12 +342,12 @@ class RaftPaperTest {
         }
 
         @Test
-        void leaderThatHearsAMajorityStays() {
+        void leaderWithAResponsiveMajorityKeepsLeadership() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             for (int i = 0; i < 20; i++) {
                 node.tickFor(100);
-                node.answerHeartbeat(THREE, 0);
+                node.ackHeartbeat(THREE, 0);
             }
 
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
@@ -368,7 +369,7 @@ class RaftPaperTest {
         /** Raft paper, figure 3: election safety. */
         @Test
         void twoLeadersInOneTermStopTheReplica() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
             assertThatThrownBy(() -> node.receive(THREE, new Heartbeat(4, 0, 0, 0)))
                     .isInstanceOf(InvariantViolation.class)
@@ -378,9 +379,9 @@ class RaftPaperTest {
         @Test
         @Tag("R48")
         void localPauseDoesNotTriggerAnElection() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
-            node.sleepFor(5_000);
+            node.advanceWithoutTicks(5_000);
             node.tickFor(10);
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(node.core.leader()).contains(TWO);
@@ -395,19 +396,19 @@ class RaftPaperTest {
 
         @Test
         void firstSurvivorCampaignsImmediatelyWhenTheLeaderDies() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
-            node.core.peerLost(TWO, node.now());
+            node.core.onPeerLost(TWO, node.now());
             node.takeEffects();
 
             assertThat(node.sentTo(THREE)).containsExactly(new VoteRequest(5, 2, 4, true, false, true, false));
         }
 
         @Test
-        void nextSurvivorGivesTheFirstAHeadStart() {
-            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).following(4);
+        void secondSurvivorCampaignsLaterThanTheFirst() {
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).becomeFollower(4);
 
-            three.core.peerLost(TWO, three.now());
+            three.core.onPeerLost(TWO, three.now());
             assertThat(three.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(three.core.leader()).isEmpty();
 
@@ -415,77 +416,77 @@ class RaftPaperTest {
         }
 
         @Test
-        void deathOfAReplicaThatDoesNotLeadChangesNothing() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void followerCrashTriggersNoElection() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
-            node.core.peerLost(THREE, node.now());
+            node.core.onPeerLost(THREE, node.now());
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(node.core.leader()).contains(TWO);
         }
 
         @Test
-        void voterThatHasNotSeenTheLossRejectsAndGrantsTheRetryMomentsLater() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
-            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).following(4);
+        void voterUnawareOfTheLeaderCrashRejectsTheVoteButGrantsTheRetry() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).becomeFollower(4);
 
-            node.core.peerLost(TWO, node.now());
+            node.core.onPeerLost(TWO, node.now());
             node.takeEffects();
-            three.receive(ONE, node.lastTo(THREE, VoteRequest.class));
+            three.receive(ONE, node.lastSentTo(THREE, VoteRequest.class));
             three.takeEffects();
-            assertThat(three.lastTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
-            node.receive(THREE, three.lastTo(ONE, VoteResponse.class));
-            three.core.peerLost(TWO, three.now());
-            node.sent.clear();
+            assertThat(three.lastSentTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
+            node.receive(THREE, three.lastSentTo(ONE, VoteResponse.class));
+            three.core.onPeerLost(TWO, three.now());
+            node.sentMessages.clear();
             node.tickFor(20);
-            three.receive(ONE, node.lastTo(THREE, VoteRequest.class));
+            three.receive(ONE, node.lastSentTo(THREE, VoteRequest.class));
             three.takeEffects();
-            node.receive(THREE, three.lastTo(ONE, VoteResponse.class));
+            node.receive(THREE, three.lastSentTo(ONE, VoteResponse.class));
 
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
         }
 
         @Test
         void voterWithALiveLeaderDoesNotSupportACandidateThatLostTheLeader() {
-            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).following(4);
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).becomeFollower(4);
 
             three.tickFor(100);
             three.receive(ONE, new VoteRequest(5, 9, 4, true, false, true, false));
             three.runUntilIdle();
 
-            assertThat(three.lastTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
+            assertThat(three.lastSentTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
         }
 
         @Test
-        void survivorWithTheLongerLogDoesNotWaitForTheOtherToGiveUp() {
-            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4, 4).following(4);
-            three.core.peerLost(TWO, three.now());
+        void survivorWithTheLongerLogCampaignsWithoutWaitingForTheOtherCandidate() {
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4, 4).becomeFollower(4);
+            three.core.onPeerLost(TWO, three.now());
 
             three.receive(ONE, new VoteRequest(5, 2, 4, true, false, true, false));
             three.takeEffects();
 
-            assertThat(three.lastTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
-            assertThat(three.lastTo(ONE, VoteRequest.class).preVote()).isTrue();
+            assertThat(three.lastSentTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
+            assertThat(three.lastSentTo(ONE, VoteRequest.class).preVote()).isTrue();
         }
 
         @Test
         void simultaneousCandidatesDoNotSplitTheVote() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
-            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).following(4);
-            three.core.peerLost(TWO, three.now());
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
+            RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).becomeFollower(4);
+            three.core.onPeerLost(TWO, three.now());
             three.tickUntil(RaftRole.PRE_CANDIDATE, 40);
             three.takeEffects();
-            node.core.peerLost(TWO, node.now());
+            node.core.onPeerLost(TWO, node.now());
             node.takeEffects();
-            VoteRequest ofThree = three.lastTo(ONE, VoteRequest.class);
-            VoteRequest ofOne = node.lastTo(THREE, VoteRequest.class);
+            VoteRequest ofThree = three.lastSentTo(ONE, VoteRequest.class);
+            VoteRequest ofOne = node.lastSentTo(THREE, VoteRequest.class);
 
             node.receive(THREE, ofThree);
             three.receive(ONE, ofOne);
             node.takeEffects();
             three.takeEffects();
-            three.receive(ONE, node.lastTo(THREE, VoteResponse.class));
-            node.receive(THREE, three.lastTo(ONE, VoteResponse.class));
+            three.receive(ONE, node.lastSentTo(THREE, VoteResponse.class));
+            node.receive(THREE, three.lastSentTo(ONE, VoteResponse.class));
 
             assertThat(three.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(three.core.term()).isEqualTo(4);
@@ -493,8 +494,8 @@ class RaftPaperTest {
         }
 
         @Test
-        void followersOfALeaderThatResignsDoNotWait() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        void followersOfAResigningLeaderSkipTheElectionTimeout() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
             node.receive(THREE, new LeaderResigned(4));
             assertThat(node.core.leader()).contains(TWO);
@@ -505,13 +506,13 @@ class RaftPaperTest {
         }
 
         @Test
-        void leaderThatResignsSaysSoAndLetsOthersGoFirst() {
+        void resigningLeaderNotifiesFollowersAndDefersItsCampaign() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             node.core.resign();
             node.takeEffects();
 
-            assertThat(node.lastTo(TWO, LeaderResigned.class)).isEqualTo(new LeaderResigned(1));
+            assertThat(node.lastSentTo(TWO, LeaderResigned.class)).isEqualTo(new LeaderResigned(1));
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
             node.tickFor(850);
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -523,12 +524,12 @@ class RaftPaperTest {
 
         @Test
         @Tag("R15")
-        void newLeaderAppendsANoOpAtOnce() {
+        void newLeaderAppendsANoOpImmediately() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            node.core.peerReset(TWO, 12);
+            node.core.onPeerReset(TWO, 12);
             node.elect(TWO);
 
-            AppendRequest first = node.lastTo(TWO, AppendRequest.class);
+            AppendRequest first = node.lastSentTo(TWO, AppendRequest.class);
             assertThat(first.prevIndex()).isEqualTo(2);
             assertThat(first.prevTerm()).isEqualTo(4);
             assertThat(first.entries()).hasSize(1);
@@ -545,7 +546,7 @@ class RaftPaperTest {
             RaftOutput effects = node.takeEffects();
 
             assertThat(effects.persist().orElseThrow().entries()).hasSize(1);
-            assertThat(node.lastTo(TWO, AppendRequest.class).entries()).hasSize(1);
+            assertThat(node.lastSentTo(TWO, AppendRequest.class).entries()).hasSize(1);
         }
 
         @Test
@@ -580,12 +581,12 @@ class RaftPaperTest {
         void leaderRespectsTheInFlightWindow() {
             RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 100, 200, 1 << 20, 1 << 20);
-            RaftCoreFixture node = new RaftCoreFixture(small, restored(3, 0, 0));
-            node.core.peerReset(TWO, 12);
+            RaftCoreFixture node = new RaftCoreFixture(small, restoredState(3, 0, 0));
+            node.core.onPeerReset(TWO, 12);
             node.elect(TWO);
-            node.accept(TWO, 12, 2);
+            node.ackAppend(TWO, 12, 2);
             node.runUntilIdle();
-            node.sent.clear();
+            node.sentMessages.clear();
 
             for (int i = 0; i < 20; i++) {
                 node.propose(18); // 50 bytes as a frame
@@ -594,7 +595,7 @@ class RaftPaperTest {
             assertThat(node.sentTo(TWO, AppendRequest.class))
                     .hasSize(2)
                     .allMatch(m -> m.entries().size() == 2);
-            node.accept(TWO, 12, 4);
+            node.ackAppend(TWO, 12, 4);
             node.runUntilIdle();
 
             assertThat(node.sentTo(TWO, AppendRequest.class)).hasSize(3);
@@ -610,27 +611,27 @@ class RaftPaperTest {
                 node.propose(random.nextInt(50));
                 node.takeEffects();
                 node.pendingWrites.clear();
-                node.sent.clear();
+                node.sentMessages.clear();
                 long match = node.core.peers().get(0).matchIndex();
                 long last = node.core.lastIndex();
                 switch (random.nextInt(4)) {
-                    case 0 -> node.accept(TWO, 12, match + random.nextLong(last - match + 1));
-                    case 1 -> node.reject(TWO, 12, random.nextLong(last + 1), 1, random.nextLong(last + 1));
-                    case 2 -> node.accept(TWO, 99, last);
-                    default -> node.accept(THREE, 13, last);
+                    case 0 -> node.ackAppend(TWO, 12, match + random.nextLong(last - match + 1));
+                    case 1 -> node.rejectAppend(TWO, 12, random.nextLong(last + 1), 1, random.nextLong(last + 1));
+                    case 2 -> node.ackAppend(TWO, 99, last);
+                    default -> node.ackAppend(THREE, 13, last);
                 }
             }
             node.takeEffects();
-            node.accept(TWO, 12, node.core.lastIndex());
+            node.ackAppend(TWO, 12, node.core.lastIndex());
 
             assertThat(node.core.peers().get(0).inflightBytes()).isZero();
         }
 
         @Test
-        void proposalsBeyondTheUncommittedBoundAreBusyUntilSomethingCommits() {
+        void proposalsOverTheUncommittedLimitAreRejectedAsBusyUntilACommit() {
             RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 1_000, 10_000, 200, 1 << 20);
-            RaftCoreFixture node = new RaftCoreFixture(small, restored(1, 0, 0));
+            RaftCoreFixture node = new RaftCoreFixture(small, restoredState(1, 0, 0));
             node.tickUntil(RaftRole.CANDIDATE, 700);
             node.runUntilIdle();
 
@@ -660,15 +661,15 @@ class RaftPaperTest {
         /** R1, R29: what may leave when. */
         @Test
         @Tag("R29")
-        void followerAcknowledgesOnlyWhatIsDurable() {
+        void followerAcknowledgesOnlyDurableEntries() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
             node.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4)));
             node.takeEffects();
             assertThat(node.sentTo(TWO, AppendResponse.class)).isEmpty();
-            node.persistOne();
+            node.completeNextWrite();
 
-            AppendResponse response = node.lastTo(TWO, AppendResponse.class);
+            AppendResponse response = node.lastSentTo(TWO, AppendResponse.class);
             assertThat(response.rejected()).isFalse();
             assertThat(response.index()).isEqualTo(4);
             assertThat(response.session()).isEqualTo(77);
@@ -676,14 +677,14 @@ class RaftPaperTest {
 
         /** R32: what is damaged here counts only if it was committed before. */
         @Test
-        void damagedEntryThatIsNotCommittedIsNotAcknowledged() {
+        void corruptUncommittedEntryIsNotAcknowledged() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
             node.core.onCorruption(List.of(new LostEntryRange(3, 3, true, false)));
 
             node.receive(TWO, append(4, 3, 4, 0, entries(4, 4)));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, AppendResponse.class).index()).isEqualTo(2);
+            assertThat(node.lastSentTo(TWO, AppendResponse.class).index()).isEqualTo(2);
         }
 
         /** R29: entries that wait for the disk are not acknowledged by a later message that brings nothing new. */
@@ -699,7 +700,7 @@ class RaftPaperTest {
             assertThat(node.sentTo(TWO, AppendResponse.class)).isEmpty();
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, AppendResponse.class).index()).isEqualTo(4);
+            assertThat(node.lastSentTo(TWO, AppendResponse.class).index()).isEqualTo(4);
         }
 
         @Test
@@ -711,12 +712,12 @@ class RaftPaperTest {
             node.runUntilIdle();
 
             assertThat(node.sentTo(TWO, AppendResponse.class)).hasSize(1);
-            assertThat(node.lastTo(TWO, AppendResponse.class).index()).isEqualTo(4);
+            assertThat(node.lastSentTo(TWO, AppendResponse.class).index()).isEqualTo(4);
         }
 
         /** R16. */
         @Test
-        void oldAndShortAppendsDoNotShrinkTheLog() {
+        void staleOrShortAppendsDoNotTruncateTheLog() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
             node.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4)));
             node.runUntilIdle();
@@ -732,7 +733,7 @@ class RaftPaperTest {
 
         @Test
         @Tag("R16")
-        void conflictIsCutExactlyWhereTermsDiffer() {
+        void logIsTruncatedAtTheFirstConflictingEntry() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 3, 3);
 
             node.receive(TWO, append(5, 2, 2, 0, entries(3, 2, 5)));
@@ -757,7 +758,7 @@ class RaftPaperTest {
 
         @Test
         @Tag("R18")
-        void followerCommitsNoFurtherThanTheMessageVerified() {
+        void followerCommitIndexIsCappedAtTheLastMatchedEntry() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 3);
 
             node.receive(TWO, append(5, 2, 2, 4, List.of()));
@@ -769,11 +770,11 @@ class RaftPaperTest {
 
         @Test
         @Tag("R19")
-        void rejectionsAndOldAnswersMoveNeitherMatchNorCommit() {
+        void rejectionsAndStaleResponsesChangeNeitherMatchIndexNorCommitIndex() {
             RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
             node.runUntilIdle();
 
-            node.reject(TWO, 12, 2, 0, 2);
+            node.rejectAppend(TWO, 12, 2, 0, 2);
             node.receive(TWO, new AppendResponse(0, 12, false, 2, 0, 0, 0, false));
             node.runUntilIdle();
 
@@ -783,29 +784,29 @@ class RaftPaperTest {
 
         @Test
         @Tag("R27")
-        void answersOfAnOlderStreamAreIgnored() {
+        void responsesFromAnOlderStreamAreIgnored() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.propose(10);
             node.runUntilIdle();
 
-            node.core.peerReset(TWO, 22);
-            node.accept(TWO, 12, 3);
+            node.core.onPeerReset(TWO, 22);
+            node.ackAppend(TWO, 12, 3);
             node.runUntilIdle();
             assertThat(node.core.commitIndex()).isEqualTo(2);
-            assertThat(node.lastTo(TWO, AppendRequest.class).prevIndex())
+            assertThat(node.lastSentTo(TWO, AppendRequest.class).prevIndex())
                     .as("next = match + 1")
                     .isEqualTo(2);
-            assertThat(node.lastTo(TWO, AppendRequest.class).session()).isEqualTo(22);
-            node.accept(TWO, 22, 3);
+            assertThat(node.lastSentTo(TWO, AppendRequest.class).session()).isEqualTo(22);
+            node.ackAppend(TWO, 22, 3);
 
             assertThat(node.core.commitIndex()).isEqualTo(3);
         }
 
         @Test
-        void nothingButHeartbeatsGoesToAPeerWhoseStreamBroke() {
+        void peerWithABrokenStreamGetsOnlyHeartbeats() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            node.core.peerUnreachable(TWO);
+            node.core.onPeerUnreachable(TWO);
             node.propose(10);
             node.tickFor(100);
 
@@ -817,16 +818,16 @@ class RaftPaperTest {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.propose(10);
             node.runUntilIdle();
-            node.sent.clear();
+            node.sentMessages.clear();
 
             node.tickFor(100);
-            AppendRequest question = node.lastTo(TWO, AppendRequest.class);
+            AppendRequest question = node.lastSentTo(TWO, AppendRequest.class);
             assertThat(question.entries()).isEmpty();
             assertThat(question.prevIndex()).isEqualTo(3);
-            node.reject(TWO, 12, 3, 1, 2);
+            node.rejectAppend(TWO, 12, 3, 1, 2);
             node.takeEffects();
 
-            assertThat(node.lastTo(TWO, AppendRequest.class).entries()).hasSize(1);
+            assertThat(node.lastSentTo(TWO, AppendRequest.class).entries()).hasSize(1);
         }
 
         @Test
@@ -834,26 +835,26 @@ class RaftPaperTest {
         void failedReadOfTheLogSendsNothingToTheFollower() {
             RaftCoreFixture node = leaderAfterRejectedAppend();
             assertThat(node.logReads).containsExactly(new RaftOutput.LogRead(TWO, 12, 3, 1 << 20));
-            node.sent.clear();
+            node.sentMessages.clear();
 
-            node.core.logRead(TWO, 12, List.of());
+            node.core.onLogRead(TWO, 12, List.of());
             node.takeEffects();
             assertThat(node.sentTo(TWO, AppendRequest.class)).isEmpty();
-            node.core.peerReset(TWO, 13);
+            node.core.onPeerReset(TWO, 13);
             node.takeEffects();
             assertThat(node.logReads).hasSize(2);
-            node.core.logRead(TWO, 13, entries(3, 4, 4));
+            node.core.onLogRead(TWO, 13, entries(3, 4, 4));
             node.takeEffects();
 
-            assertThat(node.lastTo(TWO, AppendRequest.class).entries()).hasSize(2);
+            assertThat(node.lastSentTo(TWO, AppendRequest.class).entries()).hasSize(2);
         }
 
         @Test
         void entriesReadFromDiskAreSentOnlyIfStillInTheLog() {
             RaftCoreFixture node = leaderAfterRejectedAppend();
-            node.sent.clear();
+            node.sentMessages.clear();
 
-            node.core.logRead(TWO, 12, entries(3, 3, 3));
+            node.core.onLogRead(TWO, 12, entries(3, 3, 3));
             node.takeEffects();
 
             assertThat(node.sentTo(TWO, AppendRequest.class)).isEmpty();
@@ -862,44 +863,44 @@ class RaftPaperTest {
         /** R11: they were asked for by a leader, and would leave in a term that this replica does not lead. */
         @Test
         @Tag("R11")
-        void entriesReadForALeadershipThatEndedAreNotSent() {
+        void entriesReadBeforeLosingLeadershipAreNotSent() {
             RaftCoreFixture node = leaderAfterRejectedAppend();
             assertThat(node.logReads).hasSize(1);
             node.receive(THREE, new Heartbeat(9, 0, 0, 0));
             node.runUntilIdle();
-            node.sent.clear();
+            node.sentMessages.clear();
 
-            node.core.logRead(TWO, 12, entries(3, 4, 4));
+            node.core.onLogRead(TWO, 12, entries(3, 4, 4));
             node.takeEffects();
 
-            assertThat(node.sent).isEmpty();
+            assertThat(node.sentMessages).isEmpty();
         }
 
         @Test
-        void committedEntriesBeyondTheTailBoundLeaveMemoryAndUncommittedOnesStay() {
+        void onlyCommittedEntriesAreEvictedFromAFullTailCache() {
             RaftCoreConfig small = new RaftCoreConfig(
                     ONE, new UUID(7, 1), 50 * MILLI, 300 * MILLI, 600 * MILLI, 1_000, 10_000, 1 << 20, 100);
-            RaftCoreFixture node = new RaftCoreFixture(small, restored(1, 0, 0));
+            RaftCoreFixture node = new RaftCoreFixture(small, restoredState(1, 0, 0));
             node.tickUntil(RaftRole.CANDIDATE, 700);
             node.runUntilIdle();
 
             for (int i = 0; i < 10; i++) {
                 node.propose(18);
             }
-            assertThat(node.core.cached(3)).isPresent();
+            assertThat(node.core.cachedEntry(3)).isPresent();
             node.runUntilIdle();
 
-            assertThat(node.core.cached(3)).isEmpty();
-            assertThat(node.core.cached(node.core.lastIndex())).isPresent();
+            assertThat(node.core.cachedEntry(3)).isEmpty();
+            assertThat(node.core.cachedEntry(node.core.lastIndex())).isPresent();
         }
 
         @Test
-        void followerThatNeedsTrimmedEntriesIsParked() {
+        void replicationPausesForAFollowerThatNeedsTrimmedEntries() {
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), RaftCoreFixture.trimmedLog(8, 6));
-            node.core.peerReset(TWO, 12);
+            node.core.onPeerReset(TWO, 12);
             node.elect(TWO);
-            node.reject(TWO, 12, 8, 0, 2);
-            node.sent.clear();
+            node.rejectAppend(TWO, 12, 8, 0, 2);
+            node.sentMessages.clear();
             node.takeEffects();
 
             assertThat(node.core.peers().get(0).state()).isEqualTo("SNAPSHOT");
@@ -914,7 +915,7 @@ class RaftPaperTest {
                 node.propose(3 << 20);
                 node.runUntilIdle();
             }
-            node.accept(THREE, 13, 6);
+            node.ackAppend(THREE, 13, 6);
             node.runUntilIdle();
             node.core.onApplied(6);
             node.core.onTrimmed(7);
@@ -923,7 +924,7 @@ class RaftPaperTest {
             node.tickFor(100);
 
             assertThat(node.core.peers().get(0).state()).isEqualTo("SNAPSHOT");
-            assertThat(node.lastTo(TWO, SnapshotOffer.class).prevIndex()).isEqualTo(6);
+            assertThat(node.lastSentTo(TWO, SnapshotOffer.class).prevIndex()).isEqualTo(6);
         }
 
         /** Found by simulation: a hollow replica that was restarted could not take over the log that it had fetched. */
@@ -931,7 +932,7 @@ class RaftPaperTest {
         void logOpenedAfterASnapshotCanBeBackfilled() {
             RestoredRaftState behind = new RestoredRaftState(
                     new HardState(3, Optional.empty()),
-                    restored(3, 3).memberships(),
+                    restoredState(3, 3).memberships(),
                     6,
                     7,
                     List.of(new TermStart(5, 2), new TermStart(7, 3)),
@@ -948,37 +949,37 @@ class RaftPaperTest {
 
         /** Found by simulation: the peer's answer was lost, the log was trimmed, and the leader never asked again. */
         @Test
-        void parkedFollowerWithMoreEntriesThanItReportedIsProbedAgain() {
+        void pausedFollowerWithMoreEntriesThanReportedIsProbedAgain() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.propose(10);
             node.runUntilIdle();
-            node.accept(THREE, 13, 3);
+            node.ackAppend(THREE, 13, 3);
             node.runUntilIdle();
             node.core.onApplied(3);
             node.core.onTrimmed(4);
-            node.core.peerReset(TWO, 22);
+            node.core.onPeerReset(TWO, 22);
             node.takeEffects();
             assertThat(node.core.peers().get(0).state()).isEqualTo("SNAPSHOT");
 
             for (int i = 0; i < 14; i++) {
                 node.tickFor(50);
-                node.answerHeartbeat(THREE, 0);
+                node.ackHeartbeat(THREE, 0);
             }
-            assertThat(node.lastTo(TWO, AppendRequest.class).prevIndex()).isEqualTo(3);
-            node.accept(TWO, 22, 3);
+            assertThat(node.lastSentTo(TWO, AppendRequest.class).prevIndex()).isEqualTo(3);
+            node.ackAppend(TWO, 22, 3);
 
             assertThat(node.core.peers().get(0).state()).isEqualTo("REPLICATE");
         }
 
         @Test
         @Tag("R21")
-        void appendWhosePredecessorWasTrimmedIsAMatch() {
+        void appendWhosePreviousEntryWasTrimmedIsAccepted() {
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), RaftCoreFixture.trimmedLog(5, 5));
 
             node.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4, 4)));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, AppendResponse.class).rejected()).isFalse();
+            assertThat(node.lastSentTo(TWO, AppendResponse.class).rejected()).isFalse();
             assertThat(node.core.lastIndex()).isEqualTo(6);
         }
 
@@ -988,13 +989,13 @@ class RaftPaperTest {
         void peerThatLostAckedEntriesIsProbedFromALowerIndex() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            node.core.peerReset(TWO, 22);
+            node.core.onPeerReset(TWO, 22);
             node.takeEffects();
-            node.reject(TWO, 22, 2, 0, 1);
+            node.rejectAppend(TWO, 22, 2, 0, 1);
             node.takeEffects();
 
             assertThat(node.core.peers().get(0).matchIndex()).isZero();
-            assertThat(node.lastTo(TWO, AppendRequest.class).prevIndex()).isEqualTo(1);
+            assertThat(node.lastSentTo(TWO, AppendRequest.class).prevIndex()).isEqualTo(1);
         }
 
         /** Raft paper, figure 7: whatever a follower has, the new leader makes its log equal to its own. */
@@ -1012,12 +1013,12 @@ class RaftPaperTest {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 7, 1, 1, 1);
             node.receive(THREE, append(7, 3, 1, 0, entries(4, 4, 4, 5, 5, 6, 6, 6)));
             node.runUntilIdle();
-            node.core.peerReset(TWO, 12);
+            node.core.onPeerReset(TWO, 12);
             node.elect(THREE);
 
             for (int round = 0; round < 20; round++) {
-                exchange(node, two);
-                exchange(two, node);
+                exchangeMessages(node, two);
+                exchangeMessages(two, node);
             }
 
             assertThat(two.core.lastIndex()).as(name).isEqualTo(11);
@@ -1029,18 +1030,18 @@ class RaftPaperTest {
             return Arrays.stream(csv.split(",")).mapToLong(Long::parseLong).toArray();
         }
 
-        private static void exchange(RaftCoreFixture from, RaftCoreFixture to) {
+        private static void exchangeMessages(RaftCoreFixture from, RaftCoreFixture to) {
             from.runUntilIdle();
             for (RaftOutput.LogRead read : List.copyOf(from.logReads)) {
-                from.core.logRead(
+                from.core.onLogRead(
                         read.peer(),
                         read.session(),
                         entries(read.fromIndex(), 1, 1, 1).subList(0, (int) (4 - read.fromIndex())));
             }
             from.logReads.clear();
             from.runUntilIdle();
-            List<RaftOutput.OutboundMessage> messages = List.copyOf(from.sent);
-            from.sent.clear();
+            List<RaftOutput.OutboundMessage> messages = List.copyOf(from.sentMessages);
+            from.sentMessages.clear();
             ReplicaId sender = from.self();
             for (RaftOutput.OutboundMessage outbound : messages) {
                 if (outbound.to().equals(to.self())) {
@@ -1059,7 +1060,7 @@ class RaftPaperTest {
             node.propose(10);
             node.takeEffects();
 
-            node.accept(TWO, 12, 3);
+            node.ackAppend(TWO, 12, 3);
             assertThat(node.core.commitIndex()).as("own disk has not answered").isEqualTo(2);
             node.runUntilIdle();
 
@@ -1070,13 +1071,13 @@ class RaftPaperTest {
          * Thesis 10.2.1: a majority of followers commits without the leader's disk; it is not applied here yet (R41).
          */
         @Test
-        void followersAloneCanCommitButTheLeaderAppliesOnlyWhatItHasOnDisk() {
+        void followerAcksAloneCanCommitButTheLeaderAppliesOnlyLocallyDurableEntries() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.propose(10);
             node.takeEffects();
 
-            node.accept(TWO, 12, 3);
-            node.accept(THREE, 13, 3);
+            node.ackAppend(TWO, 12, 3);
+            node.ackAppend(THREE, 13, 3);
             node.takeEffects();
             assertThat(node.core.commitIndex()).isEqualTo(3);
             assertThat(node.applyIndex).isEqualTo(2);
@@ -1090,14 +1091,14 @@ class RaftPaperTest {
         @Tag("R14")
         void replicatedEntriesOfAnOlderTermDoNotCommit() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 3, 0, 2);
-            node.core.peerReset(TWO, 12);
+            node.core.onPeerReset(TWO, 12);
             node.elect(TWO);
             node.runUntilIdle();
 
-            node.accept(TWO, 12, 2);
+            node.ackAppend(TWO, 12, 2);
             node.runUntilIdle();
             assertThat(node.core.commitIndex()).isEqualTo(1);
-            node.accept(TWO, 12, 3);
+            node.ackAppend(TWO, 12, 3);
             node.runUntilIdle();
 
             assertThat(node.core.commitIndex()).isEqualTo(3);
@@ -1105,14 +1106,14 @@ class RaftPaperTest {
 
         @Test
         @Tag("R39")
-        void durabilityOfReplacedEntriesDoesNotCountForTheirSuccessors() {
+        void fsyncOfTruncatedEntriesDoesNotMakeTheirReplacementsDurable() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0);
             node.receive(TWO, append(2, 1, 0, 0, entries(2, 2, 2, 2)));
             node.takeEffects();
             node.receive(THREE, append(3, 1, 0, 0, entries(2, 3, 3, 3)));
             node.takeEffects();
 
-            node.persistOne();
+            node.completeNextWrite();
             assertThat(node.core.durableIndex()).isEqualTo(1);
             node.receive(THREE, append(3, 4, 3, 4, List.of()));
             node.takeEffects();
@@ -1134,7 +1135,7 @@ class RaftPaperTest {
             node.receive(TWO, append(2, 1, 0, 0, entries(2, 2, 2)));
             node.takeEffects();
 
-            node.persistOne();
+            node.completeNextWrite();
 
             assertThat(node.core.durableIndex()).isEqualTo(1);
         }
@@ -1144,7 +1145,7 @@ class RaftPaperTest {
         void singleReplicaCommitsOnlyAfterFsync() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 1, 0, 0);
             node.tickUntil(RaftRole.CANDIDATE, 700);
-            node.persistOne();
+            node.completeNextWrite();
             node.takeEffects();
             node.propose(10);
             node.core.requestRead(1);
@@ -1170,11 +1171,11 @@ class RaftPaperTest {
 
             node.core.requestRead(7);
             node.takeEffects();
-            long round = node.lastTo(TWO, Heartbeat.class).readRound();
-            node.answerHeartbeat(TWO, round - 1);
+            long round = node.lastSentTo(TWO, Heartbeat.class).readRound();
+            node.ackHeartbeat(TWO, round - 1);
             node.takeEffects();
             assertThat(node.readsReady).as("an answer to an older round").isEmpty();
-            node.answerHeartbeat(TWO, round);
+            node.ackHeartbeat(TWO, round);
             node.takeEffects();
 
             assertThat(node.readsReady).containsExactly(new RaftOutput.ReadReady(7, 2));
@@ -1183,15 +1184,15 @@ class RaftPaperTest {
         /** R44: the retry of a request is a round of its own; answers that were under way before don't confirm it. */
         @Test
         @Tag("R44")
-        void retriedReadIsNotConfirmedByAnswersToTheFirst() {
+        void retriedReadIsNotConfirmedByResponsesToTheFirstAttempt() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.core.requestRead(7);
             node.takeEffects();
-            long first = node.lastTo(TWO, Heartbeat.class).readRound();
+            long first = node.lastSentTo(TWO, Heartbeat.class).readRound();
 
             node.core.requestRead(8);
             node.takeEffects();
-            node.answerHeartbeat(TWO, first);
+            node.ackHeartbeat(TWO, first);
             node.takeEffects();
 
             assertThat(node.readsReady)
@@ -1201,23 +1202,23 @@ class RaftPaperTest {
 
         /** R44: one replica's answers don't add up. */
         @Test
-        void oneVoterAnsweringTwiceIsNoMajority() {
+        void duplicateResponsesOfOneVoterDoNotFormAMajority() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 5, 0, 0);
             node.elect(TWO, THREE);
-            node.core.peerReset(TWO, 12);
-            node.core.peerReset(THREE, 13);
-            node.accept(TWO, 12, 2);
-            node.accept(THREE, 13, 2);
+            node.core.onPeerReset(TWO, 12);
+            node.core.onPeerReset(THREE, 13);
+            node.ackAppend(TWO, 12, 2);
+            node.ackAppend(THREE, 13, 2);
             node.runUntilIdle();
             node.core.requestRead(7);
             node.takeEffects();
-            long round = node.lastTo(TWO, Heartbeat.class).readRound();
+            long round = node.lastSentTo(TWO, Heartbeat.class).readRound();
 
-            node.answerHeartbeat(TWO, round);
-            node.answerHeartbeat(TWO, round);
+            node.ackHeartbeat(TWO, round);
+            node.ackHeartbeat(TWO, round);
             node.takeEffects();
             assertThat(node.readsReady).isEmpty();
-            node.answerHeartbeat(THREE, round);
+            node.ackHeartbeat(THREE, round);
             node.takeEffects();
 
             assertThat(node.readsReady).hasSize(1);
@@ -1229,14 +1230,14 @@ class RaftPaperTest {
             RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
             node.core.requestRead(7);
             node.runUntilIdle();
-            node.answerHeartbeat(TWO, Long.MAX_VALUE / 2);
+            node.ackHeartbeat(TWO, Long.MAX_VALUE / 2);
             node.runUntilIdle();
             assertThat(node.readsReady).isEmpty();
 
-            node.accept(TWO, 12, 2);
-            node.sent.clear();
+            node.ackAppend(TWO, 12, 2);
+            node.sentMessages.clear();
             node.runUntilIdle();
-            node.answerHeartbeat(THREE, node.lastTo(THREE, Heartbeat.class).readRound());
+            node.ackHeartbeat(THREE, node.lastSentTo(THREE, Heartbeat.class).readRound());
             node.runUntilIdle();
 
             assertThat(node.readsReady).containsExactly(new RaftOutput.ReadReady(7, 2));
@@ -1252,7 +1253,7 @@ class RaftPaperTest {
             node.takeEffects();
 
             assertThat(node.sentTo(TWO, Heartbeat.class)).hasSize(1);
-            node.answerHeartbeat(TWO, node.lastTo(TWO, Heartbeat.class).readRound());
+            node.ackHeartbeat(TWO, node.lastSentTo(TWO, Heartbeat.class).readRound());
             node.takeEffects();
             assertThat(node.readsReady).hasSize(50);
         }
@@ -1268,7 +1269,7 @@ class RaftPaperTest {
             node.core.requestRead(9);
             node.takeEffects();
 
-            assertThat(node.readsFailed).containsExactly(7L, 8L, 9L);
+            assertThat(node.failedReads).containsExactly(7L, 8L, 9L);
         }
     }
 
@@ -1281,9 +1282,9 @@ class RaftPaperTest {
         void leaderWhoseDiskStallsResignsToAHealthyPeer() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            node.core.diskHealth(449 * MILLI, node.now());
+            node.core.onDiskLatency(449 * MILLI, node.now());
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
-            node.core.diskHealth(451 * MILLI, node.now());
+            node.core.onDiskLatency(451 * MILLI, node.now());
             node.takeEffects();
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -1291,15 +1292,15 @@ class RaftPaperTest {
         }
 
         @Test
-        void leaderStaysWhileAllDisksAreSlowButNotWhenItsOwnHangs() {
+        void leaderResignsIfItsDiskHangsButNotIfAllDisksAreSlow() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.diskHealth(330 * MILLI, node.now()); // The followers' reports are still in flight.
+            node.core.onDiskLatency(330 * MILLI, node.now()); // The followers' reports are still in flight.
             node.receive(TWO, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
             node.receive(THREE, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
 
-            node.core.diskHealth(2_999 * MILLI, node.now());
+            node.core.onDiskLatency(2_999 * MILLI, node.now());
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
-            node.core.diskHealth(3_001 * MILLI, node.now());
+            node.core.onDiskLatency(3_001 * MILLI, node.now());
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
@@ -1307,30 +1308,30 @@ class RaftPaperTest {
         @Test
         void replicaWithAStalledDiskDoesNotCampaignUntilItIsHealthyForAWhile() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            node.core.diskHealth(400 * MILLI, node.now());
+            node.core.onDiskLatency(400 * MILLI, node.now());
 
             node.tickFor(2_000);
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            node.core.diskHealth(0, node.now());
+            node.core.onDiskLatency(0, node.now());
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 1_400);
         }
 
         @Test
-        void followerTellsItsLeaderThatItsDiskIsSlow() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
-            node.core.diskHealth(400 * MILLI, node.now());
+        void followerReportsASlowDiskToItsLeader() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
+            node.core.onDiskLatency(400 * MILLI, node.now());
 
             node.receive(TWO, new Heartbeat(4, 0, 0, 0));
             node.takeEffects();
 
-            assertThat(node.lastTo(TWO, HeartbeatResponse.class).diskSlow()).isTrue();
+            assertThat(node.lastSentTo(TWO, HeartbeatResponse.class).diskSlow()).isTrue();
         }
 
         /** R32: a damaged store votes by the log that it had, but does not lead. */
         @Test
         @Tag("R32")
-        void damagedStoreVotesButDoesNotLead() {
+        void replicaWithACorruptStoreVotesButDoesNotLead() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             node.core.electable(false);
@@ -1341,7 +1342,7 @@ class RaftPaperTest {
             node.receive(TWO, vote(2, 9, 1));
             node.runUntilIdle();
 
-            assertThat(node.lastTo(TWO, VoteResponse.class).granted()).isTrue();
+            assertThat(node.lastSentTo(TWO, VoteResponse.class).granted()).isTrue();
         }
     }
 
@@ -1353,7 +1354,7 @@ class RaftPaperTest {
                 new RestoredRaftState(HardState.INITIAL, List.of(), 1, 0, List.of(), 0, true);
 
         @Test
-        void storeWithoutAGroupIsInert() {
+        void uninitializedReplicaDoesNotParticipate() {
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), UNINITIALIZED);
 
             node.tickFor(3_000);
@@ -1364,13 +1365,13 @@ class RaftPaperTest {
 
             assertThat(node.core.term()).isZero();
             assertThat(node.core.lastIndex()).isZero();
-            assertThat(node.sent).isEmpty();
+            assertThat(node.sentMessages).isEmpty();
         }
 
         @Test
         @Tag("R36")
-        void storeWhoseIdTheMembershipGivesToAnotherIsInert() {
-            RestoredRaftState member = restored(3, 4, 0, 4);
+        void replicaWhoseIdBelongsToAnotherStoreDoesNotParticipate() {
+            RestoredRaftState member = restoredState(3, 4, 0, 4);
             List<RaftMember> others =
                     List.of(new RaftMember(ONE, new UUID(7, 99)), new RaftMember(TWO, new UUID(7, 2)));
             RaftCoreFixture node = new RaftCoreFixture(
@@ -1389,27 +1390,27 @@ class RaftPaperTest {
             node.receive(TWO, append(5, 2, 4, 2, entries(3, 5)));
             node.runUntilIdle();
 
-            assertThat(node.sent).isEmpty();
+            assertThat(node.sentMessages).isEmpty();
             assertThat(node.core.lastIndex()).isEqualTo(2);
         }
 
         @Test
-        void storeParticipatesAfterJoining() {
+        void replicaParticipatesAfterJoiningAGroup() {
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), UNINITIALIZED);
-            node.core.peerReset(TWO, 12);
+            node.core.onPeerReset(TWO, 12);
 
             node.core.onJoined(group(3), node.now());
             node.elect(THREE);
 
-            AppendRequest first = node.lastTo(TWO, AppendRequest.class);
+            AppendRequest first = node.lastSentTo(TWO, AppendRequest.class);
             assertThat(first.session()).isEqualTo(12);
             assertThat(first.prevIndex()).isEqualTo(1);
-            assertThat(first.entries()).containsExactly(node.core.cached(2).orElseThrow());
+            assertThat(first.entries()).containsExactly(node.core.cachedEntry(2).orElseThrow());
         }
 
         @Test
         void stateMachineAheadOfTheLogIsRejected() {
-            RestoredRaftState member = restored(3, 4, 0, 4);
+            RestoredRaftState member = restoredState(3, 4, 0, 4);
 
             assertThatThrownBy(() -> new RaftCoreFixture(
                             config(ONE),
@@ -1421,8 +1422,8 @@ class RaftPaperTest {
 
         @Test
         @Tag("R57")
-        void termAtTheEndOfItsRangeStopsTheReplica() {
-            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, Long.MAX_VALUE, 0).following(Long.MAX_VALUE);
+        void termOverflowStopsTheReplica() {
+            RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, Long.MAX_VALUE, 0).becomeFollower(Long.MAX_VALUE);
 
             assertThatThrownBy(() -> node.receive(TWO, new TimeoutNow(Long.MAX_VALUE)))
                     .isInstanceOf(InvariantViolation.class);
@@ -1430,13 +1431,13 @@ class RaftPaperTest {
 
         @Test
         @Tag("R57")
-        void indexAtTheEndOfItsRangeStopsTheReplica() {
+        void indexOverflowStopsTheReplica() {
             long last = Long.MAX_VALUE - 1;
             RaftCoreFixture node = new RaftCoreFixture(
                     config(ONE),
                     new RestoredRaftState(
                             new HardState(4, Optional.empty()),
-                            restored(1, 4, 0).memberships(),
+                            restoredState(1, 4, 0).memberships(),
                             last,
                             last,
                             List.of(new TermStart(last - 1, 4)),
@@ -1450,7 +1451,7 @@ class RaftPaperTest {
         }
 
         @Test
-        void onlyCommandsAreProposed() {
+        void onlyCommandEntriesCanBeProposed() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
             assertThatThrownBy(
@@ -1461,9 +1462,9 @@ class RaftPaperTest {
 
     private static RaftCoreFixture leaderAfterRejectedAppend() {
         RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4, 4);
-        node.core.peerReset(TWO, 12);
+        node.core.onPeerReset(TWO, 12);
         node.elect(TWO);
-        node.reject(TWO, 12, 4, 4, 2);
+        node.rejectAppend(TWO, 12, 4, 4, 2);
         node.takeEffects();
         return node;
     }

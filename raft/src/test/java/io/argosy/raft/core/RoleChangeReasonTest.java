@@ -25,10 +25,10 @@ class RoleChangeReasonTest {
 
         switch (reason) {
             case SHUTDOWN -> node.core.resign();
-            case SLOW_DISK -> node.core.diskHealth(700 * MILLI, node.now());
-            case CORRUPT_DATA -> node.core.needSnapshot(2);
+            case SLOW_DISK -> node.core.onDiskLatency(700 * MILLI, node.now());
+            case CORRUPT_DATA -> node.core.requestSnapshot(2);
             case NO_QUORUM, ELECTION_TIMEOUT -> node.tickFor(700);
-            case HIGHER_TERM -> node.following(2);
+            case HIGHER_TERM -> node.becomeFollower(2);
             case REMOVED -> commit(node, new MembershipChange.Remove(ONE));
             case TRANSFER_REQUESTED -> {
                 node.core.transferLeadership(Optional.of(TWO), node.now());
@@ -39,10 +39,10 @@ class RoleChangeReasonTest {
                 completeTransfer(node);
             }
             case INELIGIBLE -> {
-                node.core.diskFull(true);
+                node.core.setDiskFull(true);
                 completeTransfer(node);
             }
-            case LEADER_DOWN -> node.core.peerLost(TWO, node.now());
+            case LEADER_DOWN -> node.core.onPeerLost(TWO, node.now());
             case LEADER_RESIGNED -> node.receive(TWO, new LeaderResigned(4));
             case TRANSFER_TARGET -> node.receive(TWO, new TimeoutNow(4));
         }
@@ -56,28 +56,28 @@ class RoleChangeReasonTest {
         RaftCoreFixture node = follower();
 
         node.tickFor(5_000);
-        node.following(5);
+        node.becomeFollower(5);
 
         assertThat(node.reasons).containsExactly(RoleChangeReason.ELECTION_TIMEOUT);
     }
 
     private static RaftCoreFixture follower() {
-        return RaftCoreFixture.of(ONE, 3, 4, 0, 4).following(4);
+        return RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
     }
 
     private static void commit(RaftCoreFixture node, MembershipChange change) {
         node.core.changeMembership(change, node.now());
         node.runUntilIdle();
-        node.accept(TWO, 12, node.core.lastIndex());
-        node.accept(THREE, 13, node.core.lastIndex());
+        node.ackAppend(TWO, 12, node.core.lastIndex());
+        node.ackAppend(THREE, 13, node.core.lastIndex());
     }
 
     private static void completeTransfer(RaftCoreFixture node) {
         for (int i = 0; i < 300 && node.core.transferTarget().isEmpty(); i++) {
             node.tickFor(50);
-            node.answerHeartbeat(TWO, 0);
-            node.answerHeartbeat(THREE, 0);
+            node.ackHeartbeat(TWO, 0);
+            node.ackHeartbeat(THREE, 0);
         }
-        node.following(2);
+        node.becomeFollower(2);
     }
 }

@@ -35,7 +35,7 @@ class StaleDataDirectoryTest {
     private static VoteRejection rejectionOf(RaftCoreFixture node, long term, long lastIndex, long lastTerm) {
         node.receive(THREE, vote(term, lastIndex, lastTerm));
         node.runUntilIdle();
-        return node.lastTo(THREE, VoteResponse.class).rejection();
+        return node.lastSentTo(THREE, VoteResponse.class).rejection();
     }
 
     @Test
@@ -43,22 +43,22 @@ class StaleDataDirectoryTest {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
         node.propose(10);
         node.takeEffects();
-        assertThat(node.lastTo(TWO, AppendRequest.class).acknowledged()).isTrue();
+        assertThat(node.lastSentTo(TWO, AppendRequest.class).prevAcknowledged()).isTrue();
         node.propose(10);
         node.takeEffects();
-        assertThat(node.lastTo(TWO, AppendRequest.class).acknowledged()).isFalse();
+        assertThat(node.lastSentTo(TWO, AppendRequest.class).prevAcknowledged()).isFalse();
 
-        node.core.peerReset(TWO, 22);
+        node.core.onPeerReset(TWO, 22);
         node.takeEffects();
 
-        assertThat(node.lastTo(TWO, AppendRequest.class).prevIndex()).isEqualTo(2);
-        assertThat(node.lastTo(TWO, AppendRequest.class).acknowledged()).isTrue();
+        assertThat(node.lastSentTo(TWO, AppendRequest.class).prevIndex()).isEqualTo(2);
+        assertThat(node.lastSentTo(TWO, AppendRequest.class).prevAcknowledged()).isTrue();
     }
 
     /** R18: entries 3 and 4 of the copy were another leader's, and never committed. */
     @Test
     @Tag("R18")
-    void heartbeatCommitsNothingThatThisLeaderDidNotVerify() {
+    void heartbeatCommitsOnlyEntriesMatchedByTheCurrentLeader() {
         RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 2, 2);
         node.receive(THREE, append(2, 4, 2, 2, List.of()));
         node.receive(TWO, new Heartbeat(3, 5, 0, 77));
@@ -92,16 +92,16 @@ class StaleDataDirectoryTest {
     }
 
     @Test
-    void lossIsReportedToTheLeaderOnceItIsPersisted() {
-        RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 3, 0, 1).following(3);
+    void entryLossIsPersistedBeforeItIsReportedToTheLeader() {
+        RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 3, 0, 1).becomeFollower(3);
 
         node.receive(TWO, new AppendRequest(3, 5, 3, 5, 77, List.of(), true));
         node.takeEffects();
 
         assertThat(node.sentTo(TWO, AppendResponse.class)).isEmpty();
-        PersistRequest persist = node.persistOne();
+        PersistRequest persist = node.completeNextWrite();
         assertThat(persist.hardState()).contains(new HardState(3, Optional.of(TWO), new LogEnd(3, 5)));
-        assertThat(node.lastTo(TWO, AppendResponse.class).rejected()).isTrue();
+        assertThat(node.lastSentTo(TWO, AppendResponse.class).rejected()).isTrue();
     }
 
     @Test
@@ -118,7 +118,7 @@ class StaleDataDirectoryTest {
 
     @Test
     void laggingReplicaIsNotTreatedAsHavingLostEntries() {
-        RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 3, 0, 1).following(3);
+        RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 3, 0, 1).becomeFollower(3);
 
         node.receive(TWO, append(3, 5, 3, 5, List.of()));
         node.runUntilIdle();

@@ -21,11 +21,11 @@ import org.junit.jupiter.api.Test;
 class UnsyncedLossTest {
 
     private static final LogEnd UNKNOWN =
-            new HardState(3, Optional.empty()).withUnknownEnd().highestLogEnd();
+            new HardState(3, Optional.empty()).withUnknownLogEnd().highestLogEnd();
 
     /** Entries 1 to 3 are left, the last of term 3; term 3 is also the last that it heard of. */
     private static RaftCoreFixture replica() {
-        RestoredRaftState whole = RaftCoreFixture.restored(3, 3, 0, 1, 3);
+        RestoredRaftState whole = RaftCoreFixture.restoredState(3, 3, 0, 1, 3);
         return new RaftCoreFixture(
                 RaftCoreFixture.config(ONE),
                 new RestoredRaftState(
@@ -41,13 +41,13 @@ class UnsyncedLossTest {
     private static VoteRejection rejectionOf(RaftCoreFixture node, long term, long lastIndex, long lastTerm) {
         node.receive(THREE, vote(term, lastIndex, lastTerm));
         node.runUntilIdle();
-        return node.lastTo(THREE, VoteResponse.class).rejection();
+        return node.lastSentTo(THREE, VoteResponse.class).rejection();
     }
 
     private static AppendResponse responseTo(RaftCoreFixture node, RaftMessage.AppendRequest request) {
         node.receive(TWO, request);
         node.runUntilIdle();
-        return node.lastTo(TWO, AppendResponse.class);
+        return node.lastSentTo(TWO, AppendResponse.class);
     }
 
     @Test

@@ -12,23 +12,23 @@ import java.util.OptionalLong;
  * One place of the production sources with one rule broken.
  *
  * @param rule as in docs/internals/raft-rules.md
- * @param script the test that must notice, Class.method; empty if seeds must
+ * @param killingTest the test that must notice, Class.method; empty if seeds must
  * @param firstSeed the seed that killed it before, which is tried first
  * @param file below {@code io/argosy/raft}
  */
 record Mutant(
         String rule,
         String description,
-        Optional<String> script,
+        Optional<String> killingTest,
         OptionalLong firstSeed,
         String file,
-        String from,
-        String to) {
+        String originalText,
+        String mutatedText) {
 
     private static final String FIRST_SEED = "seeds, first ";
 
     /** Reads the format that the file's head explains. */
-    static List<Mutant> all(Path list) throws IOException {
+    static List<Mutant> loadAll(Path list) throws IOException {
         List<Mutant> result = new ArrayList<>();
         String[] head = {};
         String file = "";
@@ -66,29 +66,30 @@ record Mutant(
 
     /** Of this module. */
     MutatedClasses load(String source) throws IOException {
-        return change().load(applyTo(source));
+        return sourceChange().load(applyTo(source));
     }
 
     String className() {
-        return change().className();
+        return sourceChange().className();
     }
 
-    private SourceChange change() {
-        return new SourceChange("io.argosy.raft.", file, withoutLastBreak(from), withoutLastBreak(to));
+    private SourceChange sourceChange() {
+        return new SourceChange(
+                "io.argosy.raft.", file, stripFinalNewline(originalText), stripFinalNewline(mutatedText));
     }
 
-    private static String withoutLastBreak(String lines) {
+    private static String stripFinalNewline(String lines) {
         return lines.isEmpty() ? "" : lines.substring(0, lines.length() - 1);
     }
 
     /** Whether the text that breaks the rule stands exactly once in that text. */
     boolean appliesTo(String source) {
-        return change().appliesTo(source);
+        return sourceChange().appliesTo(source);
     }
 
     /** The source with the rule broken. The last line of the text to replace may be only the beginning of a line. */
     String applyTo(String source) {
-        return change().applyTo(source);
+        return sourceChange().applyTo(source);
     }
 
     @Override

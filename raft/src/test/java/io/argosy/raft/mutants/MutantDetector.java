@@ -60,26 +60,26 @@ public final class MutantDetector {
     /** Runs one test. Returns what it said, or an empty text if it passed. */
     public static String byScript(String className, String methodName) throws ReflectiveOperationException {
         Class<?> tests = Class.forName(className, true, MutantDetector.class.getClassLoader());
-        Method method = find(tests, methodName);
+        Method method = findTestMethod(tests, methodName);
         method.setAccessible(true);
         Object instance = instantiate(method.getDeclaringClass());
         List<Path> directories = injectTempDirectories(instance);
         try {
-            callAll(instance, BeforeEach.class);
-            for (Object[] arguments : callsOf(method)) {
+            invokeAnnotated(instance, BeforeEach.class);
+            for (Object[] arguments : argumentSetsOf(method)) {
                 method.invoke(instance, arguments);
             }
             return "";
         } catch (InvocationTargetException e) {
             return String.valueOf(e.getCause());
         } finally {
-            callAll(instance, AfterEach.class);
+            invokeAnnotated(instance, AfterEach.class);
             directories.forEach(MutantDetector::delete);
         }
     }
 
     /** One without arguments, or one for each number of its {@link ValueSource}. */
-    private static List<Object[]> callsOf(Method method) {
+    private static List<Object[]> argumentSetsOf(Method method) {
         ValueSource values = method.getAnnotation(ValueSource.class);
         return values == null
                 ? List.<Object[]>of(new Object[0])
@@ -90,12 +90,14 @@ public final class MutantDetector {
 
     /** Whether {@link #byScript} can run that test. */
     static boolean canRun(String className, String methodName) throws ReflectiveOperationException {
-        Method method = find(Class.forName(className, false, MutantDetector.class.getClassLoader()), methodName);
-        List<Object[]> calls = callsOf(method);
+        Method method =
+                findTestMethod(Class.forName(className, false, MutantDetector.class.getClassLoader()), methodName);
+        List<Object[]> calls = argumentSetsOf(method);
         return !calls.isEmpty() && calls.get(0).length == method.getParameterCount();
     }
 
-    private static void callAll(Object instance, Class<? extends Annotation> kind) throws ReflectiveOperationException {
+    private static void invokeAnnotated(Object instance, Class<? extends Annotation> kind)
+            throws ReflectiveOperationException {
         for (Method method : instance.getClass().getDeclaredMethods()) {
             if (method.isAnnotationPresent(kind)) {
                 method.setAccessible(true);
@@ -131,7 +133,7 @@ public final class MutantDetector {
     }
 
     /** Also in nested classes. */
-    private static Method find(Class<?> in, String name) throws NoSuchMethodException {
+    private static Method findTestMethod(Class<?> in, String name) throws NoSuchMethodException {
         for (Method method : in.getDeclaredMethods()) {
             if (method.getName().equals(name)) {
                 return method;
@@ -139,7 +141,7 @@ public final class MutantDetector {
         }
         for (Class<?> nested : in.getDeclaredClasses()) {
             try {
-                return find(nested, name);
+                return findTestMethod(nested, name);
             } catch (NoSuchMethodException e) {
                 // In another one.
             }

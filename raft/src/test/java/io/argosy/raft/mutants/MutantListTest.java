@@ -17,8 +17,8 @@ class MutantListTest {
     private static final Path MODULE = Path.of("");
 
     @Test
-    void everyMutantFitsItsSourceAndCompiles() throws IOException {
-        List<Mutant> all = Mutant.all(MODULE.resolve("src/test/mutants/mutants.txt"));
+    void everyMutantAppliesToItsSourceAndCompiles() throws IOException {
+        List<Mutant> all = Mutant.loadAll(MODULE.resolve("src/test/mutants/mutants.txt"));
 
         assertThat(all).hasSizeGreaterThan(50);
         List<Round> rounds = new ArrayList<>();
@@ -36,10 +36,10 @@ class MutantListTest {
     }
 
     @Test
-    void everyScriptOfAMutantCanBeRun() throws IOException, ReflectiveOperationException {
-        for (Mutant mutant : Mutant.all(MODULE.resolve("src/test/mutants/mutants.txt"))) {
-            if (mutant.script().isPresent()) {
-                String script = mutant.script().get();
+    void everyTestNamedByAMutantIsRunnable() throws IOException, ReflectiveOperationException {
+        for (Mutant mutant : Mutant.loadAll(MODULE.resolve("src/test/mutants/mutants.txt"))) {
+            if (mutant.killingTest().isPresent()) {
+                String script = mutant.killingTest().get();
                 int dot = script.lastIndexOf('.');
                 assertThat(MutantDetector.canRun(script.substring(0, dot), script.substring(dot + 1)))
                         .as(script)

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeoutException;
 public final class MutantRun {
 
     private static final Path SOURCES = Path.of("raft/src/main/java/io/argosy/raft");
-    private static final Path LIST = Path.of("raft/src/test/mutants/mutants.txt");
+    private static final Path MUTANTS_FILE = Path.of("raft/src/test/mutants/mutants.txt");
     private static final Path VERDICT_FILE = Path.of("raft/target/mutants.txt");
     private static final long SEEDS_MAX = 1_000_000;
 
@@ -86,11 +86,12 @@ public final class MutantRun {
         int killed = 0;
         int survived = 0;
         int open = 0;
-        List<Mutant> chosen =
-                Mutant.all(LIST).stream().filter(options::isSelected).toList();
+        List<Mutant> chosen = Mutant.loadAll(MUTANTS_FILE).stream()
+                .filter(options::isSelected)
+                .toList();
         if (chosen.isEmpty()) {
             System.err.println("no mutant's rule or description contains " + String.join(" or ", options.filters)
-                    + "; all of them: " + LIST + ", see scripts/mutants.sh --help");
+                    + "; all of them: " + MUTANTS_FILE + ", see scripts/mutants.sh --help");
             return 2;
         }
         System.out.println("| Rule | Mutant | Killed by | Seeds |\n|---|---|---|---|");
@@ -143,31 +144,31 @@ public final class MutantRun {
                 mutant.rule(),
                 mutant.description(),
                 killedBy,
-                mutant.script().isPresent() ? "-" : verdict.seeds());
+                mutant.killingTest().isPresent() ? "-" : verdict.seeds());
     }
 
     private Verdict tryToKill(Mutant mutant, Verdict before) throws Exception {
-        if (mutant.script().isEmpty() && System.nanoTime() >= endNanos) {
+        if (mutant.killingTest().isEmpty() && System.nanoTime() >= endNanos) {
             return before;
         }
         String source = Files.readString(SOURCES.resolve(mutant.file()));
         MutatedClasses classes = mutant.load(source);
         Class<?> killing = classes.loadClass(MutantDetector.class.getName());
-        if (mutant.script().isPresent()) {
-            return byScript(killing, mutant.script().get());
+        if (mutant.killingTest().isPresent()) {
+            return killWithTest(killing, mutant.killingTest().get());
         }
         if (mutant.firstSeed().isPresent()) {
             long seed = mutant.firstSeed().getAsLong();
             String failure = runSeeds(killing, seed, 1, Long.MAX_VALUE)[2];
             if (!failure.isEmpty() && passesWithoutMutant(seed)) {
-                return killed(rule(failure), seed, 0);
+                return killedVerdict(failureSummary(failure), seed, 0);
             }
-            System.err.println("seed " + seed + " no longer kills '" + mutant + "': update it in " + LIST);
+            System.err.println("seed " + seed + " no longer kills '" + mutant + "': update it in " + MUTANTS_FILE);
         }
-        return bySeeds(killing, before);
+        return killWithSeeds(killing, before);
     }
 
-    private Verdict byScript(Class<?> killing, String script) throws Exception {
+    private Verdict killWithTest(Class<?> killing, String script) throws Exception {
         int dot = script.lastIndexOf('.');
         String inClass = script.substring(0, dot);
         String method = script.substring(dot + 1);
@@ -180,10 +181,12 @@ public final class MutantRun {
         FutureTask<String> attempt = new FutureTask<>(() -> (String)
                 killing.getMethod("byScript", String.class, String.class).invoke(null, inClass, method));
         String said = await(attempt, HANG_SECONDS + TimeUnit.NANOSECONDS.toSeconds(10 * soundNanos));
-        return said.isEmpty() ? new Verdict(Optional.empty(), 0, options.seconds) : killed("`" + method + "`", 0, 0);
+        return said.isEmpty()
+                ? new Verdict(Optional.empty(), 0, options.seconds)
+                : killedVerdict("`" + method + "`", 0, 0);
     }
 
-    private Verdict bySeeds(Class<?> killing, Verdict before) throws Exception {
+    private Verdict killWithSeeds(Class<?> killing, Verdict before) throws Exception {
         long done = before.seeds();
         double seconds = before.seconds();
         while (seconds < options.seconds && System.nanoTime() < endNanos) {
@@ -195,7 +198,7 @@ public final class MutantRun {
                 continue;
             }
             if (passesWithoutMutant(done)) {
-                return killed(rule(parts[2]), done, seconds);
+                return killedVerdict(failureSummary(parts[2]), done, seconds);
             }
             System.err.println("seed " + done + " fails without any mutant as well: it does not count");
         }
@@ -217,12 +220,12 @@ public final class MutantRun {
                 .isEmpty();
     }
 
-    private static Verdict killed(String killedBy, long seeds, double seconds) {
+    private static Verdict killedVerdict(String killedBy, long seeds, double seconds) {
         return new Verdict(Optional.of(killedBy), seeds, seconds);
     }
 
     /** What noticed it, in a few words. */
-    private static String rule(String failure) {
+    private static String failureSummary(String failure) {
         String text = failure.substring(failure.indexOf(": ") + 2);
         if (text.startsWith("not in time")) {
             return "liveness";
@@ -270,7 +273,7 @@ public final class MutantRun {
         }
 
         private static String key(Mutant mutant) {
-            String text = mutant.file() + mutant.from() + mutant.to() + mutant.script();
+            String text = mutant.file() + mutant.originalText() + mutant.mutatedText() + mutant.killingTest();
             return mutant + "\t" + Integer.toHexString(text.hashCode()) + "\t";
         }
 

@@ -31,12 +31,12 @@ public final class MutatedClasses extends ClassLoader {
     private static final Map<String, byte[]> ORIGINAL_CLASSES = new ConcurrentHashMap<>();
 
     private final String packagePrefix;
-    private final Map<String, byte[]> compiled;
+    private final Map<String, byte[]> compiledClasses;
 
-    private MutatedClasses(String packagePrefix, Map<String, byte[]> compiled) {
+    private MutatedClasses(String packagePrefix, Map<String, byte[]> compiledClasses) {
         super(MutatedClasses.class.getClassLoader());
         this.packagePrefix = packagePrefix;
-        this.compiled = compiled;
+        this.compiledClasses = compiledClasses;
     }
 
     /**
@@ -52,11 +52,11 @@ public final class MutatedClasses extends ClassLoader {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         Map<String, ByteArrayOutputStream> outputs = new TreeMap<>();
         List<JavaFileObject> units = new ArrayList<>();
-        sources.forEach((className, source) -> units.add(unit(className, source)));
+        sources.forEach((className, source) -> units.add(compilationUnit(className, source)));
         StringBuilder errors = new StringBuilder();
         boolean fine = compiler.getTask(
                         null,
-                        new Memory(CLASS_PATH, outputs),
+                        new InMemoryFileManager(CLASS_PATH, outputs),
                         problem -> errors.append(problem).append('\n'),
                         List.of("-nowarn", "-proc:none"),
                         null,
@@ -77,7 +77,7 @@ public final class MutatedClasses extends ClassLoader {
         return files;
     }
 
-    private static JavaFileObject unit(String className, String source) {
+    private static JavaFileObject compilationUnit(String className, String source) {
         return new SimpleJavaFileObject(
                 URI.create("string:///" + className.replace('.', '/') + ".java"), JavaFileObject.Kind.SOURCE) {
             @Override
@@ -103,7 +103,7 @@ public final class MutatedClasses extends ClassLoader {
     }
 
     private byte[] bytesOf(String name) throws ClassNotFoundException {
-        byte[] known = compiled.getOrDefault(name, ORIGINAL_CLASSES.get(name));
+        byte[] known = compiledClasses.getOrDefault(name, ORIGINAL_CLASSES.get(name));
         if (known != null) {
             return known;
         }
@@ -119,10 +119,10 @@ public final class MutatedClasses extends ClassLoader {
         }
     }
 
-    private static final class Memory extends ForwardingJavaFileManager<JavaFileManager> {
+    private static final class InMemoryFileManager extends ForwardingJavaFileManager<JavaFileManager> {
         private final Map<String, ByteArrayOutputStream> outputs;
 
-        Memory(JavaFileManager files, Map<String, ByteArrayOutputStream> outputs) {
+        InMemoryFileManager(JavaFileManager files, Map<String, ByteArrayOutputStream> outputs) {
             super(files);
             this.outputs = outputs;
         }

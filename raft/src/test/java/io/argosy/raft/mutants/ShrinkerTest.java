@@ -14,7 +14,7 @@ class ShrinkerTest {
 
     @Test
     void shrunkRunStillBreaksTheSameRuleAndItsCommandReplaysIt() throws Exception {
-        Mutant mutant = Mutant.all(Path.of("src/test/mutants/mutants.txt")).stream()
+        Mutant mutant = Mutant.loadAll(Path.of("src/test/mutants/mutants.txt")).stream()
                 .filter(m -> m.description().equals("an append always replaces the entries after it"))
                 .findFirst()
                 .orElseThrow();

@@ -9,9 +9,9 @@ import java.nio.file.Path;
  *
  * @param packagePrefix what the names of the module's classes begin with, such as {@code io.argosy.raft.}
  * @param file below the folder of that package
- * @param from stands there exactly once
+ * @param originalText stands there exactly once
  */
-public record SourceChange(String packagePrefix, String file, String from, String to) {
+public record SourceChange(String packagePrefix, String file, String originalText, String mutatedText) {
 
     /** All classes of the module, tests included, with the change. Call it in the folder of the module. */
     public ClassLoader load() throws IOException {
@@ -39,16 +39,16 @@ public record SourceChange(String packagePrefix, String file, String from, Strin
 
     /** Whether the text that is to be changed stands there exactly once. */
     boolean appliesTo(String source) {
-        int at = source.indexOf(from);
-        return at >= 0 && source.indexOf(from, at + 1) < 0;
+        int at = source.indexOf(originalText);
+        return at >= 0 && source.indexOf(originalText, at + 1) < 0;
     }
 
     /** @throws IllegalStateException if the text that is to be changed is not there, or more than once */
     String applyTo(String source) {
         if (!appliesTo(source)) {
-            throw new IllegalStateException("this text does not stand exactly once in " + file + ":\n" + from);
+            throw new IllegalStateException("this text does not stand exactly once in " + file + ":\n" + originalText);
         }
-        int at = source.indexOf(from);
-        return source.substring(0, at) + to + source.substring(at + from.length());
+        int at = source.indexOf(originalText);
+        return source.substring(0, at) + mutatedText + source.substring(at + originalText.length());
     }
 }

@@ -54,19 +54,21 @@ class AsyncGroupTest {
     }
 
     private void change(RaftConfig.FlushMode flush) {
-        RaftAdminResult result =
-                replicas.node(replicas.leader()).operations().changeFlush(flush).join();
+        RaftAdminResult result = replicas.node(replicas.leader())
+                .operations()
+                .changeFlushMode(flush)
+                .join();
         assertThat(result).isInstanceOf(RaftAdminResult.Done.class);
     }
 
     private DiskReplicaStore afterLossOfPower(int replica) throws IOException {
         FaultyDisk left = disk(replica).crash();
-        return DiskReplicaStore.openStepped(
+        return DiskReplicaStore.openWithoutThread(
                 left, replicas.directoryOf(id(replica)), storage(RaftConfig.FlushMode.FSYNC), UUID::randomUUID);
     }
 
     @Test
-    void entryThatEndsAsynchronousFlushesIsSyncedItself() throws Exception {
+    void entryThatDisablesAsyncFlushIsFsynced() throws Exception {
         replicas.storage(storage(RaftConfig.FlushMode.FSYNC)).bootstrapped();
         // A leader rejects changes until it has committed an entry of its own term.
         commit("first");
@@ -88,7 +90,7 @@ class AsyncGroupTest {
     }
 
     @Test
-    void groupIsBootstrappedWithTheConfiguredFlushModeAndReplicasFollowTheGroup() throws Exception {
+    void bootstrapSetsTheGroupFlushModeThatAllReplicasUse() throws Exception {
         replicas.storage(storage(RaftConfig.FlushMode.ASYNC)).bootstrapped();
         int follower = replicas.follower();
         replicas.stop(follower);
@@ -113,7 +115,7 @@ class AsyncGroupTest {
         disks.put(victim, disk(victim).crash());
         replicas.stop(victim);
         replicas.disk(victim, disk(victim));
-        replicas.loseState(victim);
+        replicas.deleteState(victim);
         replicas.start(victim);
         long index = commit("after");
         await().until(() -> replicas.node(victim).status().appliedIndex() >= index);

@@ -11,32 +11,32 @@ import org.junit.jupiter.api.Test;
 
 class CacheEvictionAgeTrackerTest {
 
-    private static final long SPAN = CacheEvictionAgeTracker.SPAN_NANOS;
+    private static final long SPAN = CacheEvictionAgeTracker.SAMPLE_INTERVAL_NANOS;
 
     @Test
     void entryIsOldAfterOneToTwoIntervals() {
         CacheEvictionAgeTracker recent = new CacheEvictionAgeTracker(0);
 
-        assertThat(recent.oldUpTo(10, SPAN - 1)).isZero();
-        assertThat(recent.oldUpTo(20, SPAN)).isZero();
-        assertThat(recent.oldUpTo(30, 2 * SPAN - 1)).isZero();
-        assertThat(recent.oldUpTo(40, 2 * SPAN)).isEqualTo(20);
-        assertThat(recent.oldUpTo(50, 3 * SPAN)).isEqualTo(40);
+        assertThat(recent.evictableUpTo(10, SPAN - 1)).isZero();
+        assertThat(recent.evictableUpTo(20, SPAN)).isZero();
+        assertThat(recent.evictableUpTo(30, 2 * SPAN - 1)).isZero();
+        assertThat(recent.evictableUpTo(40, 2 * SPAN)).isEqualTo(20);
+        assertThat(recent.evictableUpTo(50, 3 * SPAN)).isEqualTo(40);
     }
 
     @Test
-    void droppedEntriesAreNoLongerFoundAndTheOthersAre() {
+    void onlyDroppedEntriesAreNoLongerFound() {
         LogTailCache tail = new LogTailCache(Long.MAX_VALUE);
         tail.add(entries(1, 9), 0);
 
         tail.dropUpTo(4);
-        assertThat(tail.run(4, 9, Long.MAX_VALUE, 100)).isEmpty();
-        assertThat(tail.run(5, 9, Long.MAX_VALUE, 100)).hasSize(5);
+        assertThat(tail.slice(4, 9, Long.MAX_VALUE, 100)).isEmpty();
+        assertThat(tail.slice(5, 9, Long.MAX_VALUE, 100)).hasSize(5);
 
         tail.dropUpTo(20);
         assertThat(tail.get(9)).isEmpty();
         tail.add(entries(10, 11), 0);
-        assertThat(tail.run(10, 20, Long.MAX_VALUE, 100)).hasSize(2);
+        assertThat(tail.slice(10, 20, Long.MAX_VALUE, 100)).hasSize(2);
     }
 
     private static List<LogEntry> entries(long from, long to) {

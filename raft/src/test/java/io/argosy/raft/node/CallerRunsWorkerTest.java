@@ -20,43 +20,43 @@ class CallerRunsWorkerTest {
     private final WorkerThreadSignal signal = new WorkerThreadSignal();
     private final CallerRunsWorker runner =
             new CallerRunsWorker(signal, System::nanoTime, Duration.ofMillis(1).toNanos());
-    private final Counting worker = new Counting();
-    private final AtomicReference<Throwable> ended = new AtomicReference<>();
+    private final CountingWorker worker = new CountingWorker();
+    private final AtomicReference<Throwable> exitCause = new AtomicReference<>();
     private final Thread workerThread = new Thread(() -> {
         try {
             signal.run(runner);
         } catch (RuntimeException e) {
-            ended.set(e);
+            exitCause.set(e);
         }
     });
 
     /** Each turn takes all work there is. Only one at a time may be in it. */
-    private static final class Counting implements SteppedWorker {
+    private static final class CountingWorker implements SteppedWorker {
         private volatile long idleNanos = LONG_NANOS;
         final AtomicInteger steps = new AtomicInteger();
-        final AtomicInteger work = new AtomicInteger();
+        final AtomicInteger pendingWork = new AtomicInteger();
         final List<Thread> stepThreads = new ArrayList<>();
-        private boolean inTurn;
-        private int done;
+        private boolean inStep;
+        private int completedWork;
         private volatile boolean finished;
         private volatile boolean broken;
         private volatile boolean unfinished;
 
         @Override
         public long step() {
-            assertThat(inTurn).isFalse();
-            inTurn = true;
+            assertThat(inStep).isFalse();
+            inStep = true;
             steps.incrementAndGet();
             if (broken) {
                 throw new IllegalStateException("broken");
             }
-            int taken = work.get();
+            int taken = pendingWork.get();
             if (taken > 0) {
                 stepThreads.add(Thread.currentThread());
             }
-            done += taken;
-            work.addAndGet(-taken);
-            inTurn = false;
+            completedWork += taken;
+            pendingWork.addAndGet(-taken);
+            inStep = false;
             return finished ? ENDED : unfinished ? 0 : 1;
         }
 
@@ -67,17 +67,17 @@ class CallerRunsWorkerTest {
 
         @Override
         public boolean hasWork() {
-            return work.get() > 0 || finished;
+            return pendingWork.get() > 0 || finished;
         }
     }
 
-    private void sleepOwnThread() {
+    private void parkWorkerThread() {
         workerThread.start();
         await().until(() -> workerThread.getState() == Thread.State.TIMED_WAITING);
     }
 
     @AfterEach
-    void endOwnThread() throws InterruptedException {
+    void stopWorkerThread() throws InterruptedException {
         worker.finished = true;
         runner.signal();
         workerThread.join(60_000);
@@ -87,9 +87,9 @@ class CallerRunsWorkerTest {
     @Test
     void callerRunsTheStepWhileTheWorkerThreadSleeps() {
         runner.setWorker(worker);
-        sleepOwnThread();
+        parkWorkerThread();
 
-        worker.work.incrementAndGet();
+        worker.pendingWork.incrementAndGet();
         runner.signal();
 
         assertThat(worker.stepThreads).containsExactly(Thread.currentThread());
@@ -98,7 +98,7 @@ class CallerRunsWorkerTest {
     @Test
     void workerThreadIsWokenIfACallerSchedulesEarlierWork() {
         runner.setWorker(worker);
-        sleepOwnThread();
+        parkWorkerThread();
         int before = worker.steps.get();
         worker.idleNanos = 0;
 
@@ -121,7 +121,7 @@ class CallerRunsWorkerTest {
     @Test
     void concurrentCallersLoseNoWorkAndStepsNeverOverlap() throws InterruptedException {
         runner.setWorker(worker);
-        sleepOwnThread();
+        parkWorkerThread();
         CountDownLatch start = new CountDownLatch(1);
         List<Thread> bringing = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
@@ -132,7 +132,7 @@ class CallerRunsWorkerTest {
                     return;
                 }
                 for (int j = 0; j < 50_000; j++) {
-                    worker.work.incrementAndGet();
+                    worker.pendingWork.incrementAndGet();
                     runner.signal();
                 }
             });
@@ -145,24 +145,24 @@ class CallerRunsWorkerTest {
             thread.join();
         }
 
-        await().until(() -> worker.work.get() == 0);
+        await().until(() -> worker.pendingWork.get() == 0);
         worker.finished = true;
         runner.signal();
         workerThread.join(60_000);
-        assertThat(ended.get()).isNull();
-        assertThat(worker.done).isEqualTo(200_000);
+        assertThat(exitCause.get()).isNull();
+        assertThat(worker.completedWork).isEqualTo(200_000);
     }
 
     @Test
     void failureOnACallersThreadEndsTheWorkerThread() throws InterruptedException {
         runner.setWorker(worker);
-        sleepOwnThread();
+        parkWorkerThread();
         worker.broken = true;
 
         runner.signal();
         workerThread.join(60_000);
 
-        assertThat(ended.get()).hasMessage("broken");
+        assertThat(exitCause.get()).hasMessage("broken");
         assertThatThrownBy(runner::step).hasMessage("broken");
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class DirectIoByRoleTest {
 
     /** Replicas that have offered an append to their disk for direct I/O. */
-    private final Set<Integer> offering = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> directIoReplicas = ConcurrentHashMap.newKeySet();
 
     private Disk diskOf(int replica) {
         return new ForwardingDisk(new FaultyDisk(new SplittableRandom(replica))) {
@@ -25,7 +25,7 @@ class DirectIoByRoleTest {
                 return new ForwardingFile(super.open(file, create)) {
                     @Override
                     public OptionalInt directBlockBytes(long appendBytes) {
-                        offering.add(replica);
+                        directIoReplicas.add(replica);
                         return OptionalInt.empty();
                     }
                 };
@@ -41,12 +41,12 @@ class DirectIoByRoleTest {
             }
             replicas.bootstrapped().commit("first");
             replicas.awaitCommands(commands -> commands.contains("first"));
-            offering.clear();
+            directIoReplicas.clear();
 
             replicas.commit("second");
             replicas.awaitCommands(commands -> commands.contains("second"));
 
-            assertThat(offering).hasSize(2).doesNotContain(replicas.leader());
+            assertThat(directIoReplicas).hasSize(2).doesNotContain(replicas.leader());
         }
     }
 }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class DiskScrubberTest {
 
     private static final Path DIRECTORY = Path.of("/store");
-    private static final String SEALED = "00000000000000000001.log";
+    private static final String SEALED_SEGMENT = "00000000000000000001.log";
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     /** Two copies of a segment's header, then the records. */
     private static final int HEADERS_BYTES = 8192;
@@ -53,7 +53,7 @@ class DiskScrubberTest {
 
     /** Eight files of the log, 2 MB. */
     @BeforeEach
-    void writeALog() throws IOException {
+    void writeSampleLog() throws IOException {
         store.joinGroup(
                 "g", new Membership(new UUID(1, 1), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
         store.saveHardState(new HardState(4, Optional.of(new ReplicaId(2))));
@@ -63,8 +63,8 @@ class DiskScrubberTest {
             store.log().append(List.of(LogEntry.of(index, 4, EntryType.COMMAND, ByteBuffer.wrap(payload))));
             store.log().sync();
         }
-        store.maintain();
-        assertThat(disk.list(DIRECTORY)).contains(SEALED);
+        store.runMaintenance();
+        assertThat(disk.list(DIRECTORY)).contains(SEALED_SEGMENT);
     }
 
     private final class State implements StateMachine {
@@ -92,7 +92,7 @@ class DiskScrubberTest {
         }
     }
 
-    private DiskScrubber scrub(RaftConfig.ScrubConfig config) {
+    private DiskScrubber newScrubber(RaftConfig.ScrubConfig config) {
         return new DiskScrubber(
                 store,
                 new State(),
@@ -114,7 +114,7 @@ class DiskScrubberTest {
     }
 
     /** Steps until so many readings have ended; returns the seconds that passed. */
-    private long run(DiskScrubber scrub, long finished) throws IOException {
+    private long runScrubs(DiskScrubber scrub, long finished) throws IOException {
         long begun = nowNanos;
         while (scrub.status().completedPasses() < finished) {
             long wait = scrub.step(nowNanos);
@@ -126,13 +126,13 @@ class DiskScrubberTest {
 
     @Test
     void intactStoreIsScrubbedWithoutWrites() throws IOException {
-        long operations = disk.operations();
+        long operations = disk.operationCount();
 
-        DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
-        run(scrub, 1);
+        DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
+        runScrubs(scrub, 1);
 
-        assertThat(disk.operations()).isEqualTo(operations);
-        assertThat(scrub.status().corrupt()).isZero();
+        assertThat(disk.operationCount()).isEqualTo(operations);
+        assertThat(scrub.status().corruptCount()).isZero();
         assertThat(scrub.status().totalBytes()).isGreaterThan(2_000_000);
         assertThat(scrub.status().doneBytes()).isEqualTo(scrub.status().totalBytes());
         assertThat(scrub.status().running()).isFalse();
@@ -140,11 +140,11 @@ class DiskScrubberTest {
 
     @Test
     void firstScrubRunsAtTheRateLimitAndLaterOnesWaitForTheInterval() throws IOException {
-        DiskScrubber scrub = scrub(scrubConfig(Duration.ofHours(1), 300_000));
+        DiskScrubber scrub = newScrubber(scrubConfig(Duration.ofHours(1), 300_000));
 
-        long first = run(scrub, 1);
-        long second = run(scrub, 2);
-        long third = run(scrub, 3);
+        long first = runScrubs(scrub, 1);
+        long second = runScrubs(scrub, 2);
+        long third = runScrubs(scrub, 3);
 
         assertThat(first).isBetween(6L, 9L);
         // From beginning to beginning.
@@ -155,10 +155,10 @@ class DiskScrubberTest {
     @Test
     void scrubNeverExceedsTheRateLimit() throws IOException {
         for (long cap : new long[] {300_000, 700_000, 5_000_000}) {
-            DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.NEVER);
+            DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.NEVER);
             scrub.startPass(cap, nowNanos);
 
-            long seconds = run(scrub, 1);
+            long seconds = runScrubs(scrub, 1);
 
             // But for the last stretch, after which there is nothing to wait for.
             assertThat(seconds).isGreaterThanOrEqualTo(1_000_000L / cap);
@@ -167,32 +167,32 @@ class DiskScrubberTest {
 
     @Test
     void withoutAnIntervalScrubsAreManual() throws IOException {
-        DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.NEVER);
+        DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.NEVER);
         assertThat(scrub.step(nowNanos)).isEqualTo(Long.MAX_VALUE);
 
         scrub.startPass(0, nowNanos);
-        run(scrub, 1);
+        runScrubs(scrub, 1);
 
         assertThat(scrub.step(nowNanos + Duration.ofDays(400).toNanos())).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
     void corruptEntryIsReportedOnceAndCountedWhenRepaired() throws IOException {
-        disk.flipBits(DIRECTORY.resolve(SEALED), HEADERS_BYTES + 50_000, 1);
-        DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
+        disk.flipBits(DIRECTORY.resolve(SEALED_SEGMENT), HEADERS_BYTES + 50_000, 1);
+        DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
 
-        run(scrub, 1);
+        runScrubs(scrub, 1);
 
         assertThat(corruptionReports).isEqualTo(1);
         assertThat(store.log().corruptRanges()).hasSize(1);
         ScrubStatus found = scrub.status();
-        assertThat(found.corrupt()).isEqualTo(1);
-        assertThat(found.repaired()).isZero();
-        assertThat(found.open()).singleElement().asString().contains(SEALED);
+        assertThat(found.corruptCount()).isEqualTo(1);
+        assertThat(found.repairedCount()).isZero();
+        assertThat(found.openIssues()).singleElement().asString().contains(SEALED_SEGMENT);
         store.log().truncateFrom(2);
         scrub.step(nowNanos);
-        assertThat(scrub.status().open()).isEmpty();
-        assertThat(scrub.status().repaired()).isEqualTo(1);
+        assertThat(scrub.status().openIssues()).isEmpty();
+        assertThat(scrub.status().repairedCount()).isEqualTo(1);
     }
 
     /**
@@ -201,9 +201,9 @@ class DiskScrubberTest {
      */
     @Test
     void corruptionFoundOutsideTheScrubIsAlsoReported() throws IOException {
-        DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
-        run(scrub, 1);
-        disk.flipBits(DIRECTORY.resolve(SEALED), HEADERS_BYTES + 50_000, 1);
+        DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
+        runScrubs(scrub, 1);
+        disk.flipBits(DIRECTORY.resolve(SEALED_SEGMENT), HEADERS_BYTES + 50_000, 1);
 
         store.log().verify();
         scrub.step(nowNanos);
@@ -216,19 +216,19 @@ class DiskScrubberTest {
     @Test
     void segmentWithALostHeaderCopyIsRewritten() throws IOException {
         for (int position : new int[] {30, 4096 + 30}) {
-            disk.flipBits(DIRECTORY.resolve(SEALED), position, 4);
-            DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
+            disk.flipBits(DIRECTORY.resolve(SEALED_SEGMENT), position, 4);
+            DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
 
-            run(scrub, 1);
+            runScrubs(scrub, 1);
 
             assertThat(store.log().corruptRanges()).isEmpty();
-            assertThat(store.log().degradedFiles()).containsExactly(SEALED);
+            assertThat(store.log().degradedFiles()).containsExactly(SEALED_SEGMENT);
             assertThat(corruptionReports).isEqualTo(1);
-            assertThat(store.log().patchRanges().get(0).from()).isEqualTo(1);
+            assertThat(store.log().repairRanges().get(0).from()).isEqualTo(1);
             rewriteFirstFile();
             scrub.step(nowNanos);
-            assertThat(scrub.status().open()).isEmpty();
-            assertThat(scrub.status().repaired()).isEqualTo(1);
+            assertThat(scrub.status().openIssues()).isEmpty();
+            assertThat(scrub.status().repairedCount()).isEqualTo(1);
             corruptionReports = 0;
         }
         store.close();
@@ -238,13 +238,13 @@ class DiskScrubberTest {
     }
 
     private void rewriteFirstFile() throws IOException {
-        var range = store.log().patchRanges().get(0);
-        try (var patch = store.beginPatch(range, 0)) {
+        var range = store.log().repairRanges().get(0);
+        try (var patch = store.beginReplacement(range, 0)) {
             while (!patch.isComplete()) {
                 patch.add(store.log().read(patch.nextIndex(), 1 << 20));
             }
             patch.seal();
-            assertThat(store.insert(patch)).isTrue();
+            assertThat(store.insertSegment(patch)).isTrue();
         }
     }
 
@@ -260,15 +260,17 @@ class DiskScrubberTest {
             };
             for (int at : parts) {
                 disk.flipBits(file, at, 1 << random.nextInt(8));
-                DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
+                DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
 
-                run(scrub, 1);
+                runScrubs(scrub, 1);
 
-                assertThat(scrub.status().repaired()).as(name + " at " + at).isEqualTo(1);
-                assertThat(scrub.status().open()).isEmpty();
-                DiskScrubber again = scrub(RaftConfig.ScrubConfig.DEFAULT);
-                run(again, 1);
-                assertThat(again.status().corrupt()).as(name + " at " + at).isZero();
+                assertThat(scrub.status().repairedCount())
+                        .as(name + " at " + at)
+                        .isEqualTo(1);
+                assertThat(scrub.status().openIssues()).isEmpty();
+                DiskScrubber again = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
+                runScrubs(again, 1);
+                assertThat(again.status().corruptCount()).as(name + " at " + at).isZero();
             }
         }
         HardState vote = store.hardState();
@@ -289,7 +291,7 @@ class DiskScrubberTest {
             disk.flipBits(file, i, older[i] ^ newer[i]);
         }
 
-        run(scrub(RaftConfig.ScrubConfig.DEFAULT), 1);
+        runScrubs(newScrubber(RaftConfig.ScrubConfig.DEFAULT), 1);
         store.close();
         store = open();
 
@@ -297,24 +299,24 @@ class DiskScrubberTest {
     }
 
     @Test
-    void damagedFileOfTheStateStaysOnTheListUntilASnapshotReplacesIt() throws IOException {
+    void corruptStateFileIsReportedUntilASnapshotReplacesIt() throws IOException {
         stateFiles.put("000012.sst", "");
         stateFiles.put("000034.sst", "block checksum mismatch");
-        DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
+        DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
 
-        run(scrub, 1);
+        runScrubs(scrub, 1);
 
-        assertThat(scrub.status().corrupt()).isEqualTo(1);
-        assertThat(scrub.status().open()).containsExactly("000034.sst: block checksum mismatch");
+        assertThat(scrub.status().corruptCount()).isEqualTo(1);
+        assertThat(scrub.status().openIssues()).containsExactly("000034.sst: block checksum mismatch");
         scrub.restart(nowNanos);
         scrub.startPass(0, nowNanos);
-        assertThat(scrub.status().open()).isEmpty();
-        assertThat(scrub.status().repaired()).isEqualTo(1);
+        assertThat(scrub.status().openIssues()).isEmpty();
+        assertThat(scrub.status().repairedCount()).isEqualTo(1);
     }
 
     @Test
     void truncationDuringAScrubIsNotCorruption() throws IOException {
-        DiskScrubber scrub = scrub(scrubConfig(Duration.ofHours(1), 100_000));
+        DiskScrubber scrub = newScrubber(scrubConfig(Duration.ofHours(1), 100_000));
         scrub.step(nowNanos);
         for (int i = 0; i < 40; i++) {
             nowNanos += SECOND;
@@ -327,10 +329,10 @@ class DiskScrubberTest {
                 store.log().trim(i);
             }
         }
-        run(scrub, 2);
+        runScrubs(scrub, 2);
 
         assertThat(store.log().corruptRanges()).isEmpty();
-        assertThat(scrub.status().corrupt()).isZero();
+        assertThat(scrub.status().corruptCount()).isZero();
     }
 
     private void append(long index) throws IOException {
@@ -341,13 +343,13 @@ class DiskScrubberTest {
     /** A sector that cannot be read any more is damage, not the end of the replica. */
     @Test
     void unreadableSectorIsCorruption() throws IOException {
-        disk.unreadable(DIRECTORY.resolve(SEALED), HEADERS_BYTES + 70_000, 512);
-        DiskScrubber scrub = scrub(RaftConfig.ScrubConfig.DEFAULT);
+        disk.unreadable(DIRECTORY.resolve(SEALED_SEGMENT), HEADERS_BYTES + 70_000, 512);
+        DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
 
-        run(scrub, 1);
+        runScrubs(scrub, 1);
 
         assertThat(store.log().corruptRanges()).isNotEmpty();
-        assertThat(store.log().corruptRanges().get(0).file()).isEqualTo(SEALED);
+        assertThat(store.log().corruptRanges().get(0).file()).isEqualTo(SEALED_SEGMENT);
         assertThat(store.log().read(2, 1)).hasSize(1);
     }
 }

@@ -16,20 +16,20 @@ final class ListStateMachine implements StateMachine {
 
     private final List<String> commands = new ArrayList<>();
     private List<String> durableCommands = List.of();
-    private long applied;
-    private volatile long durable;
-    private volatile long neededFrom = Long.MAX_VALUE;
-    private volatile boolean full;
-    private final List<String> rejectedRuns = new ArrayList<>();
+    private long appliedIndex;
+    private volatile long durableIndex;
+    private volatile long neededFromIndex = Long.MAX_VALUE;
+    private volatile boolean diskFull;
+    private final List<String> rejectedBatches = new ArrayList<>();
 
     /** Entries from the index on are still referred to. */
     void retainFrom(long fromIndex) {
-        neededFrom = fromIndex;
+        neededFromIndex = fromIndex;
     }
 
     @Override
-    public long neededFromIndex() {
-        return neededFrom;
+    public long firstNeededIndex() {
+        return neededFromIndex;
     }
 
     /** The machine as it is found after its process ended. */
@@ -37,20 +37,20 @@ final class ListStateMachine implements StateMachine {
         ListStateMachine found = new ListStateMachine();
         found.commands.addAll(durableCommands);
         found.durableCommands = durableCommands;
-        found.applied = durable;
-        found.durable = durable;
-        found.neededFrom = neededFrom;
+        found.appliedIndex = durableIndex;
+        found.durableIndex = durableIndex;
+        found.neededFromIndex = neededFromIndex;
         return found;
     }
 
     @Override
     public long durableAppliedIndex() {
-        return durable;
+        return durableIndex;
     }
 
     /** Whether the disk of the state is. */
     void full(boolean isFull) {
-        full = isFull;
+        diskFull = isFull;
     }
 
     /** Those that begin with a byte 1. */
@@ -61,26 +61,26 @@ final class ListStateMachine implements StateMachine {
 
     @Override
     public boolean hasSpace() {
-        return !full;
+        return !diskFull;
     }
 
     /** As "first index to last index". */
-    synchronized List<String> rejectedRuns() {
-        return List.copyOf(rejectedRuns);
+    synchronized List<String> rejectedBatches() {
+        return List.copyOf(rejectedBatches);
     }
 
     @Override
     public synchronized void apply(List<LogEntry> entries) {
-        if (full) {
-            rejectedRuns.add(entries.get(0).index() + " to "
+        if (diskFull) {
+            rejectedBatches.add(entries.get(0).index() + " to "
                     + entries.get(entries.size() - 1).index());
             throw new NoSpaceException("full");
         }
         for (LogEntry entry : entries) {
-            if (entry.index() != applied + 1) {
-                throw new IllegalStateException("entry " + entry.index() + " after " + applied);
+            if (entry.index() != appliedIndex + 1) {
+                throw new IllegalStateException("entry " + entry.index() + " after " + appliedIndex);
             }
-            applied = entry.index();
+            appliedIndex = entry.index();
             if (entry.type() == EntryType.COMMAND) {
                 String command = StandardCharsets.UTF_8.decode(entry.payload()).toString();
                 if (command.equals("poison")) {
@@ -96,17 +96,17 @@ final class ListStateMachine implements StateMachine {
     public synchronized long snapshot(Path directory) throws IOException {
         Files.createDirectories(directory);
         List<String> lines = new ArrayList<>();
-        lines.add(Long.toString(applied));
+        lines.add(Long.toString(appliedIndex));
         lines.addAll(commands);
         Files.write(directory.resolve("commands"), lines);
-        return applied;
+        return appliedIndex;
     }
 
     @Override
     public synchronized void restore(Path directory) throws IOException {
         List<String> lines = Files.readAllLines(directory.resolve("commands"));
-        applied = Long.parseLong(lines.get(0));
-        durable = applied;
+        appliedIndex = Long.parseLong(lines.get(0));
+        durableIndex = appliedIndex;
         commands.clear();
         commands.addAll(lines.subList(1, lines.size()));
         durableCommands = List.copyOf(commands);
@@ -117,7 +117,7 @@ final class ListStateMachine implements StateMachine {
     }
 
     synchronized void makeDurable() {
-        durable = applied;
+        durableIndex = appliedIndex;
         durableCommands = List.copyOf(commands);
     }
 }

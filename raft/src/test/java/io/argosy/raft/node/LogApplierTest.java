@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 class LogApplierTest {
 
-    private final AtomicInteger wakes = new AtomicInteger();
+    private final AtomicInteger wakeCount = new AtomicInteger();
     private final ListStateMachine machine = new ListStateMachine();
     private DiskReplicaStore store;
     private LogApplier applier;
@@ -30,7 +30,7 @@ class LogApplierTest {
     @BeforeEach
     void open() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
-        store = DiskReplicaStore.openStepped(
+        store = DiskReplicaStore.openWithoutThread(
                 disk, Path.of("/store"), RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
         LogTailCache tail = new LogTailCache(Long.MAX_VALUE);
         tail.add(
@@ -38,7 +38,7 @@ class LogApplierTest {
                         .mapToObj(index -> LogEntry.of(index, 1, EntryType.COMMAND, ByteBuffer.allocate(10)))
                         .toList(),
                 0);
-        applier = new LogApplier(machine, 0, tail, store.log(), () -> {}, wakes::incrementAndGet);
+        applier = new LogApplier(machine, 0, tail, store.log(), () -> {}, wakeCount::incrementAndGet);
     }
 
     @AfterEach
@@ -58,20 +58,20 @@ class LogApplierTest {
     @Test
     void entriesWithoutWaitersAreBatched() {
         applier.applyUpTo(1, false);
-        assertThat(wakes).hasValue(1);
+        assertThat(wakeCount).hasValue(1);
         assertThat(runUntilIdle()).isBetween(1L, TimeUnit.MILLISECONDS.toNanos(5));
         assertThat(applier.appliedIndex()).isEqualTo(1);
 
         applier.applyUpTo(2, false);
         applier.applyUpTo(3, false);
-        assertThat(wakes).hasValue(1);
+        assertThat(wakeCount).hasValue(1);
         assertThat(applier.hasWork()).isFalse();
 
         runUntilIdle(); // The time is over.
         assertThat(applier.appliedIndex()).isEqualTo(3);
         assertThat(runUntilIdle()).isEqualTo(TimeUnit.SECONDS.toNanos(1));
         applier.applyUpTo(4, false);
-        assertThat(wakes).hasValue(2);
+        assertThat(wakeCount).hasValue(2);
         assertThat(applier.hasWork()).isTrue();
     }
 
@@ -80,14 +80,14 @@ class LogApplierTest {
         applier.applyUpTo(1, false);
         runUntilIdle();
         applier.applyUpTo(2, true);
-        assertThat(wakes).hasValue(2);
+        assertThat(wakeCount).hasValue(2);
         assertThat(applier.hasWork()).isTrue();
 
         runUntilIdle();
         applier.applyUpTo(3, false);
         runUntilIdle();
         CompletableFuture<Long> read = new CompletableFuture<>();
-        applier.await(5, read);
+        applier.registerWaiter(5, read);
         assertThat(applier.hasWork()).isFalse();
         applier.applyUpTo(5, false);
         assertThat(applier.hasWork()).isTrue();
@@ -105,7 +105,7 @@ class LogApplierTest {
         applier.applyUpTo(5, true);
         assertThat(applier.hasWork()).isFalse();
         runUntilIdle();
-        assertThat(machine.rejectedRuns()).containsExactly("1 to 2", "1 to 2");
+        assertThat(machine.rejectedBatches()).containsExactly("1 to 2", "1 to 2");
 
         machine.full(false);
         runUntilIdle();
@@ -119,7 +119,7 @@ class LogApplierTest {
         applier.applyUpTo(2, true);
         runUntilIdle();
 
-        applier.finish();
+        applier.drainAndStop();
         assertThat(applier.step()).isEqualTo(SteppedWorker.ENDED);
     }
 }

@@ -16,11 +16,11 @@ import java.util.concurrent.atomic.AtomicLong;
 /** Peers in one process: messages arrive at once, on the sender's thread, unless the pair is cut. */
 final class MemoryNetwork {
 
-    private final Map<ReplicaId, MemoryTransport> attached = new ConcurrentHashMap<>();
-    private final Set<ReplicaId> isolated = ConcurrentHashMap.newKeySet();
+    private final Map<ReplicaId, MemoryTransport> transports = new ConcurrentHashMap<>();
+    private final Set<ReplicaId> isolatedReplicas = ConcurrentHashMap.newKeySet();
     private final Set<ReplicaId> deafToAdoption = ConcurrentHashMap.newKeySet();
     private final Set<ReplicaId> wrongClocks = ConcurrentHashMap.newKeySet();
-    private final AtomicLong sessions = new AtomicLong();
+    private final AtomicLong sessionCounter = new AtomicLong();
 
     /** Whether the replica can be asked to adopt a group. */
     void allowJoins(ReplicaId replica, boolean possible) {
@@ -36,32 +36,35 @@ final class MemoryNetwork {
     }
 
     /** This replica reports that its clock differs from the others. */
-    void wrongClock(ReplicaId replica) {
+    void reportClockSkew(ReplicaId replica) {
         wrongClocks.add(replica);
     }
 
     /** Nothing reaches the replica or comes from it. */
-    void cut(ReplicaId replica) {
-        isolated.add(replica);
-        attached.values().forEach(peer -> peer.unlink(replica));
-        Optional.ofNullable(attached.get(replica))
-                .ifPresent(self -> attached.keySet().forEach(self::unlink));
+    void isolate(ReplicaId replica) {
+        isolatedReplicas.add(replica);
+        transports.values().forEach(peer -> peer.unlink(replica));
+        Optional.ofNullable(transports.get(replica))
+                .ifPresent(self -> transports.keySet().forEach(self::unlink));
     }
 
     void heal(ReplicaId replica) {
-        isolated.remove(replica);
+        isolatedReplicas.remove(replica);
         linkAll();
     }
 
     private synchronized void linkAll() {
-        for (MemoryTransport from : attached.values()) {
-            for (MemoryTransport to : attached.values()) {
+        for (MemoryTransport from : transports.values()) {
+            for (MemoryTransport to : transports.values()) {
                 if (from != to
-                        && from.joined.isPresent()
-                        && to.joined.isPresent()
-                        && from.joined.get().groupUuid().equals(to.joined.get().groupUuid())
-                        && !isolated.contains(from.self)
-                        && !isolated.contains(to.self)) {
+                        && from.joinedMembership.isPresent()
+                        && to.joinedMembership.isPresent()
+                        && from.joinedMembership
+                                .get()
+                                .groupUuid()
+                                .equals(to.joinedMembership.get().groupUuid())
+                        && !isolatedReplicas.contains(from.self)
+                        && !isolatedReplicas.contains(to.self)) {
                     from.link(to.self);
                 }
             }
@@ -70,9 +73,9 @@ final class MemoryNetwork {
 
     private final class MemoryTransport implements PeerTransport {
         private final ReplicaId self;
-        private final Set<ReplicaId> linked = ConcurrentHashMap.newKeySet();
+        private final Set<ReplicaId> connectedPeers = ConcurrentHashMap.newKeySet();
         private volatile Optional<PeerListener> listener = Optional.empty();
-        private volatile Optional<Membership> joined = Optional.empty();
+        private volatile Optional<Membership> joinedMembership = Optional.empty();
 
         MemoryTransport(ReplicaId self) {
             this.self = self;
@@ -81,26 +84,26 @@ final class MemoryNetwork {
         @Override
         public void start(PeerListener peerListener) {
             listener = Optional.of(peerListener);
-            attached.put(self, this);
+            transports.put(self, this);
         }
 
         private void link(ReplicaId peer) {
-            if (linked.add(peer)) {
-                listener.ifPresent(l -> l.peerReset(peer, sessions.incrementAndGet()));
+            if (connectedPeers.add(peer)) {
+                listener.ifPresent(l -> l.onPeerReset(peer, sessionCounter.incrementAndGet()));
             }
         }
 
         private void unlink(ReplicaId peer) {
-            if (linked.remove(peer)) {
-                listener.ifPresent(l -> l.peerUnreachable(peer));
+            if (connectedPeers.remove(peer)) {
+                listener.ifPresent(l -> l.onPeerUnreachable(peer));
             }
         }
 
         @Override
         public void send(ReplicaId to, RaftMessage message) {
-            MemoryTransport peer = attached.get(to);
-            if (peer != null && linked.contains(to)) {
-                peer.listener.ifPresent(l -> l.received(self, message));
+            MemoryTransport peer = transports.get(to);
+            if (peer != null && connectedPeers.contains(to)) {
+                peer.listener.ifPresent(l -> l.onMessage(self, message));
             }
         }
 
@@ -111,15 +114,15 @@ final class MemoryNetwork {
 
         @Override
         public void joinGroup(Membership membership) {
-            joined = Optional.of(membership);
+            joinedMembership = Optional.of(membership);
             linkAll();
         }
 
         @Override
-        public CompletableFuture<BulkTransferMessages.Response> bulk(
+        public CompletableFuture<BulkTransferMessages.Response> sendBulkRequest(
                 ReplicaId peer, BulkTransferMessages.Request request) {
             return listenerOf(peer)
-                    .map(l -> l.bulk(self, request))
+                    .map(l -> l.onBulkRequest(self, request))
                     .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("unreachable")));
         }
 
@@ -144,17 +147,17 @@ final class MemoryNetwork {
         }
 
         private Optional<PeerListener> listenerOf(ReplicaId peer) {
-            return Optional.ofNullable(attached.get(peer))
-                    .filter(t -> !isolated.contains(peer) && !isolated.contains(self))
+            return Optional.ofNullable(transports.get(peer))
+                    .filter(t -> !isolatedReplicas.contains(peer) && !isolatedReplicas.contains(self))
                     .flatMap(t -> t.listener);
         }
 
         @Override
         public void close() {
-            if (attached.remove(self, this)) {
-                for (MemoryTransport peer : new HashSet<>(attached.values())) {
+            if (transports.remove(self, this)) {
+                for (MemoryTransport peer : new HashSet<>(transports.values())) {
                     peer.unlink(self);
-                    peer.listener.ifPresent(l -> l.peerLost(self));
+                    peer.listener.ifPresent(l -> l.onPeerLost(self));
                 }
             }
         }

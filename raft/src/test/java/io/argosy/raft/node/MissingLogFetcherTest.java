@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 class MissingLogFetcherTest {
 
     private static final Path DIRECTORY = Path.of("/store");
-    private static final long LAST = 120;
+    private static final long LAST_INDEX = 120;
     private static final ReplicaId FIRST_PEER = new ReplicaId(2);
     private static final ReplicaId SECOND_PEER = new ReplicaId(3);
 
@@ -47,12 +47,12 @@ class MissingLogFetcherTest {
     private final Queue<IoAction> responses = new ArrayDeque<>();
     private final List<Long> unrepairable = new ArrayList<>();
     private long nowNanos = 1;
-    private long neededFrom = 1;
-    private long droppable;
-    private long committed = LAST;
-    private long committedByPeers = LAST;
+    private long neededFromIndex = 1;
+    private long droppableIndex;
+    private long commitIndex = LAST_INDEX;
+    private long committedByPeers = LAST_INDEX;
     /** Peers that do not answer. */
-    private final Set<ReplicaId> down = new HashSet<>();
+    private final Set<ReplicaId> downPeers = new HashSet<>();
 
     private interface IoAction {
         void run() throws IOException;
@@ -72,7 +72,7 @@ class MissingLogFetcherTest {
         DiskReplicaStore store = open(where);
         store.joinGroup(
                 "g", new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
-        for (long index = store.log().lastIndex() + 1; index <= LAST; index++) {
+        for (long index = store.log().lastIndex() + 1; index <= LAST_INDEX; index++) {
             store.log().append(List.of(index < otherFrom ? entry(index) : entryOfAnotherLeader(index)));
             store.log().sync();
         }
@@ -92,7 +92,7 @@ class MissingLogFetcherTest {
     /** Firsts of the files, in order. */
     private static List<Long> files(DiskReplicaStore store) {
         List<Long> firsts = new ArrayList<>();
-        for (long index = store.log().firstIndex(); index <= LAST; index++) {
+        for (long index = store.log().firstIndex(); index <= LAST_INDEX; index++) {
             long first = store.log().segmentStart(index);
             if (!firsts.contains(first)) {
                 firsts.add(first);
@@ -102,7 +102,7 @@ class MissingLogFetcherTest {
     }
 
     /** Fills it and closes it again, so that its files can be hurt. */
-    private List<Long> filesOfFilled(FaultyDisk where) throws IOException {
+    private List<Long> populateSegments(FaultyDisk where) throws IOException {
         try (DiskReplicaStore store = populatedStore(where)) {
             return files(store);
         }
@@ -117,11 +117,11 @@ class MissingLogFetcherTest {
         where.flipBits(DIRECTORY.resolve(String.format(Locale.ROOT, "%020d.log", firstIndexOfFile)), 8_192 + 300, 4);
     }
 
-    private MissingLogFetcher fetch(DiskReplicaStore store, DiskReplicaStore peer) {
-        return fetch(store, peer, peer);
+    private MissingLogFetcher newFetcher(DiskReplicaStore store, DiskReplicaStore peer) {
+        return newFetcher(store, peer, peer);
     }
 
-    private MissingLogFetcher fetch(DiskReplicaStore store, DiskReplicaStore first, DiskReplicaStore second) {
+    private MissingLogFetcher newFetcher(DiskReplicaStore store, DiskReplicaStore first, DiskReplicaStore second) {
         Map<ReplicaId, PeerLogServer> sources = Map.of(
                 FIRST_PEER, new PeerLogServer(first.log(), () -> committedByPeers, () -> {}),
                 SECOND_PEER, new PeerLogServer(second.log(), () -> committedByPeers, () -> {}));
@@ -130,7 +130,7 @@ class MissingLogFetcherTest {
                 new BulkFetchClient() {
                     @Override
                     public void send(ReplicaId from, BulkTransferMessages.Request request, CompletionHandler receiver) {
-                        Optional<BulkTransferMessages.Response> response = down.contains(from)
+                        Optional<BulkTransferMessages.Response> response = downPeers.contains(from)
                                 ? Optional.empty()
                                 : Optional.of(Objects.requireNonNull(sources.get(from))
                                         .read((BulkTransferMessages.ReadLog) request));
@@ -154,21 +154,21 @@ class MissingLogFetcherTest {
 
         @Override
         public long committedIndex() {
-            return committed;
+            return commitIndex;
         }
 
         @Override
-        public long neededFromIndex() {
-            return neededFrom;
+        public long firstNeededIndex() {
+            return neededFromIndex;
         }
 
         @Override
-        public long droppableIndex() {
-            return droppable;
+        public long trimmableIndex() {
+            return droppableIndex;
         }
 
         @Override
-        public void change(RaftLogWriter.DiskAction action, Runnable done) {
+        public void runOnWriter(RaftLogWriter.DiskAction action, Runnable done) {
             responses.add(() -> {
                 action.run();
                 done.run();
@@ -197,8 +197,8 @@ class MissingLogFetcherTest {
 
     /** For longer than all takes that can be repaired. */
     private void repair(DiskReplicaStore store, DiskReplicaStore first, DiskReplicaStore second) throws IOException {
-        MissingLogFetcher fetch = fetch(store, first, second);
-        fetch.check(nowNanos);
+        MissingLogFetcher fetch = newFetcher(store, first, second);
+        fetch.scheduleCheck(nowNanos);
         run(fetch, 10);
     }
 
@@ -222,8 +222,8 @@ class MissingLogFetcherTest {
                 DiskReplicaStore store = populatedStore(disk)) {
             corrupt(files(store).get(2));
             store.log().verify();
-            MissingLogFetcher fetch = fetch(store, peer);
-            fetch.check(nowNanos);
+            MissingLogFetcher fetch = newFetcher(store, peer);
+            fetch.scheduleCheck(nowNanos);
             disk.limitFreeSpace(0);
             assertThatThrownBy(() -> run(fetch, 1)).isInstanceOf(DiskFullException.class);
             fetch.abort();
@@ -245,7 +245,7 @@ class MissingLogFetcherTest {
             long lost = files.get(files.size() - 2);
             try (DiskReplicaStore another = populatedStore(new FaultyDisk(random), lost);
                     DiskReplicaStore same = populatedStore(peerDisk)) {
-                committed = Math.max(committedHere, lost - 1);
+                commitIndex = Math.max(committedHere, lost - 1);
                 committedByPeers = Math.max(committedThere, lost - 1);
                 corrupt(lost);
                 store.log().verify();
@@ -254,7 +254,7 @@ class MissingLogFetcherTest {
                 repair(store, another, same);
 
                 assertThat(store.log().corruptRanges()).isEmpty();
-                for (long index = lost; index <= LAST; index++) {
+                for (long index = lost; index <= LAST_INDEX; index++) {
                     LogEntry found = store.log().read(index, 1).get(0);
                     assertThat(found.term()).isEqualTo(entry(index).term());
                     assertThat(found.payload()).isEqualTo(entry(index).payload());
@@ -270,12 +270,12 @@ class MissingLogFetcherTest {
 
     @Test
     void entryNotCommittedAtThePeerMustMatchTheLocalTerm() throws IOException {
-        assertThatOnlyTheSameEntryIsTaken(LAST, 0);
+        assertThatOnlyTheSameEntryIsTaken(LAST_INDEX, 0);
     }
 
     @Test
     void entryNotCommittedLocallyMustMatchTheLocalTerm() throws IOException {
-        assertThatOnlyTheSameEntryIsTaken(0, LAST);
+        assertThatOnlyTheSameEntryIsTaken(0, LAST_INDEX);
     }
 
     /**
@@ -289,10 +289,10 @@ class MissingLogFetcherTest {
             peer.log().trim(files(store).get(3) - 1);
             corrupt(lost);
             store.log().verify();
-            neededFrom = LAST;
-            down.addAll(List.of(silent));
-            MissingLogFetcher fetch = fetch(store, peer);
-            fetch.check(nowNanos);
+            neededFromIndex = LAST_INDEX;
+            downPeers.addAll(List.of(silent));
+            MissingLogFetcher fetch = newFetcher(store, peer);
+            fetch.scheduleCheck(nowNanos);
 
             run(fetch, 10);
 
@@ -300,8 +300,8 @@ class MissingLogFetcherTest {
             assertThat(store.log().corruptRanges()).isNotEmpty();
             assertThat(unrepairable).contains(lost);
 
-            down.clear();
-            droppable = LAST;
+            downPeers.clear();
+            droppableIndex = LAST_INDEX;
             run(fetch, 10);
 
             assertThat(store.log().corruptRanges()).isEmpty();
@@ -311,7 +311,7 @@ class MissingLogFetcherTest {
 
     @Test
     void entriesThatAPeerMayStillHaveAreNotSkipped() throws IOException {
-        droppable = LAST;
+        droppableIndex = LAST_INDEX;
         assertThatNothingIsLeftOut(SECOND_PEER);
     }
 
@@ -348,7 +348,7 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void olderLogIsFetchedThoughDamageStays() throws IOException {
+    void backfillProceedsDespiteUnrepairedCorruption() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore second = populatedStore(new FaultyDisk(random));
                 DiskReplicaStore store = populatedStore(disk)) {
@@ -372,8 +372,8 @@ class MissingLogFetcherTest {
             List<Long> files = files(store);
             loseOnBothReplicas(store, peer, files.get(1));
             second.log().trim(files.get(3) - 1);
-            droppable = LAST;
-            neededFrom = files.get(3);
+            droppableIndex = LAST_INDEX;
+            neededFromIndex = files.get(3);
 
             repair(store, peer, second);
 
@@ -383,11 +383,11 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void firstFileThatIsLostAndThatAllOthersHaveTrimmedIsLeftOut() throws IOException {
-        List<Long> files = filesOfFilled(disk);
-        loseHeaders(files.get(0));
-        droppable = LAST;
-        neededFrom = files.get(1);
+    void lostFirstSegmentIsSkippedIfAllPeersTrimmedIt() throws IOException {
+        List<Long> files = populateSegments(disk);
+        corruptHeaders(files.get(0));
+        droppableIndex = LAST_INDEX;
+        neededFromIndex = files.get(1);
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore store = open(disk)) {
             peer.log().trim(files.get(3) - 1);
@@ -405,10 +405,10 @@ class MissingLogFetcherTest {
 
     @Test
     void neededPartOfALostFirstFileIsRewrittenWhileTheRestIsSkipped() throws IOException {
-        List<Long> files = filesOfFilled(disk);
-        loseHeaders(files.get(0));
-        droppable = LAST;
-        neededFrom = 4;
+        List<Long> files = populateSegments(disk);
+        corruptHeaders(files.get(0));
+        droppableIndex = LAST_INDEX;
+        neededFromIndex = 4;
         assertThat(files.get(1)).isEqualTo(5);
         try (DiskReplicaStore peer = populatedStore(peerDisk);
                 DiskReplicaStore second = populatedStore(new FaultyDisk(random));
@@ -433,8 +433,8 @@ class MissingLogFetcherTest {
             List<Long> files = files(store);
             corrupt(files.get(2));
             store.log().verify();
-            MissingLogFetcher fetch = fetch(store, peer);
-            fetch.check(nowNanos);
+            MissingLogFetcher fetch = newFetcher(store, peer);
+            fetch.scheduleCheck(nowNanos);
             fetch.step(nowNanos);
             assertThat(responses).hasSize(1);
             store.log().trim(files.get(4) - 1);
@@ -456,9 +456,9 @@ class MissingLogFetcherTest {
             files = files(peer);
             store.log().trim(files.get(3) - 1);
         }
-        loseHeaders(files.get(3));
-        loseHeaders(peerDisk, files.get(2));
-        neededFrom = files.get(3);
+        corruptHeaders(files.get(3));
+        corruptHeaders(peerDisk, files.get(2));
+        neededFromIndex = files.get(3);
         try (DiskReplicaStore hurt = open(peerDisk);
                 DiskReplicaStore whole = populatedStore(new FaultyDisk(random));
                 DiskReplicaStore store = open(disk)) {
@@ -474,8 +474,8 @@ class MissingLogFetcherTest {
 
     @Test
     void peerThatLostThePrecedingTermDoesNotSupplyItForABackfill() throws IOException {
-        List<Long> files = filesOfFilled(peerDisk);
-        loseHeaders(peerDisk, files.get(2));
+        List<Long> files = populateSegments(peerDisk);
+        corruptHeaders(peerDisk, files.get(2));
         try (DiskReplicaStore hurt = open(peerDisk);
                 DiskReplicaStore whole = populatedStore(new FaultyDisk(random));
                 DiskReplicaStore store = populatedStore(disk)) {
@@ -495,21 +495,21 @@ class MissingLogFetcherTest {
      * term.
      */
     @Test
-    void onlyFileOfALogIsRepairedWithItsPrecedingTerm() throws IOException {
+    void singleSegmentLogIsRepairedWithItsPrecedingTerm() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk)) {
             long only;
             try (DiskReplicaStore store = populatedStore(disk)) {
                 only = files(store).get(files(store).size() - 1);
                 store.log().trim(only - 1);
                 assertThat(store.log().firstIndex()).isEqualTo(only);
-                peer.log().append(List.of(withTerm(LAST + 1, 9)));
+                peer.log().append(List.of(withTerm(LAST_INDEX + 1, 9)));
                 peer.log().sync();
-                store.log().append(List.of(withTerm(LAST + 1, 9)));
+                store.log().append(List.of(withTerm(LAST_INDEX + 1, 9)));
                 store.log().sync();
             }
-            loseHeaders(only);
-            neededFrom = only;
-            committed = committedByPeers = LAST + 1;
+            corruptHeaders(only);
+            neededFromIndex = only;
+            commitIndex = committedByPeers = LAST_INDEX + 1;
             try (DiskReplicaStore store = open(disk)) {
                 repair(store, peer);
                 assertThat(store.log().corruptRanges()).isEmpty();
@@ -518,7 +518,7 @@ class MissingLogFetcherTest {
             try (DiskReplicaStore store = open(disk)) {
                 assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms().get(0)).isEqualTo(new TermStart(only - 1, termOf(only - 1)));
-                neededFrom = 1;
+                neededFromIndex = 1;
                 repair(store, peer);
                 assertThat(store.log().firstIndex()).isEqualTo(1);
             }
@@ -529,27 +529,27 @@ class MissingLogFetcherTest {
     @Test
     void lostLogTailIsRepairedRegardlessOfItsTerms() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk)) {
-            for (long index = LAST + 1; index <= LAST + 3; index++) {
+            for (long index = LAST_INDEX + 1; index <= LAST_INDEX + 3; index++) {
                 peer.log().append(List.of(withTerm(index, 9)));
             }
             peer.log().sync();
-            committed = committedByPeers = LAST + 3;
+            commitIndex = committedByPeers = LAST_INDEX + 3;
             try (DiskReplicaStore store = populatedStore(disk)) {
-                store.restored(LAST + 3);
+                store.restoredState(LAST_INDEX + 3);
 
                 repair(store, peer);
 
                 assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
-                store.log().append(List.of(withTerm(LAST + 4, 9)));
+                store.log().append(List.of(withTerm(LAST_INDEX + 4, 9)));
                 store.log().sync();
             }
             try (DiskReplicaStore store = open(disk)) {
                 assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
                 // The header of the last file says what was guessed: it must not be the first one.
-                store.log().trim(LAST + 3);
-                assertThat(store.log().firstIndex()).isEqualTo(LAST + 1);
+                store.log().trim(LAST_INDEX + 3);
+                assertThat(store.log().firstIndex()).isEqualTo(LAST_INDEX + 1);
             }
         }
     }
@@ -561,8 +561,8 @@ class MissingLogFetcherTest {
             try (DiskReplicaStore store = populatedStore(disk)) {
                 files = files(store);
             }
-            loseHeaders(files.get(2));
-            loseHeaders(files.get(3));
+            corruptHeaders(files.get(2));
+            corruptHeaders(files.get(3));
             try (DiskReplicaStore store = open(disk)) {
                 repair(store, peer);
                 assertThat(store.log().corruptRanges()).isEmpty();
@@ -575,31 +575,31 @@ class MissingLogFetcherTest {
     }
 
     @Test
-    void fileWhoseHeaderIsLostIsGoneOnceTheLogIsTruncatedInFrontOfIt() throws IOException {
-        List<Long> files = filesOfFilled(disk);
-        loseHeaders(files.get(2));
+    void segmentWithALostHeaderIsDeletedByATruncationBeforeIt() throws IOException {
+        List<Long> files = populateSegments(disk);
+        corruptHeaders(files.get(2));
         try (DiskReplicaStore store = open(disk)) {
             store.log().truncateFrom(files.get(1) + 1);
-            for (long index = files.get(1) + 1; index <= LAST; index++) {
+            for (long index = files.get(1) + 1; index <= LAST_INDEX; index++) {
                 store.log().append(List.of(withTerm(index, 9)));
             }
             store.log().sync();
         }
         try (DiskReplicaStore store = open(disk)) {
             assertThat(store.log().corruptRanges()).isEmpty();
-            assertThat(store.log().lastIndex()).isEqualTo(LAST);
+            assertThat(store.log().lastIndex()).isEqualTo(LAST_INDEX);
         }
     }
 
     /** The file that a truncation would be written to is lost: the log goes on in a new one. */
     @Test
     void lostFirstSegmentCanBeTruncatedAndRepaired() throws IOException {
-        List<Long> files = filesOfFilled(disk);
+        List<Long> files = populateSegments(disk);
         long index = files.get(1) - 3;
-        loseHeaders(files.get(0));
+        corruptHeaders(files.get(0));
         try (DiskReplicaStore store = open(disk)) {
             store.log().truncateFrom(index, termOf(index - 1));
-            for (long next = index; next <= LAST; next++) {
+            for (long next = index; next <= LAST_INDEX; next++) {
                 store.log().append(List.of(entryOfAnotherLeader(next)));
                 store.log().sync();
             }
@@ -615,7 +615,7 @@ class MissingLogFetcherTest {
         }
         try (DiskReplicaStore store = open(disk)) {
             assertThat(store.log().corruptRanges()).isEmpty();
-            assertThat(store.log().lastIndex()).isEqualTo(LAST);
+            assertThat(store.log().lastIndex()).isEqualTo(LAST_INDEX);
         }
     }
 
@@ -627,7 +627,7 @@ class MissingLogFetcherTest {
             only = files(store).get(files(store).size() - 1);
             store.log().trim(only - 1);
         }
-        loseHeaders(only);
+        corruptHeaders(only);
         try (DiskReplicaStore store = open(disk)) {
             store.log().truncateFrom(only, termOf(only - 1));
         }
@@ -646,12 +646,12 @@ class MissingLogFetcherTest {
     @Test
     void segmentDoesNotBecomeFirstWhileItsPrecedingTermIsLost() throws IOException {
         try (DiskReplicaStore store = populatedStore(disk)) {
-            long lastFile = store.log().segmentStart(LAST);
-            store.restored(LAST + 3);
-            store.log().append(List.of(withTerm(LAST + 4, 9)));
+            long lastFile = store.log().segmentStart(LAST_INDEX);
+            store.restoredState(LAST_INDEX + 3);
+            store.log().append(List.of(withTerm(LAST_INDEX + 4, 9)));
             store.log().sync();
 
-            store.log().trim(LAST + 3);
+            store.log().trim(LAST_INDEX + 3);
 
             assertThat(store.log().firstIndex()).isEqualTo(lastFile);
         }
@@ -659,8 +659,8 @@ class MissingLogFetcherTest {
 
     @Test
     void segmentWithAKnownPrecedingTermCanBecomeFirst() throws IOException {
-        List<Long> files = filesOfFilled(disk);
-        loseHeaders(files.get(2));
+        List<Long> files = populateSegments(disk);
+        corruptHeaders(files.get(2));
         try (DiskReplicaStore store = open(disk)) {
             store.log().trim(files.get(3) - 1);
 
@@ -677,11 +677,11 @@ class MissingLogFetcherTest {
         return LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(new byte[400]));
     }
 
-    private void loseHeaders(long firstIndexOfFile) {
-        loseHeaders(disk, firstIndexOfFile);
+    private void corruptHeaders(long firstIndexOfFile) {
+        corruptHeaders(disk, firstIndexOfFile);
     }
 
-    private static void loseHeaders(FaultyDisk where, long firstIndexOfFile) {
+    private static void corruptHeaders(FaultyDisk where, long firstIndexOfFile) {
         Path file = DIRECTORY.resolve(String.format(Locale.ROOT, "%020d.log", firstIndexOfFile));
         where.flipBits(file, 100, 4);
         where.flipBits(file, 100 + 4096, 4);

@@ -31,19 +31,20 @@ class OperationsTest {
         return Replicas.overGrpc(directory, 3);
     }
 
-    private static RaftAdminResult atLeader(
+    private static RaftAdminResult callLeader(
             Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
         return ask.apply(replicas.node(replicas.leader()).operations()).join();
     }
 
     /** Refusals that pass by themselves are no failure of the test. */
-    private static void done(Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
-        await().until(() -> atLeader(replicas, ask), result -> result instanceof RaftAdminResult.Done);
+    private static void awaitSuccess(
+            Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
+        await().until(() -> callLeader(replicas, ask), result -> result instanceof RaftAdminResult.Done);
     }
 
     private static Reason rejection(
             Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
-        RaftAdminResult result = atLeader(replicas, ask);
+        RaftAdminResult result = callLeader(replicas, ask);
         assertThat(result).isInstanceOf(RaftAdminResult.Rejected.class);
         return ((RaftAdminResult.Rejected) result).reason().reason();
     }
@@ -67,9 +68,9 @@ class OperationsTest {
                     .forEach(CompletableFuture::join);
             replicas.startNonMember(4);
 
-            done(replicas, o -> o.addLearner(id(4), replicas.addressOf(4), "client=x"));
+            awaitSuccess(replicas, o -> o.addLearner(id(4), replicas.addressOf(4), "client=x"));
             assertThat(replicas.node(4).status().nonMember()).isTrue();
-            done(replicas, o -> o.promote(id(4)));
+            awaitSuccess(replicas, o -> o.promote(id(4)));
 
             replicas.awaitCommands(commands::equals);
             assertThat(membership(replicas).voters()).hasSize(4);
@@ -103,15 +104,15 @@ class OperationsTest {
     }
 
     @Test
-    void idOfARemovedReplicaIsNotUsedAgainAndTheRemovedOneStaysQuiet() throws IOException {
+    void removedReplicaStaysInactiveAndItsIdIsNotReused() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("one");
             int removed = replicas.follower();
 
-            done(replicas, o -> o.remove(id(removed)));
+            awaitSuccess(replicas, o -> o.remove(id(removed)));
             replicas.commit("two");
 
-            assertThat(membership(replicas).retired()).containsExactly(id(removed));
+            assertThat(membership(replicas).retiredIds()).containsExactly(id(removed));
             assertThat(rejection(replicas, o -> o.addLearner(id(removed), "127.0.0.1:1", "")))
                     .isEqualTo(Reason.ID_RETIRED);
             await().until(() -> replicas.node(removed).status().nonMember());
@@ -124,7 +125,7 @@ class OperationsTest {
             replicas.commit("one");
             int follower = replicas.follower();
 
-            done(replicas, o -> o.transferLeadership(Optional.of(id(follower))));
+            awaitSuccess(replicas, o -> o.transferLeadership(Optional.of(id(follower))));
 
             // The others may hear of a leader before its own status says so.
             await().until(() -> replicas.node(follower).status().isLeader());
@@ -134,7 +135,7 @@ class OperationsTest {
 
     /** Proposals that the leader took are committed under the next one; the others were never taken. */
     @Test
-    void transferLosesNoProposalAndLeavesNoneInDoubt() throws IOException {
+    void leadershipTransferCausesNoLostOrIndeterminateProposals() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("first");
             for (int round = 0; round < 5; round++) {
@@ -160,7 +161,7 @@ class OperationsTest {
     }
 
     @Test
-    void leaderThatStopsHandsOverFirst() throws IOException {
+    void leaderTransfersLeadershipBeforeShutdown() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             replicas.commit("one");
             int leader = replicas.leader();
@@ -188,7 +189,7 @@ class OperationsTest {
                 .bootstrapped()) {
             replicas.commit("first");
             int leader = replicas.leader();
-            replicas.fill("", 100);
+            replicas.commitFiller("", 100);
             int hollow = replicas.follower();
             int other = 6 - leader - hollow;
             replicas.machine(leader).retainFrom(1);
@@ -206,8 +207,8 @@ class OperationsTest {
             replicas.stop(hollow);
             replicas.start(hollow);
             awaitBackfilling(replicas, leader, hollow, false);
-            done(replicas, o -> o.transferLeadership(Optional.of(id(hollow))));
-            done(replicas, o -> o.remove(id(other)));
+            awaitSuccess(replicas, o -> o.transferLeadership(Optional.of(id(hollow))));
+            awaitSuccess(replicas, o -> o.remove(id(other)));
         }
     }
 
@@ -223,8 +224,8 @@ class OperationsTest {
             for (int number = 4; number <= 6; number++) {
                 int joiner = number;
                 replicas.startNonMember(joiner);
-                done(replicas, o -> o.addLearner(id(joiner), replicas.addressOf(joiner), ""));
-                done(replicas, o -> o.promote(id(joiner)));
+                awaitSuccess(replicas, o -> o.addLearner(id(joiner), replicas.addressOf(joiner), ""));
+                awaitSuccess(replicas, o -> o.promote(id(joiner)));
             }
             // The leader last, by itself: it hands over once its removal is committed.
             List<Integer> founders = new ArrayList<>(List.of(1, 2, 3));
@@ -232,7 +233,7 @@ class OperationsTest {
             founders.sort((a, b) -> Boolean.compare(a == leader, b == leader));
             for (int founder : founders) {
                 await().until(() -> {
-                    RaftAdminResult result = atLeader(replicas, o -> o.remove(id(founder)));
+                    RaftAdminResult result = callLeader(replicas, o -> o.remove(id(founder)));
                     return result instanceof RaftAdminResult.Done
                             || (result instanceof RaftAdminResult.Rejected rejected
                                     && rejected.reason().reason() == Reason.UNKNOWN_REPLICA);

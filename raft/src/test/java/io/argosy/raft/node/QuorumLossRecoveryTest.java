@@ -48,7 +48,7 @@ class QuorumLossRecoveryTest {
     }
 
     @Test
-    void lastReplicaLeadsAloneAndTheDeadAreFencedOff() throws Exception {
+    void soleSurvivorBecomesLeaderAndDeadReplicasAreFenced() throws Exception {
         try (Replicas replicas = Replicas.overGrpc(directory, 3).bootstrapped()) {
             replicas.commit("kept");
             replicas.awaitCommands(List.of("kept")::equals);

@@ -30,16 +30,16 @@ final class RaftBench {
         Path base = arguments.length > 0 ? Files.createDirectories(Path.of(arguments[0])) : Path.of("target");
         Path directory = Files.createTempDirectory(base, "raft-bench");
         try (Replicas replicas = Replicas.overGrpc(directory, 3)
-                .machines(NoMachine::new)
+                .machines(NoOpStateMachine::new)
                 .storage(io.argosy.raft.RaftConfig.StorageConfig.DEFAULT)
                 .limits(io.argosy.raft.RaftConfig.ReplicationLimits.DEFAULT)
                 .bootstrapped()) {
-            latency(replicas, 1024);
-            throughput(replicas, 1024, 4096);
-            throughput(replicas, 64 << 10, 256);
-            latency(replicas, 1024);
+            measureLatency(replicas, 1024);
+            measureThroughput(replicas, 1024, 4096);
+            measureThroughput(replicas, 64 << 10, 256);
+            measureLatency(replicas, 1024);
             for (int i = 0; i < 10; i++) {
-                failoverGap(replicas);
+                measureFailover(replicas);
             }
         }
     }
@@ -48,7 +48,8 @@ final class RaftBench {
         return replicas.node(replicas.leader());
     }
 
-    private static void throughput(Replicas replicas, int payloadBytes, int inFlight) throws InterruptedException {
+    private static void measureThroughput(Replicas replicas, int payloadBytes, int inFlight)
+            throws InterruptedException {
         RaftServer leader = leader(replicas);
         ByteBuffer payload = ByteBuffer.allocate(payloadBytes);
         int crc = LogEntry.crcOf(payload);
@@ -100,7 +101,7 @@ final class RaftBench {
                 : 0;
     }
 
-    private static void latency(Replicas replicas, int payloadBytes) {
+    private static void measureLatency(Replicas replicas, int payloadBytes) {
         RaftServer leader = leader(replicas);
         ByteBuffer payload = ByteBuffer.allocate(payloadBytes);
         long[] nanos = new long[3000];
@@ -122,16 +123,16 @@ final class RaftBench {
     }
 
     /** Stops the leader without farewell, as far as one process allows: its transport just ends. */
-    private static void failoverGap(Replicas replicas) throws IOException {
+    private static void measureFailover(Replicas replicas) throws IOException {
         int old = replicas.leader();
         CompletableFuture<ProposeResult> last = Replicas.propose(replicas.node(old), "before");
         last.join();
         long begin = System.nanoTime();
-        replicas.cutOff(old);
+        replicas.isolate(old);
         await().pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(1))
-                .until(() -> replicas.all().stream()
+                .until(() -> replicas.servers().stream()
                         .filter(node ->
                                 node.status().isLeader() && node.status().self().value() != old)
                         .anyMatch(node -> Replicas.propose(node, "after").join() instanceof ProposeResult.Committed));
@@ -144,7 +145,7 @@ final class RaftBench {
     }
 
     /** Applies nothing, so that the log is what is measured. */
-    private static final class NoMachine implements io.argosy.raft.StateMachine {
+    private static final class NoOpStateMachine implements io.argosy.raft.StateMachine {
         @Override
         public long snapshot(Path directory) {
             throw new UnsupportedOperationException("nothing to write");

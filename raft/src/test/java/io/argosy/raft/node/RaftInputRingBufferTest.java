@@ -13,12 +13,12 @@ class RaftInputRingBufferTest {
 
     private final RaftInputRingBuffer ring = new RaftInputRingBuffer();
 
-    private static RaftLoopEvent from(int replica, RaftMessage message) {
+    private static RaftLoopEvent messageFrom(int replica, RaftMessage message) {
         return new RaftLoopEvent.MessageReceived(new ReplicaId(replica), message, 64);
     }
 
     @Test
-    void everyKindOfMessageHasALine() {
+    void everyMessageTypeIsFormattedAsALine() {
         List<RaftMessage> messages = List.of(
                 new RaftMessage.VoteRequest(7, 10, 6, true, false, true, false),
                 new RaftMessage.VoteResponse(7, false, true, RaftMessage.VoteRejection.LOG_BEHIND),
@@ -30,7 +30,7 @@ class RaftInputRingBufferTest {
                 new RaftMessage.SnapshotOffer(7, 2, 1),
                 new RaftMessage.LeaderResigned(7));
 
-        messages.forEach(message -> ring.input(from(2, message), 0));
+        messages.forEach(message -> ring.input(messageFrom(2, message), 0));
 
         assertThat(messages.stream().<Class<?>>map(Object::getClass))
                 .containsExactlyInAnyOrder(RaftMessage.class.getPermittedSubclasses());
@@ -41,7 +41,7 @@ class RaftInputRingBufferTest {
     }
 
     @Test
-    void otherInputsHaveNames() {
+    void nonMessageInputsAreRecordedByName() {
         ring.input(new RaftLoopEvent.Trimmed(), 0);
         ring.input(new RaftLoopEvent.Close(), 0);
         ring.input(new RaftLoopEvent.ReadIndexRequested(new CompletableFuture<>()), 0);
@@ -60,17 +60,17 @@ class RaftInputRingBufferTest {
     }
 
     @Test
-    void oldestAreOverwritten() {
-        for (int i = 0; i < RaftInputRingBuffer.INPUTS + 5; i++) {
+    void oldestInputsAreOverwritten() {
+        for (int i = 0; i < RaftInputRingBuffer.CAPACITY + 5; i++) {
             ring.recordApplied(i, 0);
         }
 
         Stream<String> lines = ring.lines(0).lines();
 
-        assertThat(ring.count()).isEqualTo(RaftInputRingBuffer.INPUTS + 5);
+        assertThat(ring.count()).isEqualTo(RaftInputRingBuffer.CAPACITY + 5);
         assertThat(lines)
-                .hasSize(RaftInputRingBuffer.INPUTS)
+                .hasSize(RaftInputRingBuffer.CAPACITY)
                 .startsWith("0.000 ms APPLIED index=5")
-                .endsWith("0.000 ms APPLIED index=" + (RaftInputRingBuffer.INPUTS + 4));
+                .endsWith("0.000 ms APPLIED index=" + (RaftInputRingBuffer.CAPACITY + 4));
     }
 }

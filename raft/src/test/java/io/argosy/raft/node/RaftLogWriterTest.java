@@ -91,7 +91,7 @@ class RaftLogWriterTest {
 
     private static RaftLogWriter writerThatDidNotSync(FaultyDisk disk, DiskReplicaStore store) throws IOException {
         RaftLogWriter writer = writer(disk, store);
-        writer.async(true);
+        writer.setAsyncFlush(true);
         writer.persist(write(1));
         writer.step();
         return writer;
@@ -105,7 +105,7 @@ class RaftLogWriterTest {
             RaftLogWriter writer = writerThatDidNotSync(disk, open(disk, random));
             assertThat(writer.persistedSequence()).isEqualTo(1);
 
-            writer.async(false);
+            writer.setAsyncFlush(false);
             writer.persist(write(2));
             writer.step();
             assertThat(writer.persistedSequence()).isEqualTo(2);
@@ -162,7 +162,7 @@ class RaftLogWriterTest {
     /** R5: a crash must not leave an entry of a term that the hard state does not know. */
     @Test
     @Tag("R5")
-    void termIsOnDiskBeforeItsFirstEntryWhereverThePowerFails() throws IOException {
+    void termIsDurableBeforeItsFirstEntryAtEveryPowerLossPoint() throws IOException {
         for (int seed = 0; seed < 10; seed++) {
             boolean finished = false;
             for (int cut = 1; !finished; cut++) {
@@ -229,7 +229,7 @@ class RaftLogWriterTest {
             SplittableRandom random = new SplittableRandom(seed);
             FaultyDisk disk = new FaultyDisk(random);
             RaftLogWriter writer = writer(disk, open(disk, random));
-            writer.async(true);
+            writer.setAsyncFlush(true);
 
             for (int index = 1; index <= 4; index++) {
                 writer.persist(write(index, 1 << 20));

@@ -41,7 +41,7 @@ class RaftServerTest {
         return Replicas.inMemory(directory, 3, network);
     }
 
-    private static List<String> numbered(String prefix, int count) {
+    private static List<String> numberedCommands(String prefix, int count) {
         return IntStream.range(0, count).mapToObj(i -> prefix + i).toList();
     }
 
@@ -54,7 +54,7 @@ class RaftServerTest {
     @Test
     void threeReplicasElectALeaderAndApplyTheSameCommandsInProposalOrder() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
-            List<String> commands = numbered("c", 5000);
+            List<String> commands = numberedCommands("c", 5000);
 
             List<CompletableFuture<ProposeResult>> results = proposeAll(replicas.node(replicas.leader()), commands);
 
@@ -78,8 +78,8 @@ class RaftServerTest {
     }
 
     @Test
-    void everythingAcknowledgedIsThereAfterAllWereRestarted() throws IOException {
-        List<String> commands = numbered("c", 500);
+    void acknowledgedCommandsSurviveAFullRestart() throws IOException {
+        List<String> commands = numberedCommands("c", 500);
         UUID group;
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);
@@ -110,14 +110,14 @@ class RaftServerTest {
     }
 
     @Test
-    void followerThatMissedMoreThanMemoryHoldsCatchesUpFromDisk() throws IOException {
+    void followerBehindTheInMemoryTailCatchesUpFromDisk() throws IOException {
         try (Replicas replicas = threeReplicas()
                 .limits(new RaftConfig.ReplicationLimits(64 << 10, 256 << 10, 64 << 20, 256 << 10, 1, 100 << 20))
                 .bootstrapped()) {
             int away = replicas.follower();
             replicas.stop(away);
             String big = "x".repeat(10_000);
-            List<String> commands = numbered(big, 300);
+            List<String> commands = numberedCommands(big, 300);
             proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);
 
             replicas.start(away);
@@ -128,10 +128,10 @@ class RaftServerTest {
 
     @Test
     @Tag("R54")
-    void leaderThatIsCutOffStopsLeadingAndItsUncommittedProposalsAreDecidedWhenItReturns() throws IOException {
+    void partitionedLeaderStepsDownAndItsPendingProposalsResolveAfterItRejoins() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             int old = replicas.leader();
-            network.cut(Replicas.id(old));
+            network.isolate(Replicas.id(old));
             CompletableFuture<ProposeResult> lost = Replicas.propose(replicas.node(old), "lost");
             await().until(() -> replicas.runningIds().stream()
                     .anyMatch(n -> n != old && replicas.node(n).status().isLeader()));
@@ -164,7 +164,7 @@ class RaftServerTest {
     }
 
     @Test
-    void readIndexCoversWhatWasCommittedBeforeAndFollowersRejectIt() throws IOException {
+    void readIndexCoversEarlierCommitsAndIsRejectedByFollowers() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             ProposeResult.Committed committed = replicas.commit("x");
 
@@ -181,7 +181,7 @@ class RaftServerTest {
     void leaderWithoutFollowersAnswersNoReads() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             int leader = replicas.leader();
-            network.cut(Replicas.id(leader));
+            network.isolate(Replicas.id(leader));
 
             CompletableFuture<Long> read = replicas.node(leader).readIndex();
 
@@ -196,8 +196,8 @@ class RaftServerTest {
             index = replicas.commit("payload").index();
             RaftNode.LogReader log = replicas.node(replicas.leader()).log();
 
-            assertThat(log.cached(index)).map(LogEntry::index).contains(index);
-            assertThat(log.cached(index + 1)).isEmpty();
+            assertThat(log.cachedEntry(index)).map(LogEntry::index).contains(index);
+            assertThat(log.cachedEntry(index + 1)).isEmpty();
             assertThat(log.read(index, 1).join()).hasSize(1);
             assertThatThrownBy(() -> log.read(index + 100, 1).join())
                     .hasCauseInstanceOf(IllegalArgumentException.class);
@@ -236,7 +236,7 @@ class RaftServerTest {
     }
 
     @Test
-    void bootstrapRejectsWhileASeedIsMissing() throws IOException {
+    void bootstrapFailsWhileASeedReplicaIsMissing() throws IOException {
         try (Replicas replicas = threeReplicas()) {
             replicas.start(1);
             replicas.start(2);
@@ -267,7 +267,7 @@ class RaftServerTest {
                     .hasMessageContaining("does not report a group that was created with replica 2");
             assertThat(replicas.node(2).status().nonMember()).isTrue();
             assertThat(replicas.node(3).status().nonMember()).isTrue();
-            assertThat(replicas.all()).noneMatch(node -> node.status().isLeader());
+            assertThat(replicas.servers()).noneMatch(node -> node.status().isLeader());
         }
     }
 
@@ -349,7 +349,7 @@ class RaftServerTest {
             CompletableFuture<ProposeResult> result = Replicas.propose(replicas.node(1), "bad");
 
             await().until(() -> replicas.exitCodes.get(Replicas.id(1)) != null);
-            assertThat(replicas.exitCodes).containsEntry(Replicas.id(1), FatalErrorHandler.DISK_FAILED);
+            assertThat(replicas.exitCodes).containsEntry(Replicas.id(1), FatalErrorHandler.EXIT_DISK_FAILED);
             assertThat(replicas.node(1).status().failure()).isPresent();
             replicas.stop(1);
             assertThat(result.join()).isInstanceOf(ProposeResult.Indeterminate.class);
@@ -384,7 +384,7 @@ class RaftServerTest {
     }
 
     @Test
-    void logAtItsLimitMakesProposalsBusyAndReadsContinue() throws IOException {
+    void fullLogRejectsProposalsAsBusyButServesReads() throws IOException {
         try (Replicas replicas = threeReplicas()
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 6 << 20))
                 .bootstrapped()) {
@@ -429,7 +429,7 @@ class RaftServerTest {
 
     @Test
     @Tag("R35")
-    void diskThatIsFullMakesProposalsBusyAndRecoversWhenThereIsSpace() throws IOException {
+    void fullDiskRejectsProposalsAsBusyUntilSpaceIsFreed() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));
         disk.quota(24 << 20);
         try (Replicas replicas = Replicas.inMemory(directory, 1, network)
@@ -455,7 +455,7 @@ class RaftServerTest {
     }
 
     @Test
-    void fullStateDiskMakesProposalsBusyUntilThereIsSpaceToApply() throws IOException {
+    void fullStateMachineDiskRejectsProposalsAsBusyUntilSpaceIsFreed() throws IOException {
         try (Replicas replicas = Replicas.inMemory(directory, 1, network).bootstrapped()) {
             replicas.commit("first");
             replicas.machine(1).full(true);
@@ -496,7 +496,7 @@ class RaftServerTest {
             replicas.stop(old);
             TestFiles.deleteRecursively(directoryOfOld);
             copy(copy, directoryOfOld);
-            replicas.loseState(old);
+            replicas.deleteState(old);
 
             replicas.start(old);
             replicas.awaitCommands(List.of("first", "second")::equals);
@@ -510,11 +510,11 @@ class RaftServerTest {
 
     @Test
     @Tag("R54")
-    void proposalsThatAreNotDecidedAtCloseAreIndeterminateAndLaterOnesRejected() throws IOException {
+    void closeMakesPendingProposalsIndeterminateAndRejectsNewProposals() throws IOException {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             int leader = replicas.leader();
             RaftServer node = replicas.node(leader);
-            network.cut(Replicas.id(leader));
+            network.isolate(Replicas.id(leader));
             CompletableFuture<ProposeResult> undecided = Replicas.propose(node, "undecided");
             await().until(() -> node.status().lastIndex() > node.status().commitIndex());
 
@@ -592,7 +592,7 @@ class RaftServerTest {
     @Test
     void asynchronousFlushCommitsAndSurvivesARestart() throws IOException {
         RaftConfig.StorageConfig storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.ASYNC, 8 << 20, 1L << 30);
-        List<String> commands = numbered("c", 200);
+        List<String> commands = numberedCommands("c", 200);
         try (Replicas replicas = threeReplicas().storage(storage).bootstrapped()) {
             proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);
         }
@@ -605,9 +605,9 @@ class RaftServerTest {
     }
 
     @Test
-    void threeReplicasOverGrpcElectReplicateAndLoseTheirLeader() throws IOException {
+    void electionReplicationAndFailoverWorkOverGrpc() throws IOException {
         try (Replicas replicas = Replicas.overGrpc(directory, 3).bootstrapped()) {
-            List<String> commands = numbered("c", 2000);
+            List<String> commands = numberedCommands("c", 2000);
             proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);
             replicas.awaitCommands(commands::equals);
             int first = replicas.leader();

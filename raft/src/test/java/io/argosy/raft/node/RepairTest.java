@@ -35,7 +35,7 @@ class RepairTest {
 
     private static void write(Replicas replicas, int count) {
         replicas.commit("first");
-        replicas.fill("", count);
+        replicas.commitFiller("", count);
     }
 
     private List<Path> segments(Replicas replicas, int number) throws IOException {
@@ -135,16 +135,16 @@ class RepairTest {
             node.scrub(100 << 20);
 
             await().until(() -> node.scrubStatus().completedPasses() == 2
-                    && node.scrubStatus().open().isEmpty());
+                    && node.scrubStatus().openIssues().isEmpty());
             awaitRepaired(node, leader);
-            assertThat(node.scrubStatus().corrupt()).isGreaterThanOrEqualTo(5);
-            assertThat(node.scrubStatus().repaired())
-                    .isEqualTo(node.scrubStatus().corrupt());
+            assertThat(node.scrubStatus().corruptCount()).isGreaterThanOrEqualTo(5);
+            assertThat(node.scrubStatus().repairedCount())
+                    .isEqualTo(node.scrubStatus().corruptCount());
             assertThat(replicas.exitCodes).isEmpty();
             replicas.stop(hurt);
             RaftServer again = replicas.start(hurt);
             await().until(() -> again.scrubStatus().completedPasses() == 1);
-            assertThat(again.scrubStatus().corrupt()).isZero();
+            assertThat(again.scrubStatus().corruptCount()).isZero();
             awaitRepaired(again, leader);
         }
     }
@@ -207,7 +207,7 @@ class RepairTest {
     }
 
     /** Damages the first file of the log, which the other replicas trim while this one is down. */
-    private RaftServer restartDamaged(Replicas replicas, int hurt, long... positions) throws Exception {
+    private RaftServer restartCorrupted(Replicas replicas, int hurt, long... positions) throws Exception {
         replicas.stop(hurt);
         for (long position : positions) {
             TestFiles.flipByte(segments(replicas, hurt).get(0), position);
@@ -218,12 +218,12 @@ class RepairTest {
 
     /** The state must apply the entry, and no replica has it any more. */
     @Test
-    void replicaWhoseDamagedEntryWasTrimmedByAllOthersGetsASnapshot() throws Exception {
+    void replicaGetsASnapshotIfAllPeersTrimmedItsCorruptEntry() throws Exception {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             int hurt = replicas.follower();
             long all = writeUntilApplied(replicas, 150, hurt);
 
-            RaftServer node = restartDamaged(replicas, hurt, 12_000);
+            RaftServer node = restartCorrupted(replicas, hurt, 12_000);
 
             await().until(() -> node.status().appliedIndex() >= all
                     && node.status().catchup().isEmpty());
@@ -241,14 +241,14 @@ class RepairTest {
 
     /** The state has already applied the first of two damaged entries of a file. */
     @Test
-    void stateBlockedByAnotherCorruptEntryGetsASnapshot() throws Exception {
+    void stateMachineBlockedByAnotherCorruptEntryGetsASnapshot() throws Exception {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             int hurt = replicas.follower();
             writeUntilApplied(replicas, 10, hurt);
             replicas.machine(hurt).makeDurable();
             long all = writeUntilApplied(replicas, 150, hurt);
 
-            RaftServer node = restartDamaged(replicas, hurt, 12_000, 50_000);
+            RaftServer node = restartCorrupted(replicas, hurt, 12_000, 50_000);
 
             await().until(() -> node.status().appliedIndex() >= all);
             replicas.machine(hurt).makeDurable();
@@ -259,14 +259,14 @@ class RepairTest {
 
     /** The state covers the damaged entry; what is still needed of its file stays. */
     @Test
-    void damagedEntryThatAllOthersHaveTrimmedIsLeftOut() throws Exception {
+    void corruptEntryIsSkippedIfAllPeersTrimmedIt() throws Exception {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             int hurt = replicas.follower();
             long all = writeUntilApplied(replicas, 150, hurt);
             replicas.machine(hurt).makeDurable();
             replicas.machine(hurt).retainFrom(20);
 
-            RaftServer node = restartDamaged(replicas, hurt, 12_000);
+            RaftServer node = restartCorrupted(replicas, hurt, 12_000);
 
             await().until(() -> node.status().corruptRanges().isEmpty()
                     && node.status().appliedIndex() >= all
@@ -316,7 +316,7 @@ class RepairTest {
             int hurt = replicas.follower();
             assertThat(replicas.node(replicas.leader())
                             .operations()
-                            .changeFlush(RaftConfig.FlushMode.ASYNC)
+                            .changeFlushMode(RaftConfig.FlushMode.ASYNC)
                             .join())
                     .isInstanceOf(RaftAdminResult.Done.class);
             write(replicas, 10);
@@ -354,7 +354,7 @@ class RepairTest {
             byte[] recordedBefore = Files.readAllBytes(beside);
             assertThat(replicas.node(replicas.leader())
                             .operations()
-                            .changeFlush(RaftConfig.FlushMode.ASYNC)
+                            .changeFlushMode(RaftConfig.FlushMode.ASYNC)
                             .join())
                     .isInstanceOf(RaftAdminResult.Done.class);
             long all = writeUntilApplied(replicas, 150, hurt);

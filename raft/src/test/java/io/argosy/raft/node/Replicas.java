@@ -51,13 +51,13 @@ final class Replicas implements AutoCloseable {
 
     private final Path directory;
     private final Map<ReplicaId, InetSocketAddress> addresses = new TreeMap<>();
-    private final Map<ReplicaId, InetSocketAddress> joiners = new TreeMap<>();
-    private final Map<ReplicaId, RaftServer> running = new TreeMap<>();
+    private final Map<ReplicaId, InetSocketAddress> nonMemberAddresses = new TreeMap<>();
+    private final Map<ReplicaId, RaftServer> runningServers = new TreeMap<>();
     private final Map<ReplicaId, StateMachine> machines = new TreeMap<>();
     private final Map<ReplicaId, Disk> disks = new TreeMap<>();
     final Map<ReplicaId, Integer> exitCodes = new ConcurrentHashMap<>();
     private final Optional<MemoryNetwork> network;
-    private Supplier<StateMachine> makeMachine = ListStateMachine::new;
+    private Supplier<StateMachine> machineFactory = ListStateMachine::new;
     private final Map<ReplicaId, PeerTransport> transports = new TreeMap<>();
     private final AtomicLong skippedNanos = new AtomicLong();
     private RaftConfig.ElectionTiming timing;
@@ -104,12 +104,12 @@ final class Replicas implements AutoCloseable {
     }
 
     Replicas machines(Supplier<StateMachine> make) {
-        makeMachine = make;
+        machineFactory = make;
         return this;
     }
 
     /** Cuts the replica off from the network, as if its process had died. */
-    void cutOff(int number) {
+    void isolate(int number) {
         Optional.ofNullable(transports.get(id(number))).ifPresent(PeerTransport::close);
     }
 
@@ -119,24 +119,24 @@ final class Replicas implements AutoCloseable {
     }
 
     /** Deletes the state of the stopped replica, but not its log. */
-    void loseState(int number) {
+    void deleteState(int number) {
         machines.remove(id(number));
     }
 
     /** Starts a replica with an empty store that is not a member of the group; it knows the founders' addresses. */
     RaftServer startNonMember(int number) throws IOException {
-        joiners.put(id(number), FreePort.address());
+        nonMemberAddresses.put(id(number), FreePort.address());
         return start(number);
     }
 
     String addressOf(int number) {
-        InetSocketAddress address = java.util.Objects.requireNonNull(joiners.get(id(number)));
+        InetSocketAddress address = java.util.Objects.requireNonNull(nonMemberAddresses.get(id(number)));
         return address.getHostString() + ":" + address.getPort();
     }
 
     RaftConfig config(ReplicaId replica) {
         Map<ReplicaId, InetSocketAddress> known = new TreeMap<>(addresses);
-        joiners.forEach((joiner, address) -> {
+        nonMemberAddresses.forEach((joiner, address) -> {
             if (joiner.equals(replica)) {
                 known.put(joiner, address);
             }
@@ -162,7 +162,7 @@ final class Replicas implements AutoCloseable {
         Disk disk = disks.getOrDefault(replica, new FileSystemDisk());
         DiskReplicaStore store = DiskReplicaStore.open(disk, config.dataDir(), config.storage(), UUID::randomUUID);
         StateMachine machine =
-                machines.get(replica) instanceof ListStateMachine before ? before.reopened() : makeMachine.get();
+                machines.get(replica) instanceof ListStateMachine before ? before.reopened() : machineFactory.get();
         PeerTransport transport = network.map(n -> n.transport(replica))
                 .orElseGet(() -> new GrpcPeerTransport(
                         config,
@@ -180,7 +180,7 @@ final class Replicas implements AutoCloseable {
                 Thread::new,
                 (exitCode, cause) -> exitCodes.put(replica, exitCode));
         RaftServer node = RaftServer.start(config, disk, store, machine, transport, environment);
-        running.put(replica, node);
+        runningServers.put(replica, node);
         transports.put(replica, transport);
         machines.put(replica, machine);
         return node;
@@ -200,7 +200,7 @@ final class Replicas implements AutoCloseable {
         await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(CompletionException.class)
                 .until(() -> node(1).bootstrap().join() != null);
-        skipTo(startNanos + timing.electionMin().toNanos());
+        advanceClockTo(startNanos + timing.electionMin().toNanos());
         leader();
         return this;
     }
@@ -213,19 +213,20 @@ final class Replicas implements AutoCloseable {
      * Sets the clock of the replicas forward, over time in which no election timeout can run out. It goes in steps,
      * because a long one would count as a pause of the process (R48).
      */
-    private void skipTo(long endNanos) {
+    private void advanceClockTo(long endNanos) {
         long stepNanos = timing.electionMin().toNanos() / 4;
         for (long left = endNanos - nanos(); left > 0; left = endNanos - nanos()) {
             skippedNanos.addAndGet(Math.min(left, stepNanos));
             // To refuse a read, a replica takes a turn and reads its clock.
-            running.values()
+            runningServers
+                    .values()
                     .forEach(node ->
                             node.readIndex().exceptionally(rejected -> 0L).join());
         }
     }
 
     RaftServer node(int number) {
-        return java.util.Objects.requireNonNull(running.get(id(number)));
+        return java.util.Objects.requireNonNull(runningServers.get(id(number)));
     }
 
     ListStateMachine machine(int number) {
@@ -233,27 +234,27 @@ final class Replicas implements AutoCloseable {
     }
 
     void stop(int number) {
-        RaftServer node = running.remove(id(number));
+        RaftServer node = runningServers.remove(id(number));
         if (node != null) {
             node.close();
         }
     }
 
     List<Integer> runningIds() {
-        return running.keySet().stream().map(ReplicaId::value).toList();
+        return runningServers.keySet().stream().map(ReplicaId::value).toList();
     }
 
     /** The only running replica that leads and that a majority follows. */
     int leader() {
         return await().atMost(TIMEOUT)
-                .until(this::leaderNow, Optional::isPresent)
+                .until(this::currentLeader, Optional::isPresent)
                 .orElseThrow();
     }
 
-    private Optional<Integer> leaderNow() {
-        for (RaftServer node : running.values()) {
+    private Optional<Integer> currentLeader() {
+        for (RaftServer node : runningServers.values()) {
             if (node.status().isLeader()
-                    && running.values().stream()
+                    && runningServers.values().stream()
                                     .filter(n -> n.status()
                                             .leader()
                                             .equals(Optional.of(node.status().self())))
@@ -299,7 +300,7 @@ final class Replicas implements AutoCloseable {
      * Commits commands of 2,000 bytes and more. A replica begins a file between two writes, so all of them have written
      * a few commands before the next ones come: then the files of all replicas hold about what their size says.
      */
-    void fill(String name, int count) {
+    void commitFiller(String name, int count) {
         for (int from = 0; from < count; from += 10) {
             RaftServer leader = node(leader());
             List<String> commands = IntStream.range(from, Math.min(count, from + 10))
@@ -316,8 +317,8 @@ final class Replicas implements AutoCloseable {
                     .max()
                     .orElseThrow();
             await().atMost(TIMEOUT)
-                    .until(() ->
-                            running.values().stream().allMatch(n -> n.status().appliedIndex() >= all));
+                    .until(() -> runningServers.values().stream()
+                            .allMatch(n -> n.status().appliedIndex() >= all));
         }
     }
 
@@ -327,8 +328,8 @@ final class Replicas implements AutoCloseable {
                         .allMatch(n -> expectation.apply(machine(n).commands())));
     }
 
-    List<RaftServer> all() {
-        return new ArrayList<>(running.values());
+    List<RaftServer> servers() {
+        return new ArrayList<>(runningServers.values());
     }
 
     void stopAll() {

@@ -44,7 +44,7 @@ class RequestsDuringShutdownTest {
         ReplicaEventLoop replica = new ReplicaEventLoop(
                 CONFIG,
                 disk,
-                DiskReplicaStore.openStepped(disk, CONFIG.dataDir(), CONFIG.storage(), UUID::randomUUID),
+                DiskReplicaStore.openWithoutThread(disk, CONFIG.dataDir(), CONFIG.storage(), UUID::randomUUID),
                 new ListStateMachine(),
                 new MemoryNetwork().transport(SELF),
                 TestEnvironments.of(

@@ -56,7 +56,7 @@ class SnapshotInstallTest {
     private long steps;
     private long nowNanos;
 
-    private Node deposed;
+    private Node deposedLeader;
     private Node leader;
     /** The last entry that the deposed leader knows to be committed. */
     private long committedIndex;
@@ -87,18 +87,18 @@ class SnapshotInstallTest {
         stepUntil("the group is born", born::isDone);
         assertThat(born).isCompleted();
 
-        deposed = electAmong(nodes);
-        commit(deposed, "first");
-        committedIndex = deposed.appliedIndex();
-        network.cut(deposed.id);
+        deposedLeader = electAmong(nodes);
+        commit(deposedLeader, "first");
+        committedIndex = deposedLeader.appliedIndex();
+        network.isolate(deposedLeader.id);
         for (int i = 1; i <= UNCOMMITTED_ENTRIES; i++) {
-            assertThat(propose(deposed, "never committed " + FILLER)).isNotDone();
+            assertThat(propose(deposedLeader, "never committed " + FILLER)).isNotDone();
             long index = committedIndex + i;
-            stepUntil("the entry is written", () -> deposed.store.log().lastIndex() == index);
+            stepUntil("the entry is written", () -> deposedLeader.store.log().lastIndex() == index);
         }
 
         leader = electAmong(
-                nodes.stream().filter(node -> !node.id.equals(deposed.id)).toList());
+                nodes.stream().filter(node -> !node.id.equals(deposedLeader.id)).toList());
         for (int i = 0; i < 2 * UNCOMMITTED_ENTRIES; i++) {
             commit(leader, "committed " + FILLER);
         }
@@ -109,11 +109,11 @@ class SnapshotInstallTest {
                 "the leader has trimmed what the deposed one needs",
                 () -> leader.store.log().firstIndex() > committedIndex + UNCOMMITTED_ENTRIES + 1);
 
-        network.heal(deposed.id);
-        stepUntil("the state is restored", () -> deposed.machine.durableAppliedIndex() == snapshotIndex);
-        assertThat(deposed.replica.core().isInstalling()).isTrue();
-        assertThat(deposed.store.log().firstIndex()).isEqualTo(1);
-        assertThat(deposed.store.log().lastIndex()).isEqualTo(committedIndex + UNCOMMITTED_ENTRIES);
+        network.heal(deposedLeader.id);
+        stepUntil("the state is restored", () -> deposedLeader.machine.durableAppliedIndex() == snapshotIndex);
+        assertThat(deposedLeader.replica.core().isInstallingSnapshot()).isTrue();
+        assertThat(deposedLeader.store.log().firstIndex()).isEqualTo(1);
+        assertThat(deposedLeader.store.log().lastIndex()).isEqualTo(committedIndex + UNCOMMITTED_ENTRIES);
     }
 
     @AfterEach
@@ -128,44 +128,47 @@ class SnapshotInstallTest {
     /** The restored state allows the trim at once, but the core learns of that state only when the takeover ends. */
     @Test
     @Tag("R23")
-    void trimMayOvertakeTheRestoreNotification() {
-        deposed.replica.trim(snapshotIndex);
-        deposed.replica.writer().step();
-        assertThat(deposed.store.log().firstIndex())
+    void trimMayRunBeforeTheSnapshotRestoreNotification() {
+        deposedLeader.replica.trim(snapshotIndex);
+        deposedLeader.replica.writer().step();
+        assertThat(deposedLeader.store.log().firstIndex())
                 .as("trimmed beyond the state that the core knows")
                 .isGreaterThan(committedIndex + 1);
 
-        deposed.replica.step();
-        assertThat(deposed.replica.core().isInstalling())
+        deposedLeader.replica.step();
+        assertThat(deposedLeader.replica.core().isInstallingSnapshot())
                 .as("the loop took the news of the trim before the end of the takeover")
                 .isTrue();
 
         commit(leader, "after the snapshot");
-        stepUntil("the deposed leader has caught up", () -> deposed.appliedIndex() == leader.appliedIndex());
-        assertThat(deposed.machine.commands()).isEqualTo(leader.machine.commands());
-        assertThat(deposed.store.log().firstIndex()).isEqualTo(snapshotIndex + 1);
+        stepUntil("the deposed leader has caught up", () -> deposedLeader.appliedIndex() == leader.appliedIndex());
+        assertThat(deposedLeader.machine.commands()).isEqualTo(leader.machine.commands());
+        assertThat(deposedLeader.store.log().firstIndex()).isEqualTo(snapshotIndex + 1);
     }
 
     /** The state covers the indexes of the old entries, but other entries were committed there. */
     @Test
     @Tag("R24")
-    void oldLogIsNotReadWhileASnapshotTakesItsPlace() {
+    void oldLogIsNotReadDuringSnapshotInstall() {
         long index = committedIndex + 1;
-        assertThatThrownBy(() -> deposed.replica.log().readBlocking(index, SEGMENT_BYTES), "a read of the old log")
+        assertThatThrownBy(
+                        () -> deposedLeader.replica.log().readBlocking(index, SEGMENT_BYTES), "a read of the old log")
                 .isInstanceOf(NotCommittedException.class);
-        assertThat(deposed.replica.log().cached(index)).isEmpty();
+        assertThat(deposedLeader.replica.log().cachedEntry(index)).isEmpty();
 
-        CompletableFuture<BulkTransferMessages.Response> toPeer =
-                deposed.replica.bulk().serve(leader.id, new BulkTransferMessages.ReadLog(index, index, SEGMENT_BYTES));
-        deposed.replica.bulk().step();
+        CompletableFuture<BulkTransferMessages.Response> toPeer = deposedLeader
+                .replica
+                .bulk()
+                .serve(leader.id, new BulkTransferMessages.ReadLog(index, index, SEGMENT_BYTES));
+        deposedLeader.replica.bulk().step();
         assertThat(toPeer.getNow(null))
                 .isInstanceOfSatisfying(
                         BulkTransferMessages.LogChunk.class,
                         part -> assertThat(part.committedIndex()).isEqualTo(committedIndex));
 
         commit(leader, "after the snapshot");
-        stepUntil("the deposed leader has caught up", () -> deposed.appliedIndex() == leader.appliedIndex());
-        assertThat(deposed.replica.log().readBlocking(snapshotIndex + 1, SEGMENT_BYTES))
+        stepUntil("the deposed leader has caught up", () -> deposedLeader.appliedIndex() == leader.appliedIndex());
+        assertThat(deposedLeader.replica.log().readBlocking(snapshotIndex + 1, SEGMENT_BYTES))
                 .extracting(
                         entry -> StandardCharsets.UTF_8.decode(entry.payload()).toString())
                 .containsExactly("after the snapshot");
@@ -183,8 +186,8 @@ class SnapshotInstallTest {
                 new RaftConfig.StorageConfig(
                         RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0, RaftConfig.ScrubConfig.NEVER));
         Disk disk = new FileSystemDisk();
-        DiskReplicaStore store =
-                DiskReplicaStore.openStepped(disk, config.dataDir(), config.storage(), () -> new UUID(7, id.value()));
+        DiskReplicaStore store = DiskReplicaStore.openWithoutThread(
+                disk, config.dataDir(), config.storage(), () -> new UUID(7, id.value()));
         ListStateMachine machine = new ListStateMachine();
         ReplicaEventLoop replica = new ReplicaEventLoop(
                 config,

@@ -40,7 +40,7 @@ class SnapshotTest {
     /** Commits commands and drops the older half of the log everywhere. */
     private static void writeAndTrim(Replicas replicas, String name, int count) {
         replicas.commit(name);
-        replicas.fill(name, count);
+        replicas.commitFiller(name, count);
         trim(replicas);
         // The status shows the trim before the Raft core learns of it, and until then the leader can still send the
         // trimmed entries from memory. The log writer reports the trim to the core before it reports this write.
@@ -58,7 +58,7 @@ class SnapshotTest {
         }
     }
 
-    private static void awaitSame(Replicas replicas) {
+    private static void awaitConvergence(Replicas replicas) {
         String last = "last" + replicas.node(replicas.leader()).status().commitIndex();
         replicas.commit(last);
         replicas.awaitCommands(commands -> commands.contains(last));
@@ -70,7 +70,7 @@ class SnapshotTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void followerBehindTheLogCatchesUpBySnapshot(boolean grpc) throws Exception {
+    void followerBehindTheLogStartCatchesUpBySnapshot(boolean grpc) throws Exception {
         try (Replicas replicas = threeReplicas(grpc).bootstrapped()) {
             int behind = replicas.follower();
             replicas.commit("before");
@@ -79,7 +79,7 @@ class SnapshotTest {
 
             replicas.start(behind);
 
-            awaitSame(replicas);
+            awaitConvergence(replicas);
             // The state is restored first, and then the log begins anew.
             await().untilAsserted(() -> {
                 assertThat(replicas.node(behind).status().firstIndex()).isGreaterThan(100);
@@ -95,7 +95,7 @@ class SnapshotTest {
             // And it finds its way from its own disk.
             replicas.stop(behind);
             replicas.start(behind);
-            awaitSame(replicas);
+            awaitConvergence(replicas);
             assertThat(replicas.exitCodes).isEmpty();
         }
     }
@@ -108,10 +108,10 @@ class SnapshotTest {
             replicas.stop(behind);
             writeAndTrim(replicas, "a", 100);
             replicas.start(behind);
-            awaitSame(replicas);
+            awaitConvergence(replicas);
             RaftNode leader = replicas.node(replicas.leader());
             long afterSnapshot = leader.status().lastIndex() + 1;
-            replicas.fill("b", 100);
+            replicas.commitFiller("b", 100);
             await().until(() -> leader.status().peers().stream().allMatch(peer -> peer.matchIndex() > afterSnapshot));
             replicas.machine(replicas.leader()).makeDurable();
 
@@ -123,7 +123,7 @@ class SnapshotTest {
             replicas.stop(behind);
             writeAndTrim(replicas, "c", 100);
             replicas.start(behind);
-            awaitSame(replicas);
+            awaitConvergence(replicas);
         }
     }
 
@@ -138,7 +138,7 @@ class SnapshotTest {
             replicas.stop(behind);
             RaftNode leader = replicas.node(replicas.leader());
             long afterSnapshot = leader.status().lastIndex() + 1;
-            replicas.fill("b", 100);
+            replicas.commitFiller("b", 100);
             await().until(() -> leader.status().peers().stream().anyMatch(peer -> peer.unresponsive()));
             replicas.machine(replicas.leader()).makeDurable();
 
@@ -147,23 +147,23 @@ class SnapshotTest {
 
             await().until(() -> leader.status().firstIndex() > afterSnapshot);
             replicas.start(behind);
-            awaitSame(replicas);
+            awaitConvergence(replicas);
         }
     }
 
     @Test
-    void replicaThatLostItsStateGetsASnapshotAndKeepsWhatItAcknowledged() throws Exception {
+    void replicaThatLostItsStateGetsASnapshotAndKeepsAcknowledgedEntries() throws Exception {
         try (Replicas replicas = threeReplicas(false).bootstrapped()) {
             writeAndTrim(replicas, "a", 100);
             int hurt = replicas.follower();
             long had = replicas.node(hurt).status().lastIndex();
             replicas.stop(hurt);
-            replicas.loseState(hurt);
+            replicas.deleteState(hurt);
 
             RaftServer node = replicas.start(hurt);
 
             assertThat(node.status().lastIndex()).isGreaterThanOrEqualTo(had);
-            awaitSame(replicas);
+            awaitConvergence(replicas);
             assertThat(node.status().firstIndex()).isLessThanOrEqualTo(had);
             // It counts, and its next start finds everything.
             int other = replicas.runningIds().stream()
@@ -175,7 +175,7 @@ class SnapshotTest {
             replicas.machine(hurt).makeDurable();
             replicas.stop(hurt);
             replicas.start(hurt);
-            awaitSame(replicas);
+            awaitConvergence(replicas);
             assertThat(replicas.exitCodes).isEmpty();
         }
     }
@@ -189,7 +189,7 @@ class SnapshotTest {
                 replicas.stop(behind);
                 writeAndTrim(replicas, "round" + round + "-", 60);
                 replicas.start(behind);
-                awaitSame(replicas);
+                awaitConvergence(replicas);
             }
             assertThat(replicas.exitCodes).isEmpty();
         }
@@ -202,7 +202,7 @@ class SnapshotTest {
             replicas.stop(first);
             writeAndTrim(replicas, "a", 60);
             replicas.start(first);
-            awaitSame(replicas);
+            awaitConvergence(replicas);
             int old = replicas.leader();
             replicas.stop(old);
             int leader = replicas.leader();
@@ -211,13 +211,13 @@ class SnapshotTest {
 
             replicas.start(old);
 
-            awaitSame(replicas);
+            awaitConvergence(replicas);
             assertThat(replicas.exitCodes).isEmpty();
         }
     }
 
     private DiskReplicaStore openedStore() throws IOException {
-        return DiskReplicaStore.openStepped(
+        return DiskReplicaStore.openWithoutThread(
                 new FileSystemDisk(),
                 directory,
                 new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30),
@@ -225,7 +225,7 @@ class SnapshotTest {
     }
 
     @Test
-    void replicaThatAppliedNothingGivesNoSnapshotAndContinues() throws Exception {
+    void replicaWithNoAppliedEntriesRejectsSnapshotRequestsAndKeepsRunning() throws Exception {
         try (DiskReplicaStore store = openedStore()) {
             ListStateMachine machine = new ListStateMachine();
             PeerSnapshotServer source = new PeerSnapshotServer(machine, store);
@@ -246,7 +246,7 @@ class SnapshotTest {
     }
 
     @Test
-    void snapshotThatTookMinutesIsStillThereWhenThePeerAsksAgain() throws Exception {
+    void slowlyCreatedSnapshotIsKeptForThePeersRetry() throws Exception {
         try (DiskReplicaStore store = openedStore()) {
             ListStateMachine machine = new ListStateMachine();
             LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
@@ -270,12 +270,12 @@ class SnapshotTest {
 
     /** R25: an entry that is lost may have changed the membership, which a snapshot names. */
     @Test
-    void replicaWhoseLogIsDamagedGivesNoSnapshot() throws Exception {
+    void replicaWithACorruptLogServesNoSnapshot() throws Exception {
         try (DiskReplicaStore store = openedStore()) {
             ListStateMachine machine = new ListStateMachine();
             LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
             machine.apply(List.of(first));
-            store.restored(1);
+            store.restoredState(1);
             assertThat(store.log().corruptRanges()).isNotEmpty();
 
             assertThat(new PeerSnapshotServer(machine, store).open(() -> 1))

@@ -59,17 +59,17 @@ public final class SteppedReplica {
         return waitNanos > 0 && rests ? Math.max(waitNanos, replica.idleNanos()) : waitNanos;
     }
 
-    /** Whether the writer has something to do; then time passes, then {@link #writerPerforms}. */
-    public boolean writerGathers() {
+    /** Whether the writer has something to do; then time passes, then {@link #performWrites}. */
+    public boolean gatherWrites() {
         return replica.writer().selectWork();
     }
 
-    public long writerPerforms() {
+    public long performWrites() {
         return replica.writer().performWork();
     }
 
     /** For a writer with nothing to do. */
-    public long writerIdles() {
+    public long stepIdleWriter() {
         return replica.writer().step();
     }
 
@@ -99,7 +99,7 @@ public final class SteppedReplica {
     }
 
     /** Committed and durable here: may be applied and read. */
-    public long targetIndex() {
+    public long applyTargetIndex() {
         return replica.applier().targetIndex();
     }
 
@@ -145,14 +145,14 @@ public final class SteppedReplica {
     }
 
     /** Reads the whole log at once. */
-    public void verify() {
+    public void verifyLog() {
         try {
             store.log().verify();
         } catch (IOException e) {
             throw new DiskFailure("reading the log failed", e);
         }
         if (!store.log().corruptRanges().isEmpty()) {
-            replica.damageFound();
+            replica.onCorruption();
         }
     }
 }

@@ -62,13 +62,13 @@ class UnhealthyLeaderTest {
             start(new RaftConfig(
                     "g1", entry.getKey(), addresses, entry.getValue(), Path.of("/store"), TIMING, LIMITS, STORAGE));
         }
-        await(first().bootstrap());
+        await(firstReplica().bootstrap());
         runUntil(() -> leader().isPresent());
-        runUntil(() -> first().status().isLeader()
+        runUntil(() -> firstReplica().status().isLeader()
                 || await(leader().orElseThrow().operations().transferLeadership(Optional.of(FIRST)))
                         instanceof RaftAdminResult.Done);
-        runUntil(() -> first().status().isLeader());
-        assertThat(propose(first(), 1)).isInstanceOf(ProposeResult.Committed.class);
+        runUntil(() -> firstReplica().status().isLeader());
+        assertThat(propose(firstReplica(), 1)).isInstanceOf(ProposeResult.Committed.class);
     }
 
     private void start(RaftConfig config) throws IOException {
@@ -77,7 +77,7 @@ class UnhealthyLeaderTest {
         if (config.self().equals(FIRST)) {
             disk.quota(QUOTA_BYTES);
         }
-        DiskReplicaStore store = DiskReplicaStore.openStepped(disk, config.dataDir(), STORAGE, UUID::randomUUID);
+        DiskReplicaStore store = DiskReplicaStore.openWithoutThread(disk, config.dataDir(), STORAGE, UUID::randomUUID);
         stores.add(store);
         Runnable stepsAnyway = () -> {};
         SteppedReplica replica = new SteppedReplica(
@@ -104,7 +104,7 @@ class UnhealthyLeaderTest {
         }
     }
 
-    private SteppedReplica first() {
+    private SteppedReplica firstReplica() {
         return replicas.get(0);
     }
 
@@ -119,10 +119,10 @@ class UnhealthyLeaderTest {
             nowNanos += TIMING.tick().toNanos() / 2;
             for (SteppedReplica replica : replicas) {
                 replica.stepLoop(false);
-                if (replica.writerGathers()) {
-                    replica.writerPerforms();
+                if (replica.gatherWrites()) {
+                    replica.performWrites();
                 } else {
-                    replica.writerIdles();
+                    replica.stepIdleWriter();
                 }
                 replica.stepApplier();
                 replica.stepBulk();
@@ -144,32 +144,34 @@ class UnhealthyLeaderTest {
     }
 
     private void assertThatAnotherOneTakesOver() {
-        runUntil(() -> leader().filter(leader -> leader != first()).isPresent());
+        runUntil(() -> leader().filter(leader -> leader != firstReplica()).isPresent());
         assertThat(propose(leader().orElseThrow(), 1)).isInstanceOf(ProposeResult.Committed.class);
     }
 
     @Test
     @Tag("R35")
     void leaderWithAFullDiskTransfersLeadershipToAReplicaWithFreeSpace() {
-        for (RaftStatus status = first().status(); !status.diskFull(); status = first().status()) {
+        for (RaftStatus status = firstReplica().status();
+                !status.diskFull();
+                status = firstReplica().status()) {
             assertThat(status.isLeader()).isTrue();
-            propose(first(), 100_000);
-            assertThat(first().status().logBytes()).isLessThan(QUOTA_BYTES);
+            propose(firstReplica(), 100_000);
+            assertThat(firstReplica().status().logBytes()).isLessThan(QUOTA_BYTES);
         }
 
         assertThatAnotherOneTakesOver();
 
-        assertThat(first().status().diskFull()).isTrue();
+        assertThat(firstReplica().status().diskFull()).isTrue();
     }
 
     @Test
     @Tag("R62")
-    void leaderWithAWrongClockHandsOver() {
-        network.wrongClock(FIRST);
+    void leaderWithASkewedClockTransfersLeadership() {
+        network.reportClockSkew(FIRST);
 
         assertThatAnotherOneTakesOver();
 
-        assertThat(first().status().diskFull()).isFalse();
+        assertThat(firstReplica().status().diskFull()).isFalse();
     }
 
     @Test
@@ -180,7 +182,7 @@ class UnhealthyLeaderTest {
         logged.start();
         logger.addAppender(logged);
         try {
-            network.wrongClock(FIRST);
+            network.reportClockSkew(FIRST);
             assertThatAnotherOneTakesOver();
         } finally {
             logger.detachAppender(logged);

@@ -28,7 +28,7 @@ public final class Campaign {
     private static final int SHRINKING_RUNS = 1_000;
     private static final long SHRINKING_NANOS = TimeUnit.MINUTES.toNanos(3);
     private static final int NAME_LENGTH_MAX = 150;
-    private static final Set<String> OF_CAMPAIGNS =
+    private static final Set<String> CAMPAIGN_OPTIONS =
             Set.of("--seeds", "--from", "--minutes", "--jobs", "--resume", "--twice", "--dir");
     private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -43,18 +43,18 @@ public final class Campaign {
     /** With their lines in the file; one that failed in an earlier campaign stays until it passes. */
     private final Map<Long, String> failed = new TreeMap<>();
 
-    private final List<Long> first = new ArrayList<>();
+    private final List<Long> retrySeeds = new ArrayList<>();
     private final long startNanos = System.nanoTime();
-    private long shownNanos = startNanos;
-    private long savedNanos = startNanos;
+    private long lastProgressNanos = startNanos;
+    private long lastSaveNanos = startNanos;
 
     private record Options(
             long seeds,
-            long from,
+            long firstSeed,
             long minutes,
             int jobs,
             boolean resume,
-            boolean twice,
+            boolean runTwice,
             boolean replay,
             Plan plan,
             Path directory) {
@@ -71,7 +71,7 @@ public final class Campaign {
             Path directory = Path.of("data/simulate");
             List<String> ofCampaigns = new ArrayList<>();
             for (int i = 0; i < args.length; i++) {
-                if (OF_CAMPAIGNS.contains(args[i])) {
+                if (CAMPAIGN_OPTIONS.contains(args[i])) {
                     ofCampaigns.add(args[i]);
                 }
                 switch (args[i]) {
@@ -102,8 +102,8 @@ public final class Campaign {
         }
 
         /** A folder for each first seed and plan: none goes on at the place of another, or runs its failed seeds. */
-        Path ownDirectory() {
-            String name = System.getProperty("sim.state", "ledger") + " --from " + from + plan.overrideOptions();
+        Path campaignDirectory() {
+            String name = System.getProperty("sim.state", "ledger") + " --from " + firstSeed + plan.overrideOptions();
             String plain = name.replace(" --", "-").replace(' ', '-');
             return directory.resolve(
                     plain.length() <= NAME_LENGTH_MAX
@@ -115,23 +115,23 @@ public final class Campaign {
     private Campaign(Options options, Supplier<Workload> workloads) throws IOException {
         this.options = options;
         this.workloads = workloads;
-        this.directory = options.ownDirectory();
+        this.directory = options.campaignDirectory();
         Files.createDirectories(directory);
-        long from = options.from;
-        if (options.resume && Files.exists(next())) {
-            from = Long.parseLong(Files.readString(next()).strip());
-            System.out.println("going on with seed " + from + ", from " + next());
+        long from = options.firstSeed;
+        if (options.resume && Files.exists(nextSeedFile())) {
+            from = Long.parseLong(Files.readString(nextSeedFile()).strip());
+            System.out.println("going on with seed " + from + ", from " + nextSeedFile());
         }
         if (Files.exists(failures())) {
             for (String line : Files.readAllLines(failures())) {
                 failed.put(Long.parseLong(line.strip().split(" ", 2)[0]), line);
             }
-            first.addAll(failed.keySet());
+            retrySeeds.addAll(failed.keySet());
         }
         this.nextSeed = new AtomicLong(from);
     }
 
-    private Path next() {
+    private Path nextSeedFile() {
         return directory.resolve("next-seed");
     }
 
@@ -157,13 +157,13 @@ public final class Campaign {
         if (options.replay) {
             return replay(options.plan, workloads);
         }
-        return new Campaign(options, workloads).all();
+        return new Campaign(options, workloads).runAllSeeds();
     }
 
     // ------------------------------------------------------------------------------------------------- one seed
 
     private static int replay(Plan plan, Supplier<Workload> workloads) {
-        PlanRun attempt = PlanRun.at(plan, workloads);
+        PlanRun attempt = PlanRun.execute(plan, workloads);
         System.out.print(attempt.simulation().trace().format());
         System.out.println(attempt.simulation().describe());
         System.out.printf(
@@ -174,7 +174,7 @@ public final class Campaign {
         }
         System.out.println(
                 "seed " + plan.seed() + " FAILS: " + attempt.failure().get());
-        Shrinker.Smallest smallest = new Shrinker(workloads, SHRINKING_RUNS, SHRINKING_NANOS).shrink(plan);
+        Shrinker.ShrinkResult smallest = new Shrinker(workloads, SHRINKING_RUNS, SHRINKING_NANOS).shrink(plan);
         System.out.println("smallest of " + smallest.runs() + " runs that fail likewise: " + smallest.failure());
         System.out.println("again: " + System.getProperty("sim.command", "scripts/simulate.sh") + " "
                 + smallest.plan().asOptions());
@@ -183,11 +183,11 @@ public final class Campaign {
 
     // ------------------------------------------------------------------------------------------------- many seeds
 
-    private int all() throws InterruptedException {
+    private int runAllSeeds() throws InterruptedException {
         save();
         List<Thread> workers = new ArrayList<>();
         for (int i = 0; i < options.jobs; i++) {
-            Thread worker = new Thread(this::work, "simulate-" + i);
+            Thread worker = new Thread(this::runWorker, "simulate-" + i);
             worker.start();
             workers.add(worker);
         }
@@ -204,13 +204,13 @@ public final class Campaign {
         return 0;
     }
 
-    private void work() {
+    private void runWorker() {
         for (Optional<Long> seed = takeSeed(); seed.isPresent(); seed = takeSeed()) {
             Plan plan = options.plan.withSeed(seed.get());
-            PlanRun attempt = PlanRun.at(plan, workloads);
+            PlanRun attempt = PlanRun.execute(plan, workloads);
             Optional<String> failure = attempt.failure();
-            if (failure.isEmpty() && options.twice) {
-                PlanRun again = PlanRun.at(plan, workloads);
+            if (failure.isEmpty() && options.runTwice) {
+                PlanRun again = PlanRun.execute(plan, workloads);
                 failure = again.failure();
                 if (failure.isEmpty()
                         && again.simulation().trace().hash()
@@ -218,13 +218,13 @@ public final class Campaign {
                     failure = Optional.of("DETERMINISM two runs of the seed differ");
                 }
             }
-            done(seed.get(), attempt.simulation(), failure);
+            onSeedFinished(seed.get(), attempt.simulation(), failure);
         }
     }
 
     private synchronized Optional<Long> takeSeed() {
-        if (!first.isEmpty()) {
-            return Optional.of(first.remove(0));
+        if (!retrySeeds.isEmpty()) {
+            return Optional.of(retrySeeds.remove(0));
         }
         boolean late =
                 options.minutes > 0 && System.nanoTime() - startNanos > TimeUnit.MINUTES.toNanos(options.minutes);
@@ -236,43 +236,45 @@ public final class Campaign {
         return Optional.of(seed);
     }
 
-    private synchronized void done(long seed, RaftSimulation simulation, Optional<String> failure) {
+    private synchronized void onSeedFinished(long seed, RaftSimulation simulation, Optional<String> failure) {
         runningSeeds.remove(seed);
         if (failure.isPresent()) {
             failed.put(seed, seed + " " + failure.get().lines().findFirst().orElse(""));
             System.out.println("seed " + seed + " FAILS: " + failure.get());
         } else {
             failed.remove(seed);
-            totals.add(simulation.counts());
+            totals.add(simulation.statistics());
         }
-        if (failure.isPresent() || System.nanoTime() - savedNanos > SAVE_NANOS) {
+        if (failure.isPresent() || System.nanoTime() - lastSaveNanos > SAVE_NANOS) {
             save();
         }
-        if (System.nanoTime() - shownNanos > PROGRESS_NANOS) {
+        if (System.nanoTime() - lastProgressNanos > PROGRESS_NANOS) {
             printProgress();
         }
     }
 
     /** The failed seeds first: a kill in between makes one run twice, and none is lost. */
     private void save() {
-        savedNanos = System.nanoTime();
+        lastSaveNanos = System.nanoTime();
         try {
-            replace(failures(), failed.values());
-            replace(next(), List.of(Long.toString(runningSeeds.isEmpty() ? nextSeed.get() : runningSeeds.first())));
+            replaceFile(failures(), failed.values());
+            replaceFile(
+                    nextSeedFile(),
+                    List.of(Long.toString(runningSeeds.isEmpty() ? nextSeed.get() : runningSeeds.first())));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot keep the place and the failed seeds", e);
         }
     }
 
-    private static void replace(Path file, Collection<String> lines) throws IOException {
+    private static void replaceFile(Path file, Collection<String> lines) throws IOException {
         Path aside = file.resolveSibling(file.getFileName() + ".tmp");
         Files.write(aside, lines);
         Files.move(aside, file, StandardCopyOption.ATOMIC_MOVE);
     }
 
     private void printProgress() {
-        shownNanos = System.nanoTime();
-        double seconds = (shownNanos - startNanos) / 1e9;
+        lastProgressNanos = System.nanoTime();
+        double seconds = (lastProgressNanos - startNanos) / 1e9;
         // Of all threads of the process, those that compile and collect included: others may share the cores.
         double cpuSeconds = ProcessHandle.current()
                         .info()

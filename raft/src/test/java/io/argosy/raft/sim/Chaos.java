@@ -19,16 +19,16 @@ final class Chaos {
         this.events = events;
         this.random = random;
         this.meanGapNanos = (50 + random.nextLong(1_500)) * MILLI;
-        next();
-        churn(random.nextLong(1, 1_000) * MILLI);
+        scheduleNextFault();
+        churnMembership(random.nextLong(1, 1_000) * MILLI);
     }
 
     /** Changes the group's members all the time, as an operator could. */
-    private void churn(long meanGap) {
-        events.after(random.nextLong(2 * meanGap), () -> {
+    private void churnMembership(long meanGap) {
+        events.schedule(random.nextLong(2 * meanGap), () -> {
             if (!stopped) {
                 cluster.changeMembershipRandomly();
-                churn(meanGap);
+                churnMembership(meanGap);
             }
         });
     }
@@ -41,11 +41,11 @@ final class Chaos {
         return stopped;
     }
 
-    private void next() {
-        events.after(random.nextLong(2 * meanGapNanos), () -> {
+    private void scheduleNextFault() {
+        events.schedule(random.nextLong(2 * meanGapNanos), () -> {
             if (!stopped) {
                 injectFault();
-                next();
+                scheduleNextFault();
             }
         });
     }
@@ -58,15 +58,15 @@ final class Chaos {
         switch (random.nextInt(16)) {
             case 0, 1 -> kill(victim);
             case 2 -> all.forEach(this::kill);
-            case 3 -> cutOff(victim, true, true);
-            case 4 -> cutOff(victim, random.nextBoolean(), random.nextBoolean());
+            case 3 -> isolate(victim, true, true);
+            case 4 -> isolate(victim, random.nextBoolean(), random.nextBoolean());
             case 5 -> cutLink(victim, all.get(random.nextInt(all.size())));
             case 6 -> victim.pause(random.nextLong(5_000) * MILLI / (1 + random.nextInt(50)));
             case 7, 8 -> cluster.breakStream(victim, all.get(random.nextInt(all.size())));
             case 9 -> victim.stallDisk(random.nextLong(1_500) * MILLI);
             case 10 -> {
                 victim.electable(false);
-                events.after(random.nextLong(2_000) * MILLI, () -> victim.electable(true));
+                events.schedule(random.nextLong(2_000) * MILLI, () -> victim.electable(true));
             }
             case 11 -> victim.resign();
             case 12, 13 -> cluster.transferRandomly();
@@ -77,38 +77,38 @@ final class Chaos {
 
     private void transferStorm() {
         for (int i = 0; i < 20; i++) {
-            events.after(random.nextLong(1_000) * MILLI, cluster::transferRandomly);
+            events.schedule(random.nextLong(1_000) * MILLI, cluster::transferRandomly);
         }
     }
 
     private void kill(SimulatedReplica victim) {
         if (victim.isUp()) {
             cluster.kill(victim, random.nextInt(5) > 0);
-            events.after(random.nextLong(1_500) * MILLI, () -> cluster.restart(victim));
+            events.schedule(random.nextLong(1_500) * MILLI, () -> cluster.restart(victim));
         }
     }
 
-    private void cutOff(SimulatedReplica victim, boolean in, boolean out) {
+    private void isolate(SimulatedReplica victim, boolean in, boolean out) {
         for (SimulatedReplica other : cluster.replicas()) {
             if (in) {
-                cluster.network().cut(other.position(), victim.position());
+                cluster.network().cutLink(other.position(), victim.position());
             }
             if (out) {
-                cluster.network().cut(victim.position(), other.position());
+                cluster.network().cutLink(victim.position(), other.position());
             }
         }
         healLater();
     }
 
     private void cutLink(SimulatedReplica a, SimulatedReplica b) {
-        cluster.network().cut(a.position(), b.position());
+        cluster.network().cutLink(a.position(), b.position());
         if (random.nextBoolean()) {
-            cluster.network().cut(b.position(), a.position());
+            cluster.network().cutLink(b.position(), a.position());
         }
         healLater();
     }
 
     private void healLater() {
-        events.after(random.nextLong(3_000) * MILLI, cluster.network()::healAll);
+        events.schedule(random.nextLong(3_000) * MILLI, cluster.network()::healAll);
     }
 }

@@ -16,7 +16,7 @@ abstract class Check {
     /** The node began to lead the term in the turn that just ended. */
     void onElected(SimulatedNode node) {}
 
-    void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {}
+    void onSent(SimulatedNode node, ReplicaId to, RaftMessage message) {}
 
     /** The first node that knows the entry to be committed. */
     void onCommitted(SimulatedNode node, long index, long term) {}

@@ -20,7 +20,7 @@ import java.util.TreeMap;
 final class Checks {
 
     private final RaftSimulation simulation;
-    private final Check[] all;
+    private final Check[] checks;
     private long[] committedTerms = new long[1024];
     private int[] committedCrcs = new int[1024];
     private boolean[] contentKnown = new boolean[1024];
@@ -30,7 +30,7 @@ final class Checks {
 
     Checks(RaftSimulation simulation) {
         this.simulation = simulation;
-        this.all = Rules.all(simulation, this).toArray(Check[]::new);
+        this.checks = Rules.all(simulation, this).toArray(Check[]::new);
     }
 
     void require(boolean holds, SimulatedNode node, String rule) {
@@ -40,7 +40,7 @@ final class Checks {
     }
 
     /** For messages that cost more than a constant. */
-    Violation violated(SimulatedNode node, String rule) {
+    Violation violation(SimulatedNode node, String rule) {
         return new Violation(rule + " at replica " + node.id() + "; " + simulation.describe());
     }
 
@@ -63,7 +63,7 @@ final class Checks {
     }
 
     void started(SimulatedNode node) {
-        for (Check check : all) {
+        for (Check check : checks) {
             check.started(node);
         }
     }
@@ -80,37 +80,37 @@ final class Checks {
             }
             committedTerms[(int) index] = term;
             committedIndex = index;
-            for (Check check : all) {
+            for (Check check : checks) {
                 check.onCommitted(node, index, term);
             }
         }
-        if (core.role() == RaftRole.LEADER && node.ledTerm() != core.term()) {
+        if (core.role() == RaftRole.LEADER && node.lastLeaderTerm() != core.term()) {
             node.onBecameLeader(core.term());
             highestLeaderTerm = Math.max(highestLeaderTerm, core.term());
-            simulation.counts().elections++;
-            for (Check check : all) {
+            simulation.statistics().elections++;
+            for (Check check : checks) {
                 check.onElected(node);
             }
         }
-        for (Check check : all) {
+        for (Check check : checks) {
             check.afterStep(node);
         }
     }
 
-    void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
-        for (Check check : all) {
-            check.sent(node, to, message);
+    void onSent(SimulatedNode node, ReplicaId to, RaftMessage message) {
+        for (Check check : checks) {
+            check.onSent(node, to, message);
         }
     }
 
     void onAppended(SimulatedNode node, LogEntry entry, long prevTerm) {
-        for (Check check : all) {
+        for (Check check : checks) {
             check.onAppended(node, entry, prevTerm);
         }
     }
 
     void onTruncating(SimulatedNode node, long fromIndex) {
-        for (Check check : all) {
+        for (Check check : checks) {
             check.onTruncating(node, fromIndex);
         }
     }
@@ -119,10 +119,10 @@ final class Checks {
     void checkCommittedEntry(SimulatedNode node, LogEntry entry, String where) {
         int index = (int) entry.index();
         if (index > committedIndex) {
-            throw violated(node, "E4 " + where + " shows " + entry + " but only " + committedIndex + " is committed");
+            throw violation(node, "E4 " + where + " shows " + entry + " but only " + committedIndex + " is committed");
         }
         if (committedTerms[index] != entry.term()) {
-            throw violated(
+            throw violation(
                     node, "E4 " + where + " shows " + entry + " but committed is one of term " + committedTerms[index]);
         }
         // Of the bytes, not of what their header says.
@@ -132,21 +132,21 @@ final class Checks {
             committedCrcs[index] = crc;
         }
         if (committedCrcs[index] != crc) {
-            throw violated(node, "E4 " + where + " shows " + entry + " with other content");
+            throw violation(node, "E4 " + where + " shows " + entry + " with other content");
         }
     }
 
     /** E10: R36, R37. */
     private void requireSuccessor(SimulatedNode node, Membership before, Membership now) {
-        require(now.retired().containsAll(before.retired()), node, "E10 R37 forgets used ids: " + now);
+        require(now.retiredIds().containsAll(before.retiredIds()), node, "E10 R37 forgets used ids: " + now);
         for (RaftMember member : now.members()) {
             require(!before.isRetired(member.id()), node, "E10 R37 uses an id again: " + now);
             require(
-                    !before.hasOtherStore(member.id(), member.storeUuid()),
+                    !before.hasStoreMismatch(member.id(), member.storeUuid()),
                     node,
                     "E10 R36 gives an id to another store: " + now);
         }
-        simulation.counts().membershipsCommitted++;
+        simulation.statistics().membershipsCommitted++;
     }
 
     /** E4: log that one replica gives to another. */
@@ -168,7 +168,7 @@ final class Checks {
     void checkSnapshot(SimulatedNode node, SnapshotManifest snapshot) {
         long index = snapshot.index();
         if (index > committedIndex || committedTerms[(int) index] != snapshot.term()) {
-            throw violated(
+            throw violation(
                     node,
                     "R25 offers a snapshot of index " + index + " and term " + snapshot.term()
                             + (index > committedIndex
@@ -181,7 +181,7 @@ final class Checks {
                         .filter(c ->
                                 c.index() == expected.getKey() && c.membership().equals(expected.getValue()))
                         .isPresent()) {
-            throw violated(
+            throw violation(
                     node,
                     "R25 offers a snapshot of index " + index + " with membership " + snapshot.config() + ", which is "
                             + expected);
@@ -198,7 +198,7 @@ final class Checks {
             memberships.put(entry.index(), now);
         }
         simulation.clients().onCommitted(node, entry);
-        for (Check check : all) {
+        for (Check check : checks) {
             check.onApplied(node, entry);
         }
     }

@@ -58,7 +58,7 @@ final class Clients {
 
     void start() {
         stopped = false;
-        next();
+        scheduleNextRequest();
     }
 
     void stop() {
@@ -69,12 +69,12 @@ final class Clients {
         return acknowledgedIndex;
     }
 
-    private void next() {
+    private void scheduleNextRequest() {
         long meanNanos = 1_000 * MILLI / simulation.parameters().requestsPerSecond;
-        events.after(1 + random.nextLong(2 * meanNanos), () -> {
+        events.schedule(1 + random.nextLong(2 * meanNanos), () -> {
             if (!stopped) {
                 sendRequest();
-                next();
+                scheduleNextRequest();
             }
         });
     }
@@ -85,7 +85,7 @@ final class Clients {
                 ? nodes.get(random.nextInt(nodes.size()))
                 : simulation.anyLeader().orElse(nodes.get(random.nextInt(nodes.size())));
         int kind = random.nextInt(10);
-        node.inProcess(() -> {
+        node.runInProcess(() -> {
             if (kind < 7) {
                 propose(node);
             } else if (kind < 9) {
@@ -104,7 +104,7 @@ final class Clients {
         operations.add(operation);
         ByteBuffer command = workload.command(number, simulation.parameters().payloadBytesMax, random);
         node.replica().propose(command, LogEntry.crcOf(command), result -> onResult(node, number, operation, result));
-        simulation.counts().operations++;
+        simulation.statistics().operations++;
     }
 
     private void onResult(SimulatedNode node, long number, Operation operation, ProposeResult result) {
@@ -115,7 +115,7 @@ final class Clients {
             if (at == null || at != committed.index()) {
                 throw simulation
                         .checks()
-                        .violated(
+                        .violation(
                                 node,
                                 "E12 operation " + number + " acknowledged at " + committed.index() + " but stands at "
                                         + at);
@@ -123,18 +123,18 @@ final class Clients {
             if (committed.index() <= operation.acknowledgedBefore) {
                 throw simulation
                         .checks()
-                        .violated(
+                        .violation(
                                 node,
                                 "operation " + number + " at " + committed.index() + " began after "
                                         + operation.acknowledgedBefore + " was acknowledged");
             }
             acknowledgedIndex = Math.max(acknowledgedIndex, committed.index());
         } else if (result instanceof ProposeResult.Indeterminate) {
-            simulation.counts().operationsUnknown++;
+            simulation.statistics().operationsUnknown++;
         } else {
             operation.outcome = Outcome.REFUSED;
             if (committedAt.containsKey(number)) {
-                throw simulation.checks().violated(node, "R54 operation " + number + " refused but stands in the log");
+                throw simulation.checks().violation(node, "R54 operation " + number + " refused but stands in the log");
             }
         }
     }
@@ -145,20 +145,20 @@ final class Clients {
             return;
         }
         if (entry.index() != learntIndex + 1) {
-            throw simulation.checks().violated(node, "E8 applied " + entry + " but only " + learntIndex + " was seen");
+            throw simulation.checks().violation(node, "E8 applied " + entry + " but only " + learntIndex + " was seen");
         }
         learntIndex = entry.index();
         if (entry.type() == EntryType.COMMAND) {
             long number = workload.operationOf(entry.payload());
             Long before = committedAt.put(number, entry.index());
             if (before != null) {
-                throw simulation.checks().violated(node, "operation " + number + " stands twice, first at " + before);
+                throw simulation.checks().violation(node, "operation " + number + " stands twice, first at " + before);
             }
             if (number < 0 || number >= operations.size()) {
-                throw simulation.checks().violated(node, "operation " + number + " was never asked for");
+                throw simulation.checks().violation(node, "operation " + number + " was never asked for");
             }
             if (operations.get((int) number).outcome == Outcome.REFUSED) {
-                throw simulation.checks().violated(node, "R54 operation " + number + " was refused but is committed");
+                throw simulation.checks().violation(node, "R54 operation " + number + " was refused but is committed");
             }
         }
     }
@@ -171,7 +171,7 @@ final class Clients {
         CompletableFuture<Long> unused = node.replica().readIndex().whenComplete((index, failure) -> {
             // In an event of its own: what a future's callback throws is lost.
             long applied = node.appliedIndex();
-            events.after(0, () -> onReadResult(node, life, floor, index == null ? -1 : index, applied, failure));
+            events.schedule(0, () -> onReadResult(node, life, floor, index == null ? -1 : index, applied, failure));
         });
     }
 
@@ -182,11 +182,11 @@ final class Clients {
                 throw new Violation("read failed at replica " + node.id(), failure);
             }
         } else if (node.incarnation() == life) {
-            simulation.counts().readsConfirmed++;
+            simulation.statistics().readsConfirmed++;
             if (index < floor || applied < index) {
                 throw simulation
                         .checks()
-                        .violated(
+                        .violation(
                                 node,
                                 "R44 stale read at " + index + ", applied " + applied + ", committed before " + floor);
             }
@@ -195,7 +195,7 @@ final class Clients {
 
     private void readLog(SimulatedNode node) {
         long first = Math.max(1, node.replica().log().firstIndex());
-        long last = node.replica().targetIndex() + random.nextInt(3);
+        long last = node.replica().applyTargetIndex() + random.nextInt(3);
         if (last < first) {
             return;
         }
@@ -203,9 +203,9 @@ final class Clients {
         CompletableFuture<List<LogEntry>> unused = node.replica()
                 .log()
                 .read(from, READ_BYTES)
-                .whenComplete((entries, failure) -> events.after(0, () -> {
+                .whenComplete((entries, failure) -> events.schedule(0, () -> {
                     if (failure == null) {
-                        simulation.counts().logReads++;
+                        simulation.statistics().logReads++;
                         for (LogEntry entry : entries) {
                             simulation.checks().checkCommittedEntry(node, entry, "read of the log");
                         }

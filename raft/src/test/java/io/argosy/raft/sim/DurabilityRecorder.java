@@ -39,9 +39,9 @@ final class DurabilityRecorder {
     /** Held for certain as long as the machine runs: synced, or written where the group is content with that. */
     private long syncedIndex;
     /** Held whatever happens. */
-    private long forcedIndex;
+    private long durableIndex;
     /** The store notes that it writes without syncing: a loss of power leaves an unknown end (D3). */
-    private boolean unsynced;
+    private boolean asyncFlush;
     /** Terms of what was held up to the last loss of power. */
     private long[] termsBeforePowerLoss = {};
 
@@ -77,7 +77,7 @@ final class DurabilityRecorder {
         return Objects.requireNonNull(store).log().memberships();
     }
 
-    boolean isDamaged() {
+    boolean isCorrupt() {
         return !Objects.requireNonNull(store).log().corruptRanges().isEmpty();
     }
 
@@ -89,21 +89,22 @@ final class DurabilityRecorder {
         return index >= 1 && index <= lastIndex ? terms[(int) index] : -1;
     }
 
-    boolean holds(long index, long term) {
+    boolean hasSyncedEntry(long index, long term) {
         return index <= syncedIndex && terms[(int) index] == term;
     }
 
     /** Before the last loss of power, or now. */
     boolean everStored(long index, long term) {
-        return holds(index, term) || (index < termsBeforePowerLoss.length && termsBeforePowerLoss[(int) index] == term);
+        return hasSyncedEntry(index, term)
+                || (index < termsBeforePowerLoss.length && termsBeforePowerLoss[(int) index] == term);
     }
 
     /** What was not synced may be gone, and the store must know that it may. */
     void onPowerLoss() {
-        if (unsynced) {
+        if (asyncFlush) {
             termsBeforePowerLoss = Arrays.copyOf(terms, (int) syncedIndex + 1);
-            syncedIndex = Math.min(syncedIndex, forcedIndex);
-            hardState = hardState.withUnknownEnd();
+            syncedIndex = Math.min(syncedIndex, durableIndex);
+            hardState = hardState.withUnknownLogEnd();
         }
     }
 
@@ -128,12 +129,12 @@ final class DurabilityRecorder {
             put(index, checks.committedTerm(index));
         }
         syncedIndex = lastIndex;
-        forcedIndex = lastIndex;
+        durableIndex = lastIndex;
         uncertainRanges = List.of();
     }
 
     /** Compares the store as it was opened with what it had promised, then watches it. */
-    ReplicaStore watch(DiskReplicaStore opened, boolean damageable) throws IOException {
+    ReplicaStore verifyAndWrap(DiskReplicaStore opened, boolean damageable) throws IOException {
         store = opened;
         RaftLog log = opened.log();
         opened.publishedSnapshot()
@@ -183,8 +184,8 @@ final class DurabilityRecorder {
         lastIndex = log.lastIndex();
         // Opening makes durable what it finds, or else it could not build on it.
         syncedIndex = lastIndex;
-        forcedIndex = lastIndex;
-        unsynced = false;
+        durableIndex = lastIndex;
+        asyncFlush = false;
         hardState = found;
         return new RecordingStore(opened);
     }
@@ -222,7 +223,7 @@ final class DurabilityRecorder {
 
     /** It died before it could say that it had noted what it was about to do, or had taken the note back. */
     private boolean isUnknownEndOfTheSame(HardState found) {
-        return node.isAsync() && found.withUnknownEnd().equals(hardState.withUnknownEnd());
+        return node.isAsync() && found.withUnknownLogEnd().equals(hardState.withUnknownLogEnd());
     }
 
     private final class RecordingStore implements ReplicaStore {
@@ -256,11 +257,11 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public void allowUnsynced(boolean allowed) throws IOException {
-            store.allowUnsynced(allowed);
-            unsynced = allowed;
+        public void allowUnsyncedAcks(boolean allowed) throws IOException {
+            store.allowUnsyncedAcks(allowed);
+            asyncFlush = allowed;
             if (!allowed) {
-                forcedIndex = lastIndex;
+                durableIndex = lastIndex;
             }
         }
 
@@ -270,16 +271,16 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public RestoredRaftState restored(long appliedIndex) throws IOException {
-            RestoredRaftState restored = store.restored(appliedIndex);
+        public RestoredRaftState restoredState(long appliedIndex) throws IOException {
+            RestoredRaftState restored = store.restoredState(appliedIndex);
             if (log.lastIndex() > lastIndex) {
                 checks.require(
-                        node.damageable(), node, "R29 log ends at " + lastIndex + ", applied is " + appliedIndex);
+                        node.corruptible(), node, "R29 log ends at " + lastIndex + ", applied is " + appliedIndex);
                 for (long index = lastIndex + 1; index <= log.lastIndex(); index++) {
                     put(index, checks.committedTerm(index));
                 }
                 syncedIndex = lastIndex;
-                forcedIndex = lastIndex;
+                durableIndex = lastIndex;
             }
             return restored;
         }
@@ -295,7 +296,7 @@ final class DurabilityRecorder {
             if (lastIndex == 0) {
                 put(1, 0);
                 syncedIndex = 1;
-                forcedIndex = 1;
+                durableIndex = 1;
             }
         }
 
@@ -332,38 +333,38 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public ReplacementSegment beginPatch(IndexRange range, long prevTerm) throws IOException {
-            return store.beginPatch(range, prevTerm);
+        public ReplacementSegment beginReplacement(IndexRange range, long prevTerm) throws IOException {
+            return store.beginReplacement(range, prevTerm);
         }
 
         @Override
-        public boolean insert(ReplacementSegment patch) throws IOException {
+        public boolean insertSegment(ReplacementSegment patch) throws IOException {
             boolean prepends = patch.range().to() < store.log().firstIndex();
             boolean[] termsKnown =
                     new boolean[(int) (patch.range().to() - patch.range().from() + 1)];
             for (int i = 0; i < termsKnown.length; i++) {
                 termsKnown[i] = log.termKnown(patch.range().from() + i);
             }
-            boolean inserted = store.insert(patch);
+            boolean inserted = store.insertSegment(patch);
             if (inserted) {
                 onInserted(patch.range(), termsKnown);
                 if (prepends) {
-                    node.counts().filesBackfilled++;
+                    node.statistics().filesBackfilled++;
                 } else {
-                    node.counts().filesRepaired++;
+                    node.statistics().filesRepaired++;
                 }
             }
             return inserted;
         }
 
         @Override
-        public void sealCorrupt() throws IOException {
-            store.sealCorrupt();
+        public void rollIfCorrupt() throws IOException {
+            store.rollIfCorrupt();
         }
 
         @Override
-        public LogVerifier beginCheck() {
-            return store.beginCheck();
+        public LogVerifier newLogVerifier() {
+            return store.newLogVerifier();
         }
 
         @Override
@@ -431,7 +432,7 @@ final class DurabilityRecorder {
                 checks.onAppended(node, entry, log.termKnown(before) ? termAt(before) : -1);
                 put(entry.index(), entry.term());
             }
-            if (unsynced) {
+            if (asyncFlush) {
                 syncedIndex = lastIndex;
             }
         }
@@ -440,7 +441,7 @@ final class DurabilityRecorder {
         public void sync() throws IOException {
             log.sync();
             syncedIndex = lastIndex;
-            forcedIndex = lastIndex;
+            durableIndex = lastIndex;
         }
 
         @Override
@@ -452,7 +453,7 @@ final class DurabilityRecorder {
         public void truncateFrom(long index, long prevTerm) throws IOException {
             // Counts as gone from the first moment: a crash in the middle may leave either.
             syncedIndex = Math.min(syncedIndex, index - 1);
-            forcedIndex = Math.min(forcedIndex, index - 1);
+            durableIndex = Math.min(durableIndex, index - 1);
             if (hardState.highestLogEnd().index() < lastIndex) {
                 checks.onTruncating(node, index);
             } // Else what was lost without its terms gives way to the leader's, and votes remember it.
@@ -473,7 +474,7 @@ final class DurabilityRecorder {
             log.trim(upToIndex);
             if (log.firstIndex() > firstBefore) {
                 // Files kept for new segments, which then hold old records after their end.
-                node.counts().filesKept += node.disk().list(node.directory()).stream()
+                node.statistics().filesKept += node.disk().list(node.directory()).stream()
                         .filter(name -> name.endsWith(".spare"))
                         .count();
             }
@@ -488,8 +489,8 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public boolean deleteSpares() throws IOException {
-            return log.deleteSpares();
+        public boolean deleteSpareSegments() throws IOException {
+            return log.deleteSpareSegments();
         }
 
         @Override
@@ -518,8 +519,8 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public boolean hasUncertainRanges(long index) {
-            return log.hasUncertainRanges(index);
+        public boolean hasPossiblyTornRanges(long index) {
+            return log.hasPossiblyTornRanges(index);
         }
 
         @Override
@@ -528,8 +529,8 @@ final class DurabilityRecorder {
         }
 
         @Override
-        public List<IndexRange> patchRanges() {
-            return log.patchRanges();
+        public List<IndexRange> repairRanges() {
+            return log.repairRanges();
         }
 
         @Override

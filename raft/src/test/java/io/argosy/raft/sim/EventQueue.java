@@ -5,28 +5,28 @@ import java.util.Arrays;
 /** Virtual time. Events at the same moment run in the order in which they were scheduled. */
 final class EventQueue {
 
-    private static final int CHILDREN = 4;
+    private static final int HEAP_ARITY = 4;
 
     /** A heap: each event is due before its children; those of place p are at 4p + 1 to 4p + 4. */
     private Event[] heap = new Event[256];
 
     private int size;
     private long nowNanos;
-    private long scheduled;
-    private long executed;
+    private long scheduledCount;
+    private long executedCount;
 
     /** Something that happens once, or again each time that it is scheduled. */
     static final class Event {
         private final Runnable action;
         private long atNanos;
-        private long order;
+        private long sequence;
         private int heapIndex = -1;
 
         Event(Runnable action) {
             this.action = action;
         }
 
-        boolean isWaiting() {
+        boolean isScheduled() {
             return heapIndex >= 0;
         }
 
@@ -34,8 +34,8 @@ final class EventQueue {
             return atNanos;
         }
 
-        private boolean before(Event other) {
-            return atNanos < other.atNanos || (atNanos == other.atNanos && order < other.order);
+        private boolean isBefore(Event other) {
+            return atNanos < other.atNanos || (atNanos == other.atNanos && sequence < other.sequence);
         }
     }
 
@@ -43,22 +43,22 @@ final class EventQueue {
         return nowNanos;
     }
 
-    long executed() {
-        return executed;
+    long executedCount() {
+        return executedCount;
     }
 
-    void after(long delayNanos, Runnable action) {
+    void schedule(long delayNanos, Runnable action) {
         scheduleAt(new Event(action), nowNanos + delayNanos);
     }
 
     /** At this moment, whether it waited for a later one or not at all. */
     void scheduleAt(Event event, long atNanos) {
-        if (event.isWaiting() && atNanos > event.atNanos) {
+        if (event.isScheduled() && atNanos > event.atNanos) {
             throw new IllegalArgumentException("an event can only be brought forward");
         }
         event.atNanos = atNanos;
-        event.order = scheduled++;
-        if (!event.isWaiting()) {
+        event.sequence = scheduledCount++;
+        if (!event.isScheduled()) {
             if (size == heap.length) {
                 heap = Arrays.copyOf(heap, 2 * size);
             }
@@ -80,7 +80,7 @@ final class EventQueue {
             siftDown(last);
         }
         nowNanos = next.atNanos;
-        executed++;
+        executedCount++;
         next.action.run();
         return true;
     }
@@ -88,12 +88,12 @@ final class EventQueue {
     private void siftUp(Event event) {
         int at = event.heapIndex;
         while (at > 0) {
-            Event parent = heap[(at - 1) / CHILDREN];
-            if (!event.before(parent)) {
+            Event parent = heap[(at - 1) / HEAP_ARITY];
+            if (!event.isBefore(parent)) {
                 break;
             }
             put(at, parent);
-            at = (at - 1) / CHILDREN;
+            at = (at - 1) / HEAP_ARITY;
         }
         put(at, event);
     }
@@ -101,14 +101,14 @@ final class EventQueue {
     /** From the top, which is free. */
     private void siftDown(Event event) {
         int at = 0;
-        for (int child = 1; child < size; child = CHILDREN * at + 1) {
+        for (int child = 1; child < size; child = HEAP_ARITY * at + 1) {
             int first = child;
-            for (int i = child + 1; i < Math.min(child + CHILDREN, size); i++) {
-                if (heap[i].before(heap[first])) {
+            for (int i = child + 1; i < Math.min(child + HEAP_ARITY, size); i++) {
+                if (heap[i].isBefore(heap[first])) {
                     first = i;
                 }
             }
-            if (!heap[first].before(event)) {
+            if (!heap[first].isBefore(event)) {
                 break;
             }
             put(at, heap[first]);

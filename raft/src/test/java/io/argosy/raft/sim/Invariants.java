@@ -29,35 +29,35 @@ import java.util.function.Supplier;
 final class Invariants {
 
     private final SimulatedCluster cluster;
-    private final Map<Long, String> leaders = new HashMap<>();
+    private final Map<Long, String> leadersByTerm = new HashMap<>();
     private final Map<String, ReplicaId> votes = new HashMap<>();
-    private final List<LogEntry> committed = new ArrayList<>();
+    private final List<LogEntry> committedEntries = new ArrayList<>();
     private final List<Membership> memberships = new ArrayList<>();
-    private final Map<String, Long> readFloors = new HashMap<>();
+    private final Map<String, Long> minReadIndexes = new HashMap<>();
     private final long[] terms;
-    private final long[] commits;
-    private final long[] applied;
+    private final long[] commitIndexes;
+    private final long[] appliedIndexes;
     private final String[] leading;
     private long readsConfirmed;
 
     Invariants(SimulatedCluster cluster, int replicas) {
         this.cluster = cluster;
         this.terms = new long[replicas];
-        this.commits = new long[replicas];
-        this.applied = new long[replicas];
+        this.commitIndexes = new long[replicas];
+        this.appliedIndexes = new long[replicas];
         this.leading = new String[replicas];
         Arrays.fill(leading, "");
     }
 
     /** Highest index that any replica knew to be committed. */
     long committedIndex() {
-        return committed.size();
+        return committedEntries.size();
     }
 
     /** Highest index up to which the disk holds what was committed. */
-    long matchOf(SimulatedReplica replica) {
-        long index = Math.min(replica.disk().lastIndex(), committed.size());
-        while (index > 0 && !sameEntry(replica.disk().get(index), committed.get((int) index - 1))) {
+    long matchIndexOf(SimulatedReplica replica) {
+        long index = Math.min(replica.disk().lastIndex(), committedEntries.size());
+        while (index > 0 && !sameEntry(replica.disk().get(index), committedEntries.get((int) index - 1))) {
             index--;
         }
         return index;
@@ -72,8 +72,8 @@ final class Invariants {
         RaftCore core = replica.core();
         require(core.term() >= replica.disk().hardState().term(), replica, () -> "E8 term after restart");
         terms[i] = core.term();
-        commits[i] = core.commitIndex();
-        applied[i] = replica.appliedIndex();
+        commitIndexes[i] = core.commitIndex();
+        appliedIndexes[i] = replica.appliedIndex();
         leading[i] = "";
     }
 
@@ -82,12 +82,12 @@ final class Invariants {
         int i = replica.position();
         RaftCore core = replica.core();
         require(core.term() >= terms[i], replica, () -> "E8 term");
-        require(core.commitIndex() >= commits[i], replica, () -> "E8 commit index");
+        require(core.commitIndex() >= commitIndexes[i], replica, () -> "E8 commit index");
         require(core.commitIndex() <= core.lastIndex(), replica, () -> "E9 commit index beyond the log");
         require(replica.appliedIndex() <= core.commitIndex(), replica, () -> "E9 applied beyond commit");
         require(core.durableIndex() <= replica.disk().lastIndex(), replica, () -> "E9 durable beyond the disk");
         terms[i] = core.term();
-        commits[i] = core.commitIndex();
+        commitIndexes[i] = core.commitIndex();
         recordCommitted(replica);
         if (core.role() == RaftRole.LEADER) {
             String me = core.term() + "/" + replica.id();
@@ -101,13 +101,13 @@ final class Invariants {
     private void onElected(SimulatedReplica replica) {
         RaftCore core = replica.core();
         String name = "replica " + replica.id() + " from " + cluster.describeNow();
-        String other = leaders.putIfAbsent(core.term(), name);
+        String other = leadersByTerm.putIfAbsent(core.term(), name);
         require(other == null, replica, () -> "E1 two leaders in term " + core.term() + ": " + other);
-        for (int i = 1; i <= committed.size(); i++) {
+        for (int i = 1; i <= committedEntries.size(); i++) {
             int index = i;
             require(
                     index <= replica.writtenEntries().size()
-                            && sameEntry(replica.writtenEntries().get(index - 1), committed.get(index - 1)),
+                            && sameEntry(replica.writtenEntries().get(index - 1), committedEntries.get(index - 1)),
                     replica,
                     () -> "E3 leader lacks committed entry " + index);
         }
@@ -115,14 +115,14 @@ final class Invariants {
 
     private void recordCommitted(SimulatedReplica replica) {
         long commit = replica.core().commitIndex();
-        while (committed.size() < commit) {
-            int index = committed.size() + 1;
+        while (committedEntries.size() < commit) {
+            int index = committedEntries.size() + 1;
             LogEntry entry = replica.writtenEntries().get(index - 1);
             require(
                     isDurableOnAMajority(replica, entry),
                     replica,
                     () -> "E6 " + entry + " is not durable on a majority");
-            committed.add(entry);
+            committedEntries.add(entry);
             if (entry.type() == EntryType.CONFIG) {
                 memberships.add(Membership.decode(entry.payload()));
             }
@@ -151,7 +151,7 @@ final class Invariants {
     private boolean isDurableOnAMajority(Membership membership, LogEntry entry) {
         int holders = 0;
         for (SimulatedReplica r : cluster.replicas()) {
-            if (r.disk().holds(entry.index(), entry.term())
+            if (r.disk().hasEntry(entry.index(), entry.term())
                     && membership.voter(r.id()).isPresent()) {
                 holders++;
             }
@@ -169,23 +169,26 @@ final class Invariants {
 
     void applied(SimulatedReplica replica, LogEntry entry) {
         int i = replica.position();
-        require(entry.index() == applied[i] + 1, replica, () -> "E8 applied " + entry + " after " + applied[i]);
-        applied[i] = entry.index();
         require(
-                replica.disk().holds(entry.index(), entry.term()),
+                entry.index() == appliedIndexes[i] + 1,
+                replica,
+                () -> "E8 applied " + entry + " after " + appliedIndexes[i]);
+        appliedIndexes[i] = entry.index();
+        require(
+                replica.disk().hasEntry(entry.index(), entry.term()),
                 replica,
                 () -> "R41 applied before durable " + entry);
         recordCommitted(replica);
         require(
-                sameEntry(entry, committed.get((int) entry.index() - 1)),
+                sameEntry(entry, committedEntries.get((int) entry.index() - 1)),
                 replica,
-                () -> "E4 applied " + entry + " but committed is " + committed.get((int) entry.index() - 1));
+                () -> "E4 applied " + entry + " but committed is " + committedEntries.get((int) entry.index() - 1));
     }
 
     void onPersisting(SimulatedReplica replica, PersistRequest persist) {
         if (persist.truncateFrom().isPresent()) {
             long from = persist.truncateFrom().getAsLong();
-            require(from > commits[replica.position()], replica, () -> "R17 truncation from " + from);
+            require(from > commitIndexes[replica.position()], replica, () -> "R17 truncation from " + from);
             require(
                     !leading[replica.position()].equals(persist.term() + "/" + replica.id()),
                     replica,
@@ -194,16 +197,16 @@ final class Invariants {
     }
 
     void onSynced(SimulatedReplica replica) {
-        long last = Math.min(replica.disk().lastIndex(), committed.size());
+        long last = Math.min(replica.disk().lastIndex(), committedEntries.size());
         require(last >= replica.disk().flushedAppliedIndex(), replica, () -> "E4 applied entries left the disk");
     }
 
-    void sent(SimulatedReplica replica, ReplicaId to, RaftMessage message) {
+    void onSent(SimulatedReplica replica, ReplicaId to, RaftMessage message) {
         HardState durable = replica.disk().hardState();
         if (message instanceof VoteRequest m && !m.preVote()) {
-            vote(replica, m.term(), replica.id());
+            checkVote(replica, m.term(), replica.id());
         } else if (message instanceof VoteResponse m && !m.preVote() && m.granted()) {
-            vote(replica, m.term(), to);
+            checkVote(replica, m.term(), to);
         } else if (message instanceof AppendResponse m) {
             require(durable.term() >= m.term(), replica, () -> "R1 answer of term " + m.term() + " is not durable");
             if (!m.rejected() && durable.term() == m.term()) {
@@ -217,7 +220,7 @@ final class Invariants {
         }
     }
 
-    private void vote(SimulatedReplica replica, long term, ReplicaId candidate) {
+    private void checkVote(SimulatedReplica replica, long term, ReplicaId candidate) {
         HardState durable = replica.disk().hardState();
         require(
                 durable.term() > term
@@ -233,18 +236,18 @@ final class Invariants {
     }
 
     void onReadStarted(SimulatedReplica replica, long context) {
-        readFloors.put(replica.id() + "/" + context, committedIndex());
+        minReadIndexes.put(replica.id() + "/" + context, committedIndex());
     }
 
-    void readConfirmed(SimulatedReplica replica, ReadReady ready) {
-        Long floor = readFloors.remove(replica.id() + "/" + ready.context());
+    void onReadConfirmed(SimulatedReplica replica, ReadReady ready) {
+        Long floor = minReadIndexes.remove(replica.id() + "/" + ready.context());
         require(floor != null, replica, () -> "R44 read answered twice: " + ready);
         require(floor != null && ready.index() >= floor, replica, () -> "R44 stale read " + ready + " below " + floor);
         readsConfirmed++;
     }
 
-    void readFailed(SimulatedReplica replica, long context) {
-        require(readFloors.remove(replica.id() + "/" + context) != null, replica, () -> "R44 read failed twice");
+    void onReadFailed(SimulatedReplica replica, long context) {
+        require(minReadIndexes.remove(replica.id() + "/" + context) != null, replica, () -> "R44 read failed twice");
     }
 
     /** E2 over all disks; costs their size, so it is not run after every event. */

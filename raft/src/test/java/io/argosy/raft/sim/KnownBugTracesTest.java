@@ -25,10 +25,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *   <li>single-server change: {@code singleServerMembershipBugIsPrevented},
  *       {@code singleServerMembershipBugIsPrevented}
  *   <li>append ABA: {@code writeOfTheSameTermDoesNotMakeReplacementEntriesDurable},
- *       {@code durabilityOfReplacedEntriesDoesNotCountForTheirSuccessors}
- *   <li>read-index retry: {@code retriedReadIsNotConfirmedByAnswersToTheFirst}
+ *       {@code fsyncOfTruncatedEntriesDoesNotMakeTheirReplacementsDurable}
+ *   <li>read-index retry: {@code retriedReadIsNotConfirmedByResponsesToTheFirstAttempt}
  *   <li>pre-vote with check-quorum: {@code replicaThatReturnsWithAHigherTermFollowsAndTheGroupContinues},
- *       {@code replicaThatWasCutOffComesBackWithoutDeposingTheLeader}
+ *       {@code partitionedReplicaRejoinsWithoutDeposingTheLeader}
  * </ul>
  */
 @ExtendWith(ReplicaLogSilencer.class)

@@ -20,7 +20,7 @@ public final class Ledger implements Workload {
 
     private static final int ACCOUNTS = 61;
     /** Each operation whose number is a multiple of it lets go of old bodies. */
-    private static final int RELEASE_EVERY = 16;
+    private static final int RELEASE_INTERVAL = 16;
 
     private static final int KEPT_ENTRIES = 150;
 
@@ -45,7 +45,7 @@ public final class Ledger implements Workload {
     private static final class State {
         private long lastApplied;
         private long chainHash;
-        private long neededFrom = 1;
+        private long neededFromIndex = 1;
         private final TreeMap<Integer, Long> accounts = new TreeMap<>();
         /** Of all accounts, in any order. */
         private long accountsHash;
@@ -54,7 +54,7 @@ public final class Ledger implements Workload {
             State copy = new State();
             copy.lastApplied = lastApplied;
             copy.chainHash = chainHash;
-            copy.neededFrom = neededFrom;
+            copy.neededFromIndex = neededFromIndex;
             copy.accounts.putAll(accounts);
             copy.accountsHash = accountsHash;
             return copy;
@@ -77,7 +77,7 @@ public final class Ledger implements Workload {
     private static final class Machine implements SimulatedStateMachine {
         private final Disk disk;
         private State state = new State();
-        private State durable = new State();
+        private State durableState = new State();
 
         Machine(Disk disk) {
             this.disk = disk;
@@ -85,7 +85,7 @@ public final class Ledger implements Workload {
 
         @Override
         public long durableAppliedIndex() {
-            return durable.lastApplied;
+            return durableState.lastApplied;
         }
 
         @Override
@@ -99,16 +99,16 @@ public final class Ledger implements Workload {
                 if (entry.type() == EntryType.COMMAND) {
                     long operation = entry.payload().getLong(entry.payload().position());
                     state.put((int) (operation % ACCOUNTS), entry.payloadCrc() + operation);
-                    if (operation % RELEASE_EVERY == 0) {
-                        state.neededFrom = Math.max(state.neededFrom, entry.index() - KEPT_ENTRIES);
+                    if (operation % RELEASE_INTERVAL == 0) {
+                        state.neededFromIndex = Math.max(state.neededFromIndex, entry.index() - KEPT_ENTRIES);
                     }
                 }
             }
         }
 
         @Override
-        public long neededFromIndex() {
-            return Math.min(state.neededFrom, durable.neededFrom);
+        public long firstNeededIndex() {
+            return Math.min(state.neededFromIndex, durableState.neededFromIndex);
         }
 
         /** A head and one to three files of accounts, so that there is something to fetch in parts. */
@@ -118,7 +118,7 @@ public final class Ledger implements Workload {
             ByteBuffer head = ByteBuffer.allocate(32)
                     .putLong(state.lastApplied)
                     .putLong(state.chainHash)
-                    .putLong(state.neededFrom)
+                    .putLong(state.neededFromIndex)
                     .putLong(state.accountsHash);
             write(directory.resolve("head"), head);
             int files = (int) (state.lastApplied % 3) + 1;
@@ -146,7 +146,7 @@ public final class Ledger implements Workload {
             ByteBuffer head = read(directory.resolve("head"));
             found.lastApplied = head.getLong();
             found.chainHash = head.getLong();
-            found.neededFrom = head.getLong();
+            found.neededFromIndex = head.getLong();
             long accountsHash = head.getLong();
             for (String name : disk.list(directory)) {
                 if (!name.equals("head")) {
@@ -159,7 +159,7 @@ public final class Ledger implements Workload {
                 throw new Violation("R24 restores the snapshot of index " + found.lastApplied + " with other accounts");
             }
             state = found;
-            durable = found.copy();
+            durableState = found.copy();
         }
 
         private ByteBuffer read(Path path) throws IOException {
@@ -174,12 +174,12 @@ public final class Ledger implements Workload {
 
         @Override
         public void restart() {
-            state = durable.copy();
+            state = durableState.copy();
         }
 
         @Override
         public void makeDurable() {
-            durable = state.copy();
+            durableState = state.copy();
         }
 
         @Override
@@ -189,7 +189,7 @@ public final class Ledger implements Workload {
 
         @Override
         public long stateHash() {
-            return (state.chainHash * 31 + state.neededFrom) * 31 + state.accountsHash;
+            return (state.chainHash * 31 + state.neededFromIndex) * 31 + state.accountsHash;
         }
     }
 }

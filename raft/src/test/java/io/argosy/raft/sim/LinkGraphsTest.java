@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("R10")
 class LinkGraphsTest {
 
-    private static final int SIZE = 5;
-    private static final int LINKS = 10;
+    private static final int REPLICA_COUNT = 5;
+    private static final int LINK_COUNT = 10;
     private static final long MILLI = 1_000_000;
     private static final int SAMPLED_QUARTER = Math.floorMod(Long.getLong("argosy.firstSeed", 1), 4);
 
@@ -32,9 +32,9 @@ class LinkGraphsTest {
         List<String> stuck = new ArrayList<>();
         int hopeless = 0;
         int unelectable = 0;
-        RaftSimulation simulation = RaftSimulation.withoutFaults(SIZE, 1);
-        for (int graph = 0; graph < 1 << LINKS; graph++) {
-            boolean chosen = graph % SIZE == leader && graph / SIZE % 4 == SAMPLED_QUARTER;
+        RaftSimulation simulation = RaftSimulation.withoutFaults(REPLICA_COUNT, 1);
+        for (int graph = 0; graph < 1 << LINK_COUNT; graph++) {
+            boolean chosen = graph % REPLICA_COUNT == leader && graph / REPLICA_COUNT % 4 == SAMPLED_QUARTER;
             if (!chosen && !LongRun.ENABLED) {
                 continue;
             }
@@ -73,7 +73,7 @@ class LinkGraphsTest {
         Optional<SimulatedNode> leader = simulation.anyLeader();
         if (leader.isPresent() && leader.get().position() != wanted) {
             ReplicaId id = simulation.nodes().get(wanted).id();
-            leader.get().inProcess(() -> {
+            leader.get().runInProcess(() -> {
                 var unused = leader.get().replica().operations().transferLeadership(Optional.of(id));
             });
         }
@@ -81,9 +81,9 @@ class LinkGraphsTest {
     }
 
     private static boolean[][] links(int graph) {
-        boolean[][] up = new boolean[SIZE][SIZE];
+        boolean[][] up = new boolean[REPLICA_COUNT][REPLICA_COUNT];
         int bit = 0;
-        for (int i = 0; i < SIZE; i++) {
+        for (int i = 0; i < REPLICA_COUNT; i++) {
             up[i][i] = true;
             for (int j = 0; j < i; j++) {
                 up[i][j] = (graph >> bit++ & 1) == 1;
@@ -94,7 +94,7 @@ class LinkGraphsTest {
     }
 
     private static void cutLinks(RaftSimulation simulation, boolean[][] up) {
-        for (int i = 0; i < SIZE; i++) {
+        for (int i = 0; i < REPLICA_COUNT; i++) {
             for (int j = 0; j < i; j++) {
                 if (!up[i][j]) {
                     simulation.network().cut(i, j);
@@ -110,7 +110,7 @@ class LinkGraphsTest {
             for (boolean linked : row) {
                 count += linked ? 1 : 0;
             }
-            if (count > SIZE / 2) {
+            if (count > REPLICA_COUNT / 2) {
                 return true;
             }
         }
@@ -123,12 +123,12 @@ class LinkGraphsTest {
      * works again.
      */
     private static boolean anyReplicaIsElectable(RaftSimulation simulation, boolean[][] up) {
-        for (int candidate = 0; candidate < SIZE; candidate++) {
+        for (int candidate = 0; candidate < REPLICA_COUNT; candidate++) {
             int votes = 0;
-            for (int voter = 0; voter < SIZE; voter++) {
+            for (int voter = 0; voter < REPLICA_COUNT; voter++) {
                 votes += up[candidate][voter] && !hasNewerLog(simulation, voter, candidate) ? 1 : 0;
             }
-            if (votes > SIZE / 2) {
+            if (votes > REPLICA_COUNT / 2) {
                 return true;
             }
         }

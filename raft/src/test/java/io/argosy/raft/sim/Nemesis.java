@@ -33,12 +33,12 @@ final class Nemesis {
     private final RaftSimulation simulation;
     private final EventQueue events;
     private final NodeNetwork network;
-    private final SplittableRandom schedule;
+    private final SplittableRandom scheduleRandom;
     private final Optional<Set<Integer>> enabledFaults;
     /** Of the newest strike: what it draws changes nothing for the strikes after it. */
     private SplittableRandom random;
 
-    private final List<FaultClass> kinds = new ArrayList<>();
+    private final List<FaultClass> faultClasses = new ArrayList<>();
     private final Map<FaultClass, Action> actions = new EnumMap<>(FaultClass.class);
     private boolean stopped;
     private int faultCount;
@@ -48,7 +48,7 @@ final class Nemesis {
         this.simulation = simulation;
         this.events = simulation.events();
         this.network = simulation.network();
-        this.schedule = random;
+        this.scheduleRandom = random;
         this.random = random.split();
         this.enabledFaults = enabledFaults;
         action(FaultClass.KILL, this::kill);
@@ -66,14 +66,14 @@ final class Nemesis {
         action(FaultClass.DISK_ERROR, this::failDisk);
         action(FaultClass.BIT_FLIP, this::flipBits);
         action(FaultClass.TRIM, v -> trim());
-        action(FaultClass.TRANSFER, v -> transfer());
+        action(FaultClass.TRANSFER, v -> transferLeadership());
         action(FaultClass.PRIORITY, v -> changePriority());
         action(FaultClass.SNAPSHOT, this::trimAggressively);
         action(FaultClass.BREAK_OFF, v -> v.losePowerSoon(40));
         action(FaultClass.MEMBERSHIP, v -> changeMembership());
         action(FaultClass.WIPE, this::wipe);
         action(FaultClass.MISDIRECT, this::misplaceSectors);
-        action(FaultClass.ASYNC, v -> changeFlush());
+        action(FaultClass.ASYNC, v -> changeFlushMode());
         action(FaultClass.DISK_FULL, v -> v.fillDisk(random.nextInt(40_000), skewedDuration(4_000)));
     }
 
@@ -92,14 +92,14 @@ final class Nemesis {
 
     void action(FaultClass kind, Action action) {
         if (simulation.parameters().hasFault(kind)) {
-            kinds.add(kind);
+            faultClasses.add(kind);
             actions.put(kind, action);
         }
     }
 
     void start() {
-        if (!kinds.isEmpty()) {
-            next();
+        if (!faultClasses.isEmpty()) {
+            scheduleNextFault();
         }
     }
 
@@ -107,28 +107,28 @@ final class Nemesis {
         stopped = true;
     }
 
-    private void next() {
-        events.after(1 + schedule.nextLong(2 * simulation.parameters().faultIntervalNanos), () -> {
+    private void scheduleNextFault() {
+        events.schedule(1 + scheduleRandom.nextLong(2 * simulation.parameters().faultIntervalNanos), () -> {
             if (!stopped) {
-                random = schedule.split();
+                random = scheduleRandom.split();
                 int number = faultCount++;
                 if (enabledFaults.isEmpty() || enabledFaults.get().contains(number)) {
                     inject(number);
                 }
-                next();
+                scheduleNextFault();
             }
         });
     }
 
     private void inject(int number) {
-        FaultClass kind = kinds.get(random.nextInt(kinds.size()));
+        FaultClass kind = faultClasses.get(random.nextInt(faultClasses.size()));
         SimulatedNode victim = random.nextInt(3) == 0 ? simulation.anyLeader().orElse(randomNode()) : randomNode();
         Action action = actions.get(kind);
         if (action != null && victim.isUp()) {
-            simulation.counts().countFault(kind);
+            simulation.statistics().countFault(kind);
             simulation
                     .trace()
-                    .add(victim.position(), "is struck", "number " + number + ", " + kind, kinds.indexOf(kind));
+                    .add(victim.position(), "is struck", "number " + number + ", " + kind, faultClasses.indexOf(kind));
             action.inject(victim);
         }
     }
@@ -180,9 +180,9 @@ final class Nemesis {
         }
     }
 
-    private void changeFlush() {
+    private void changeFlushMode() {
         RaftConfig.FlushMode flush = random.nextInt(3) == 0 ? RaftConfig.FlushMode.FSYNC : RaftConfig.FlushMode.ASYNC;
-        requestAdminChange(operations -> operations.changeFlush(flush));
+        requestAdminChange(operations -> operations.changeFlushMode(flush));
     }
 
     /** The hardest on durability: a majority or all lose power at one moment. */
@@ -207,7 +207,7 @@ final class Nemesis {
         switch (random.nextInt(5)) {
             case 0 -> {
                 for (int i = 0; i < size; i++) {
-                    cut(v, i, both);
+                    cutLink(v, i, both);
                 }
             }
             case 1 -> {
@@ -218,7 +218,7 @@ final class Nemesis {
                 for (int i = 0; i < size; i++) {
                     for (int j = 0; j < size; j++) {
                         if (side[i] && !side[j]) {
-                            cut(i, j, both);
+                            cutLink(i, j, both);
                         }
                     }
                 }
@@ -227,7 +227,7 @@ final class Nemesis {
                 for (int i = 0; i < size; i++) {
                     for (int j = 0; j < i; j++) {
                         if (random.nextInt(3) == 0) {
-                            cut(i, j, true);
+                            cutLink(i, j, true);
                         }
                     }
                 }
@@ -237,18 +237,18 @@ final class Nemesis {
                 for (int i = 0; i < size; i++) {
                     for (int j = 0; j < i; j++) {
                         if (i - j != 1 && i - j != size - 1) {
-                            cut(i, j, true);
+                            cutLink(i, j, true);
                         }
                     }
                 }
             }
-            default -> cut(v, randomNode().position(), both);
+            default -> cutLink(v, randomNode().position(), both);
         }
         simulation.trace().add(-1, "cuts", "links", 5);
-        events.after((200 + random.nextLong(3_000)) * MILLI, network::healAll);
+        events.schedule((200 + random.nextLong(3_000)) * MILLI, network::healAll);
     }
 
-    private void cut(int a, int b, boolean both) {
+    private void cutLink(int a, int b, boolean both) {
         network.cut(a, b);
         if (both) {
             network.cut(b, a);
@@ -269,7 +269,7 @@ final class Nemesis {
 
     /** Under the atlas: only stores of a minority, always the same ones, are ever damaged. */
     private void flipBits(SimulatedNode victim) {
-        if (!mayDamage(victim)) {
+        if (!mayCorrupt(victim)) {
             return;
         }
         List<String> files = victim.disk().list(victim.directory());
@@ -291,7 +291,7 @@ final class Nemesis {
 
     /** Only in sealed files: at the end of the log, a misplaced write looks like one that never happened. */
     private void misplaceSectors(SimulatedNode victim) {
-        if (!mayDamage(victim)) {
+        if (!mayCorrupt(victim)) {
             return;
         }
         List<String> logs = victim.disk().list(victim.directory()).stream()
@@ -319,10 +319,10 @@ final class Nemesis {
     }
 
     /** Under the atlas: stores of a minority, always the same ones. */
-    private boolean mayDamage(SimulatedNode victim) {
+    private boolean mayCorrupt(SimulatedNode victim) {
         return victim.position() < simulation.parameters().corruptibleNodes
                 && !victim.isWiped()
-                && (victim.mayBeCorrupt() || simulation.survivesWithout(Optional.of(victim)));
+                && (victim.mayBeCorrupt() || simulation.hasQuorumWithout(Optional.of(victim)));
     }
 
     /**
@@ -333,19 +333,19 @@ final class Nemesis {
         boolean voter = simulation.nodes().stream()
                 .flatMap(node -> node.membership().stream())
                 .anyMatch(membership -> membership.voter(victim.id()).isPresent());
-        if (!voter || victim.isWiped() || !simulation.survivesWithout(Optional.of(victim))) {
+        if (!voter || victim.isWiped() || !simulation.hasQuorumWithout(Optional.of(victim))) {
             return;
         }
         victim.wipe();
         simulation.restartLater(victim);
         for (int i = 1; i < 8; i++) {
-            events.after(i * random.nextLong(1_000 * MILLI), () -> {
+            events.schedule(i * random.nextLong(1_000 * MILLI), () -> {
                 if (!stopped) {
                     changeMembership();
                 }
             });
         }
-        events.after((1_000 + random.nextLong(3_000)) * MILLI, () -> {
+        events.schedule((1_000 + random.nextLong(3_000)) * MILLI, () -> {
             if (!stopped) {
                 requestAdminChange(operations -> operations.remove(victim.id()));
             }
@@ -367,7 +367,7 @@ final class Nemesis {
             SimulatedNode joining = randomNode();
             requestAdminChange(operations -> operations.addLearner(
                     joining.id(), "replica:" + joining.id().value(), ""));
-            events.after((300 + random.nextLong(2_000)) * MILLI, () -> {
+            events.schedule((300 + random.nextLong(2_000)) * MILLI, () -> {
                 if (!stopped) {
                     requestAdminChange(operations -> operations.promote(joining.id()));
                 }
@@ -379,7 +379,7 @@ final class Nemesis {
             // Disks that are lost are the nemesis's own knowledge.
             if (membership.voter(leaving).isPresent()
                     && membership.voters().size() > 1
-                    && simulation.survives(membership.without(leaving), Optional.empty())) {
+                    && simulation.hasIntactMajority(membership.without(leaving), Optional.empty())) {
                 requestAdminChange(operations -> operations.remove(leaving));
             }
         }
@@ -389,7 +389,7 @@ final class Nemesis {
         return members.get(random.nextInt(members.size()));
     }
 
-    private void transfer() {
+    private void transferLeadership() {
         Optional<ReplicaId> to = random.nextInt(3) == 0
                 ? Optional.empty()
                 : Optional.of(randomNode().id());
@@ -406,10 +406,10 @@ final class Nemesis {
     private void requestAdminChange(Function<RaftNode.AdminOperations, CompletableFuture<RaftAdminResult>> request) {
         simulation
                 .anyLeader()
-                .ifPresent(leader -> leader.inProcess(() -> {
+                .ifPresent(leader -> leader.runInProcess(() -> {
                     CompletableFuture<RaftAdminResult> unused = request.apply(
                                     leader.replica().operations())
-                            .whenComplete((result, failure) -> events.after(0, () -> {
+                            .whenComplete((result, failure) -> events.schedule(0, () -> {
                                 if (failure != null) {
                                     throw new Violation(
                                             "an operator's request to replica " + leader.id() + " failed", failure);
@@ -428,13 +428,13 @@ final class Nemesis {
         long spanNanos = (500 + random.nextLong(4_000)) * MILLI;
         if (random.nextInt(3) > 0) {
             victim.kill();
-            events.after(random.nextLong(spanNanos), victim::start);
+            events.schedule(random.nextLong(spanNanos), victim::start);
         }
         for (int i = 0; i < times; i++) {
-            events.after(random.nextLong(spanNanos), () -> {
+            events.schedule(random.nextLong(spanNanos), () -> {
                 for (SimulatedNode node : simulation.nodes()) {
                     long upTo = Math.min(node.machine().appliedIndex(), node.neededFromIndex() - 1);
-                    node.inProcess(() -> node.replica().trim(upTo));
+                    node.runInProcess(() -> node.replica().trim(upTo));
                 }
             });
         }
@@ -451,14 +451,14 @@ final class Nemesis {
         for (long i = everywhere; i > 0; i--) {
             long index = i;
             long term = simulation.checks().committedTerm(i);
-            if (simulation.nodes().stream().allMatch(n -> n.durability().holds(index, term))) {
+            if (simulation.nodes().stream().allMatch(n -> n.durability().hasSyncedEntry(index, term))) {
                 break;
             }
             everywhere = i - 1;
         }
         for (SimulatedNode node : simulation.nodes()) {
             long upTo = everywhere;
-            node.inProcess(() -> node.replica().trim(upTo));
+            node.runInProcess(() -> node.replica().trim(upTo));
         }
     }
 }

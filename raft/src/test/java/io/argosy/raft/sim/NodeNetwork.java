@@ -32,7 +32,7 @@ final class NodeNetwork {
     private final int size;
     private final Link[][] links;
     private final @Nullable Transport[] transports;
-    private long sessions;
+    private long sessionCounter;
 
     /** One direction. */
     private static final class Link {
@@ -78,7 +78,7 @@ final class NodeNetwork {
 
     private void breakLater(int from, int to) {
         if (random.nextBoolean()) {
-            events.after(random.nextLong(3_000 * MILLI), () -> {
+            events.schedule(random.nextLong(3_000 * MILLI), () -> {
                 if (links[from][to].cut || links[to][from].cut) {
                     breakStream(from, to);
                 }
@@ -113,7 +113,7 @@ final class NodeNetwork {
             link.open = false;
             simulation.trace().add(from, "loses", "stream to r" + (to + 1), to);
             transport.notifyListener(
-                    l -> l.peerUnreachable(simulation.nodes().get(to).id()));
+                    l -> l.onPeerUnreachable(simulation.nodes().get(to).id()));
             connectLater(from, to);
         }
     }
@@ -127,13 +127,13 @@ final class NodeNetwork {
                 int witness = other;
                 // A killed process resets its connections; a machine without power says nothing.
                 boolean silent = random.nextInt(4) == 0;
-                events.after(silent ? random.nextLong(2_000 * MILLI) : random.nextLong(5 * MILLI), () -> {
+                events.schedule(silent ? random.nextLong(2_000 * MILLI) : random.nextLong(5 * MILLI), () -> {
                     Transport transport = transports[witness];
                     boolean gone = transports[dead] == null || isOfEarlierIncarnation(links[witness][dead], node);
                     if (transport != null && gone && !links[dead][witness].cut) {
                         breakStream(witness, dead);
                         if (!silent) {
-                            transport.notifyListener(l -> l.peerLost(node.id()));
+                            transport.notifyListener(l -> l.onPeerLost(node.id()));
                         }
                     }
                 });
@@ -154,7 +154,7 @@ final class NodeNetwork {
         if (transport != null) {
             transport.connecting[to] = true;
         }
-        events.after(MILLI + random.nextLong(100 * MILLI), () -> {
+        events.schedule(MILLI + random.nextLong(100 * MILLI), () -> {
             if (transport != null) {
                 transport.connecting[to] = false;
             }
@@ -179,49 +179,49 @@ final class NodeNetwork {
         }
         links[from][to].open = true;
         links[from][to].incarnation = peer.node.incarnation();
-        simulation.trace().add(from, "opens", "stream to r" + (to + 1) + ", session " + (sessions + 1), to);
-        long session = ++sessions;
-        transport.notifyListener(l -> l.peerReset(peer.node.id(), session));
+        simulation.trace().add(from, "opens", "stream to r" + (to + 1) + ", session " + (sessionCounter + 1), to);
+        long session = ++sessionCounter;
+        transport.notifyListener(l -> l.onPeerReset(peer.node.id(), session));
     }
 
     // -------------------------------------------------------------------------------------------------- messages
 
     private void send(SimulatedNode from, ReplicaId to, RaftMessage message) {
-        simulation.checks().sent(from, to, message);
+        simulation.checks().onSent(from, to, message);
         SimulatedNode receiver = simulation.node(to);
-        simulation.trace().add(from.position(), "sends", new Sent(to, message), hash(message) + to.value());
+        simulation.trace().add(from.position(), "sends", new SentMessage(to, message), hash(message) + to.value());
         Link link = links[from.position()][receiver.position()];
         boolean onStream = message instanceof AppendRequest;
         if (onStream && !link.open) {
             return;
         }
-        simulation.counts().messages++;
+        simulation.statistics().messages++;
         if (link.cut) {
-            simulation.counts().messagesCut++;
+            simulation.statistics().messagesPartitioned++;
             return;
         }
         if (parameters.lossPermille > 0 && random.nextInt(1000) < parameters.lossPermille) {
-            simulation.counts().messagesLost++;
+            simulation.statistics().messagesLost++;
             return;
         }
         deliver(link, from, receiver, message);
         if (parameters.duplicatePermille > 0 && random.nextInt(1000) < parameters.duplicatePermille) {
-            simulation.counts().messagesDoubled++;
+            simulation.statistics().messagesDuplicated++;
             deliver(link, from, receiver, message);
         }
     }
 
     private void deliver(Link link, SimulatedNode from, SimulatedNode receiver, RaftMessage message) {
         int incarnation = link.incarnation;
-        long at = events.nowNanos() + delay();
+        long at = events.nowNanos() + randomDelayNanos();
         if (link.stalledUntilNanos > at) {
             at = link.stalledUntilNanos + random.nextLong(MILLI);
         }
-        if (parameters.inOrder) {
+        if (parameters.orderedDelivery) {
             at = Math.max(at, link.lastArrivalNanos);
             link.lastArrivalNanos = at;
         }
-        events.after(at - events.nowNanos(), () -> {
+        events.schedule(at - events.nowNanos(), () -> {
             Transport transport = transports[receiver.position()];
             boolean onStream = message instanceof AppendRequest;
             if (onStream && parameters.hasFault(FaultClass.ASYNC) && incarnation != receiver.incarnation()) {
@@ -229,16 +229,16 @@ final class NodeNetwork {
                     breakStream(from.position(), receiver.position());
                 }
             } else if (transport != null && !link.cut) {
-                transport.notifyListener(l -> l.received(from.id(), message));
+                transport.notifyListener(l -> l.onMessage(from.id(), message));
             }
         });
     }
 
-    private long delay() {
+    private long randomDelayNanos() {
         return parameters.delayMinNanos + (long) (-Math.log(1 - random.nextDouble()) * parameters.delayMeanNanos);
     }
 
-    private record Sent(ReplicaId to, RaftMessage message) {
+    private record SentMessage(ReplicaId to, RaftMessage message) {
         @Override
         public String toString() {
             return "to " + TraceFormatter.replica(to) + ": " + TraceFormatter.of(message);
@@ -275,7 +275,7 @@ final class NodeNetwork {
 
         /** As the process finds it: later if it is stopped. */
         private void notifyListener(java.util.function.Consumer<PeerListener> notification) {
-            node.inProcess(() -> listener.ifPresent(notification));
+            node.runInProcess(() -> listener.ifPresent(notification));
         }
 
         @Override
@@ -313,11 +313,12 @@ final class NodeNetwork {
         }
 
         @Override
-        public CompletableFuture<BulkTransferMessages.Response> bulk(
+        public CompletableFuture<BulkTransferMessages.Response> sendBulkRequest(
                 ReplicaId peer, BulkTransferMessages.Request request) {
             return sendRequest(
                     peer,
-                    l -> l.bulk(node.id(), request).thenCompose(response -> transfer(simulation.node(peer), response)));
+                    l -> l.onBulkRequest(node.id(), request)
+                            .thenCompose(response -> transfer(simulation.node(peer), response)));
         }
 
         private CompletableFuture<BulkTransferMessages.Response> transfer(
@@ -328,7 +329,7 @@ final class NodeNetwork {
             boolean garbled =
                     parameters.hasFault(FaultClass.GARBLE) && simulation.isInjectingFaults() && random.nextInt(8) == 0;
             if (garbled) {
-                simulation.counts().partsGarbled++;
+                simulation.statistics().chunksCorrupted++;
             }
             try {
                 return CompletableFuture.completedFuture(BulkCodecRoundTrip.roundTrip(
@@ -343,19 +344,19 @@ final class NodeNetwork {
             CompletableFuture<T> response = new CompletableFuture<>();
             int to = simulation.node(peer).position();
             int from = node.position();
-            events.after(delay(), () -> {
+            events.schedule(randomDelayNanos(), () -> {
                 Transport asked = transports[to];
                 if (asked != null && !links[from][to].cut) {
                     asked.notifyListener(l -> {
                         CompletableFuture<T> unused = request.apply(l)
-                                .whenComplete((value, failure) ->
-                                        events.after(delay(), () -> onResponse(to, response, value, failure)));
+                                .whenComplete((value, failure) -> events.schedule(
+                                        randomDelayNanos(), () -> onResponse(to, response, value, failure)));
                     });
                 }
             });
-            events.after(
+            events.schedule(
                     RPC_TIMEOUT_NANOS,
-                    () -> node.inProcess(() -> {
+                    () -> node.runInProcess(() -> {
                         if (!response.isDone()) {
                             response.completeExceptionally(new IllegalStateException("timed out"));
                         }
@@ -368,7 +369,7 @@ final class NodeNetwork {
             if (links[from][node.position()].cut) {
                 return;
             }
-            node.inProcess(() -> {
+            node.runInProcess(() -> {
                 if (failure == null) {
                     complete(response, value);
                 } else {

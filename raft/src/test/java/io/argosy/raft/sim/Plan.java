@@ -45,7 +45,7 @@ public record Plan(
         return new Plan(other, excludedFaults, voters, seconds, rate, faultNumbers);
     }
 
-    Plan without(Set<FaultClass> kinds) {
+    Plan withoutFaults(Set<FaultClass> kinds) {
         return new Plan(seed, kinds, voters, seconds, rate, faultNumbers);
     }
 
@@ -82,7 +82,7 @@ public record Plan(
             case "--seconds" -> Optional.of(withSeconds(Integer.parseInt(value)));
             case "--rate" -> Optional.of(withRate(Integer.parseInt(value)));
             case "--without" ->
-                Optional.of(without(
+                Optional.of(withoutFaults(
                         Arrays.stream(value.split(",")).map(Plan::parseFault).collect(Collectors.toSet())));
             case "--strikes" ->
                 Optional.of(withFaultNumbers(

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
  */
 record PlanRun(RaftSimulation simulation, Optional<String> failure) {
 
-    static PlanRun at(Plan plan, Supplier<Workload> workloads) {
+    static PlanRun execute(Plan plan, Supplier<Workload> workloads) {
         try (Workload workload = workloads.get()) {
             RaftSimulation simulation = RaftSimulation.of(plan, workload);
             return new PlanRun(simulation, failureOf(simulation));
@@ -18,7 +18,7 @@ record PlanRun(RaftSimulation simulation, Optional<String> failure) {
     }
 
     /** What the plan draws, without a run. */
-    static SeedParameters sizeOf(Plan plan, Supplier<Workload> workloads) {
+    static SeedParameters parametersOf(Plan plan, Supplier<Workload> workloads) {
         try (Workload workload = workloads.get()) {
             return RaftSimulation.of(plan, workload).parameters();
         }

@@ -44,14 +44,14 @@ public final class RaftSimulation {
     private final SeedParameters parameters;
     private final EventQueue events = new EventQueue();
     private final Trace trace;
-    private final RunStatistics counts = new RunStatistics();
+    private final RunStatistics statistics = new RunStatistics();
     private final Checks checks;
     private final NodeNetwork network;
     private final StateHashChecker states;
     private final Clients clients;
     private final Nemesis nemesis;
     private final List<SimulatedNode> nodes = new ArrayList<>();
-    private final Map<ReplicaId, SimulatedNode> byId = new TreeMap<>();
+    private final Map<ReplicaId, SimulatedNode> nodesById = new TreeMap<>();
     /** Between birth and recovery. */
     private boolean injectingFaults;
 
@@ -88,7 +88,7 @@ public final class RaftSimulation {
                     parameters.storage);
             SimulatedNode node = new SimulatedNode(this, random.split(), nodes.size(), config, workload);
             nodes.add(node);
-            byId.put(id, node);
+            nodesById.put(id, node);
         }
         this.nemesis = new Nemesis(this, random.split(), faultNumbers);
     }
@@ -128,10 +128,10 @@ public final class RaftSimulation {
         runFor(parameters.virtualNanos);
         recover();
         drain();
-        counts.seeds = 1;
-        counts.virtualNanos = events.nowNanos();
-        counts.events = events.executed();
-        counts.entriesCommitted = checks.committedIndex();
+        statistics.seeds = 1;
+        statistics.virtualNanos = events.nowNanos();
+        statistics.events = events.executedCount();
+        statistics.entriesCommitted = checks.committedIndex();
         return this;
     }
 
@@ -160,21 +160,21 @@ public final class RaftSimulation {
             // checked.
             clients.stop();
             runFor(RECOVERY_NANOS / 10);
-            counts.withoutQuorum++;
+            statistics.runsWithoutQuorum++;
             return;
         }
-        leadAndCommit();
+        awaitLeaderAndCommit();
         clients.stop();
         // Damage that no read has met is found by the scrub only, at seeds that have one.
         if (parameters.isScrubEnabled()) {
             nodes.forEach(SimulatedNode::expectScrubbing);
         } else {
-            nodes.forEach(node -> node.inProcess(() -> node.replica().verify()));
+            nodes.forEach(node -> node.runInProcess(() -> node.replica().verifyLog()));
         }
         awaitCatchUp();
     }
 
-    private void leadAndCommit() {
+    private void awaitLeaderAndCommit() {
         long before = checks.committedIndex();
         runWhileProgressing(
                 "a replica leads and commits",
@@ -256,7 +256,7 @@ public final class RaftSimulation {
     }
 
     private void drain() {
-        if (counts.withoutQuorum > 0) {
+        if (statistics.runsWithoutQuorum > 0) {
             return;
         }
         for (SimulatedNode node : nodes) {
@@ -271,8 +271,8 @@ public final class RaftSimulation {
         }
         for (SimulatedNode node : nodes) {
             if (node.isUp() && isMember(node)) {
-                counts.scrubsFinished += node.replica().scrubStatus().completedPasses();
-                node.restartScrubbed();
+                statistics.scrubsFinished += node.replica().scrubStatus().completedPasses();
+                node.restartAfterScrub();
             }
         }
     }
@@ -324,7 +324,7 @@ public final class RaftSimulation {
 
     /** It comes back after a while. */
     void restartLater(SimulatedNode node) {
-        events.after(1 + random.nextLong(2 * parameters.downMeanNanos), node::start);
+        events.schedule(1 + random.nextLong(2 * parameters.downMeanNanos), node::start);
     }
 
     // ----------------------------------------------------------------------------------------------------- parts
@@ -350,8 +350,8 @@ public final class RaftSimulation {
         return trace;
     }
 
-    public RunStatistics counts() {
-        return counts;
+    public RunStatistics statistics() {
+        return statistics;
     }
 
     Checks checks() {
@@ -376,7 +376,7 @@ public final class RaftSimulation {
 
     /** Of all machines, members or not. */
     int size() {
-        return parameters.voters + parameters.spares;
+        return parameters.voters + parameters.spareNodes;
     }
 
     /** The disk is replaced, or may be damaged in unknown places. */
@@ -385,11 +385,11 @@ public final class RaftSimulation {
     }
 
     /** Whether every membership that may be in force keeps a majority of whole disks without this one. */
-    boolean survivesWithout(Optional<SimulatedNode> victim) {
+    boolean hasQuorumWithout(Optional<SimulatedNode> victim) {
         return nodes.stream()
                 .flatMap(node -> node.membership().stream())
                 .distinct()
-                .allMatch(membership -> survives(membership, victim));
+                .allMatch(membership -> hasIntactMajority(membership, victim));
     }
 
     /**
@@ -401,13 +401,13 @@ public final class RaftSimulation {
         return nodes.stream()
                 .flatMap(node -> node.membership().stream())
                 .distinct()
-                .allMatch(membership -> survives(membership, Optional.empty())
+                .allMatch(membership -> hasIntactMajority(membership, Optional.empty())
                         || membership.voters().stream()
                                 .map(member -> node(member.id()))
-                                .noneMatch(node -> node.damageable() || node.isWiped() || node.broken()));
+                                .noneMatch(node -> node.corruptible() || node.isWiped() || node.broken()));
     }
 
-    boolean survives(Membership membership, Optional<SimulatedNode> victim) {
+    boolean hasIntactMajority(Membership membership, Optional<SimulatedNode> victim) {
         long whole = membership.voters().stream()
                 .map(member -> node(member.id()))
                 .filter(node -> !isLost(node) && victim.filter(node::equals).isEmpty())
@@ -425,14 +425,14 @@ public final class RaftSimulation {
     }
 
     SimulatedNode node(ReplicaId id) {
-        SimulatedNode node = byId.get(id);
+        SimulatedNode node = nodesById.get(id);
         if (node == null) {
             throw new IllegalArgumentException("no replica " + id);
         }
         return node;
     }
 
-    boolean anyBroken() {
+    boolean hasBrokenMember() {
         return nodes.stream().anyMatch(node -> node.broken() && isMember(node));
     }
 
@@ -461,7 +461,7 @@ public final class RaftSimulation {
 
     /** The state of all replicas, for messages. */
     public String describe() {
-        return "seed=" + seed + " at " + events.nowNanos() / 1e9 + " s, event " + events.executed() + ", committed "
-                + checks.committedIndex() + ", " + nodes + ", " + parameters;
+        return "seed=" + seed + " at " + events.nowNanos() / 1e9 + " s, event " + events.executedCount()
+                + ", committed " + checks.committedIndex() + ", " + nodes + ", " + parameters;
     }
 }

@@ -30,7 +30,7 @@ final class ReplicationRate {
     private static final long MILLI = 1_000_000;
 
     private final RaftCore[] cores = new RaftCore[3];
-    private final long[] applied = {1, 1, 1};
+    private final long[] appliedIndexes = {1, 1, 1};
     private long nowNanos;
 
     private ReplicationRate() {
@@ -63,14 +63,14 @@ final class ReplicationRate {
         for (int a = 0; a < 3; a++) {
             for (int b = 0; b < 3; b++) {
                 if (a != b) {
-                    cores[a].peerReset(voters.get(b).id(), a * 10L + b);
+                    cores[a].onPeerReset(voters.get(b).id(), a * 10L + b);
                 }
             }
         }
         while (cores[0].role() != RaftRole.LEADER) {
             nowNanos += 10 * MILLI;
             cores[0].tick(nowNanos);
-            exchange();
+            exchangeMessages();
         }
     }
 
@@ -95,36 +95,36 @@ final class ReplicationRate {
                     throw new AssertionError("refused");
                 }
             }
-            exchange();
+            exchangeMessages();
         }
         if (cores[0].commitIndex() != cores[0].lastIndex()) {
             throw new AssertionError("not all committed");
         }
     }
 
-    private void exchange() {
+    private void exchangeMessages() {
         boolean busy = true;
         while (busy) {
             busy = false;
             for (int i = 0; i < 3; i++) {
                 if (cores[i].hasEffects()) {
                     busy = true;
-                    perform(i, cores[i].takeEffects());
+                    applyEffects(i, cores[i].takeEffects());
                 }
             }
         }
     }
 
-    private void perform(int i, RaftOutput effects) {
-        send(i, effects.sendNow());
+    private void applyEffects(int i, RaftOutput effects) {
+        send(i, effects.immediateMessages());
         if (effects.persist().isPresent()) {
             RaftOutput.PersistRequest persist = effects.persist().get();
             cores[i].onPersisted(persist.sequence());
             send(i, persist.sendAfterDurable());
         }
-        if (effects.commitIndex() > applied[i]) {
-            applied[i] = effects.commitIndex();
-            cores[i].onApplied(applied[i]);
+        if (effects.commitIndex() > appliedIndexes[i]) {
+            appliedIndexes[i] = effects.commitIndex();
+            cores[i].onApplied(appliedIndexes[i]);
         }
     }
 

@@ -79,14 +79,14 @@ final class Rules {
     }
 
     /** Key of a replica and a term. */
-    private static long vote(ReplicaId replica, long term) {
+    private static long voteKey(ReplicaId replica, long term) {
         return term << 16 | replica.value();
     }
 
     /** E1. */
     private static final class OneLeaderPerTerm extends Check {
         private final Checks checks;
-        private final Map<Long, ReplicaId> leaders = new HashMap<>();
+        private final Map<Long, ReplicaId> leadersByTerm = new HashMap<>();
 
         OneLeaderPerTerm(Checks checks) {
             this.checks = checks;
@@ -94,9 +94,9 @@ final class Rules {
 
         @Override
         void onElected(SimulatedNode node) {
-            ReplicaId other = leaders.putIfAbsent(node.core().term(), node.id());
+            ReplicaId other = leadersByTerm.putIfAbsent(node.core().term(), node.id());
             if (other != null) {
-                throw checks.violated(
+                throw checks.violation(
                         node, "E1 two leaders in term " + node.core().term() + ", the other one " + other);
             }
         }
@@ -108,11 +108,11 @@ final class Rules {
      */
     private static final class LogsMatch extends Check {
         private final Checks checks;
-        private final Map<Long, ObservedEntry> seen = new HashMap<>();
+        private final Map<Long, ObservedEntry> observedEntries = new HashMap<>();
 
         private record ObservedEntry(int crc, long prevTerm) {
 
-            boolean agrees(ObservedEntry other) {
+            boolean matches(ObservedEntry other) {
                 return crc == other.crc && (prevTerm == other.prevTerm || prevTerm == -1 || other.prevTerm == -1);
             }
         }
@@ -125,12 +125,12 @@ final class Rules {
         void onAppended(SimulatedNode node, LogEntry entry, long prevTerm) {
             ObservedEntry now = new ObservedEntry(entry.payloadCrc(), prevTerm);
             long slot = entry.term() << 32 | entry.index();
-            ObservedEntry before = seen.get(slot);
+            ObservedEntry before = observedEntries.get(slot);
             if (before == null || before.prevTerm == -1) {
-                seen.put(slot, now);
+                observedEntries.put(slot, now);
             }
-            if (before != null && !before.agrees(now)) {
-                throw checks.violated(node, "E2 " + entry + " is " + now + " here and " + before + " elsewhere");
+            if (before != null && !before.matches(now)) {
+                throw checks.violation(node, "E2 " + entry + " is " + now + " here and " + before + " elsewhere");
             }
         }
     }
@@ -150,7 +150,7 @@ final class Rules {
             if (index > 0 && node.core().term() > checks.committedTerm(index)) {
                 long term = index > node.core().lastIndex() ? -1 : node.termAt(index);
                 if (term != checks.committedTerm(index)) {
-                    throw checks.violated(
+                    throw checks.violation(
                             node,
                             "E3 leader of term " + node.core().term() + " has term " + term + " at committed index "
                                     + index + ", not " + checks.committedTerm(index));
@@ -162,18 +162,18 @@ final class Rules {
     /** E5. */
     private static final class LeaderOnlyAppends extends Check {
         private final Checks checks;
-        private final long[] ledTerm;
+        private final long[] leaderTerms;
         private final long[] lastIndex;
 
         LeaderOnlyAppends(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
-            this.ledTerm = new long[simulation.size()];
+            this.leaderTerms = new long[simulation.size()];
             this.lastIndex = new long[simulation.size()];
         }
 
         @Override
         void started(SimulatedNode node) {
-            ledTerm[node.position()] = 0;
+            leaderTerms[node.position()] = 0;
         }
 
         @Override
@@ -181,10 +181,10 @@ final class Rules {
             int i = node.position();
             RaftCore core = node.core();
             long leading = core.role() == RaftRole.LEADER ? core.term() : 0;
-            if (leading != 0 && leading == ledTerm[i] && core.lastIndex() < lastIndex[i]) {
-                throw checks.violated(node, "E5 leader's log shrank from " + lastIndex[i]);
+            if (leading != 0 && leading == leaderTerms[i] && core.lastIndex() < lastIndex[i]) {
+                throw checks.violation(node, "E5 leader's log shrank from " + lastIndex[i]);
             }
-            ledTerm[i] = leading;
+            leaderTerms[i] = leading;
             lastIndex[i] = core.lastIndex();
         }
     }
@@ -197,35 +197,35 @@ final class Rules {
          * The membership at the end of the turn before: entries committed in this turn may have been committed under
          * it.
          */
-        private final List<Optional<Membership>> before;
+        private final List<Optional<Membership>> previousMemberships;
 
         CommittedMeansDurableOnAMajority(RaftSimulation simulation, Checks checks) {
             this.simulation = simulation;
             this.checks = checks;
-            this.before = new ArrayList<>(Collections.nCopies(simulation.size(), Optional.empty()));
+            this.previousMemberships = new ArrayList<>(Collections.nCopies(simulation.size(), Optional.empty()));
         }
 
         @Override
         void afterStep(SimulatedNode node) {
-            before.set(node.position(), node.membership());
+            previousMemberships.set(node.position(), node.membership());
         }
 
         @Override
         void onCommitted(SimulatedNode node, long index, long term) {
             Membership now = node.membership().orElseThrow();
-            Optional<Membership> earlier = before.get(node.position());
-            boolean fine = countHolders(now, index, term) >= now.majority()
-                    || earlier.filter(m -> countHolders(m, index, term) >= m.majority())
+            Optional<Membership> earlier = previousMemberships.get(node.position());
+            boolean fine = countDurableCopies(now, index, term) >= now.majority()
+                    || earlier.filter(m -> countDurableCopies(m, index, term) >= m.majority())
                             .isPresent();
             if (!fine) {
-                throw checks.violated(
+                throw checks.violation(
                         node,
                         "E6 entry " + index + " of term " + term + " is committed and durable on "
-                                + countHolders(now, index, term) + " of " + now);
+                                + countDurableCopies(now, index, term) + " of " + now);
             }
         }
 
-        private int countHolders(Membership membership, long index, long term) {
+        private int countDurableCopies(Membership membership, long index, long term) {
             int holders = 0;
             for (RaftMember voter : membership.voters()) {
                 if (simulation.node(voter.id()).everStored(index, term)) {
@@ -247,15 +247,15 @@ final class Rules {
         }
 
         @Override
-        void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
+        void onSent(SimulatedNode node, ReplicaId to, RaftMessage message) {
             if (message instanceof VoteRequest m && !m.preVote()) {
-                vote(node, m.term(), node.id());
+                checkVote(node, m.term(), node.id());
             } else if (message instanceof VoteResponse m && !m.preVote() && m.granted()) {
-                vote(node, m.term(), to);
+                checkVote(node, m.term(), to);
             } else if (message instanceof AppendResponse || message instanceof HeartbeatResponse) {
                 if (message instanceof AppendResponse
                         && node.durability().hardState().term() < message.term()) {
-                    throw checks.violated(
+                    throw checks.violation(
                             node,
                             "R1 answer of term " + message.term() + ", on disk is "
                                     + node.durability().hardState());
@@ -263,18 +263,18 @@ final class Rules {
             }
         }
 
-        private void vote(SimulatedNode node, long term, ReplicaId candidate) {
+        private void checkVote(SimulatedNode node, long term, ReplicaId candidate) {
             HardState durable = node.durability().hardState();
             boolean onDisk = durable.term() > term
                     || (durable.term() == term
                             && durable.votedFor().filter(candidate::equals).isPresent());
             if (!onDisk) {
-                throw checks.violated(
+                throw checks.violation(
                         node, "R1 vote for " + candidate + " in term " + term + ", but on disk is " + durable);
             }
-            ReplicaId earlier = votes.putIfAbsent(Rules.vote(node.id(), term), candidate);
+            ReplicaId earlier = votes.putIfAbsent(Rules.voteKey(node.id(), term), candidate);
             if (earlier != null && !earlier.equals(candidate)) {
-                throw checks.violated(node, "E7 votes for " + earlier + " and " + candidate + " in term " + term);
+                throw checks.violation(node, "E7 votes for " + earlier + " and " + candidate + " in term " + term);
             }
         }
     }
@@ -283,43 +283,43 @@ final class Rules {
     private static final class TermAndCommitAreMonotonic extends Check {
         private final Checks checks;
         private final long[] terms;
-        private final long[] commits;
+        private final long[] commitIndexes;
 
         TermAndCommitAreMonotonic(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
             this.terms = new long[simulation.size()];
-            this.commits = new long[simulation.size()];
+            this.commitIndexes = new long[simulation.size()];
         }
 
         @Override
         void started(SimulatedNode node) {
-            commits[node.position()] = 0;
+            commitIndexes[node.position()] = 0;
         }
 
         @Override
         void afterStep(SimulatedNode node) {
             int i = node.position();
             RaftCore core = node.core();
-            if (core.term() < terms[i] && !node.damageable()) {
+            if (core.term() < terms[i] && !node.corruptible()) {
                 // A crash may forget a term that was never on disk, but no other replica was told of it.
                 checks.require(core.term() >= node.durability().hardState().term(), node, "E8 term");
             }
-            if (core.commitIndex() < commits[i]) {
-                throw checks.violated(node, "E8 commit index fell from " + commits[i]);
+            if (core.commitIndex() < commitIndexes[i]) {
+                throw checks.violation(node, "E8 commit index fell from " + commitIndexes[i]);
             }
             // While a snapshot is installed, state and log are ahead of what the core knows of.
             if (core.commitIndex() > core.lastIndex()
-                    || (node.appliedIndex() > core.commitIndex() && !core.isInstalling())) {
-                throw checks.violated(node, "E9 applied <= commit <= last");
+                    || (node.appliedIndex() > core.commitIndex() && !core.isInstallingSnapshot())) {
+                throw checks.violation(node, "E9 applied <= commit <= last");
             }
-            if (core.durableIndex() > node.durability().syncedIndex() && !core.isInstalling()) {
-                throw checks.violated(
+            if (core.durableIndex() > node.durability().syncedIndex() && !core.isInstallingSnapshot()) {
+                throw checks.violation(
                         node,
                         "E9 durable " + core.durableIndex() + " beyond what was synced, "
                                 + node.durability().syncedIndex());
             }
             terms[i] = core.term();
-            commits[i] = core.commitIndex();
+            commitIndexes[i] = core.commitIndex();
         }
 
         /** The disk follows memory late: the index may be committed by now, with another entry. */
@@ -327,7 +327,7 @@ final class Rules {
         void onTruncating(SimulatedNode node, long fromIndex) {
             if (fromIndex <= checks.committedIndex()
                     && node.durability().termAt(fromIndex) == checks.committedTerm(fromIndex)) {
-                throw checks.violated(node, "R17 truncation of committed entries from " + fromIndex);
+                throw checks.violation(node, "R17 truncation of committed entries from " + fromIndex);
             }
         }
     }
@@ -341,18 +341,18 @@ final class Rules {
         }
 
         @Override
-        void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
+        void onSent(SimulatedNode node, ReplicaId to, RaftMessage message) {
             if (message instanceof AppendResponse m && !m.rejected()) {
                 if (node.durability().hardState().term() == m.term()
                         && m.index() > node.durability().syncedIndex()) {
-                    throw checks.violated(
+                    throw checks.violation(
                             node,
                             "E9 acknowledges " + m + " beyond what was synced, "
                                     + node.durability().syncedIndex());
                 }
             } else if (message instanceof HeartbeatResponse m
                     && m.durableIndex() > node.durability().syncedIndex()) {
-                throw checks.violated(node, "E9 claims " + m);
+                throw checks.violation(node, "E9 claims " + m);
             }
         }
     }
@@ -382,13 +382,13 @@ final class Rules {
                                 .filter(v -> voter.durability().hardState().term()
                                         == node.core().term())
                                 .orElse(null)
-                        : votes.get(vote(voter.id(), node.core().term()));
+                        : votes.get(voteKey(voter.id(), node.core().term()));
                 if (node.id().equals(candidate)) {
                     count++;
                 }
             }
             if (count < membership.majority()) {
-                throw checks.violated(node, "R7 leads term " + node.core().term() + " with " + count + " votes");
+                throw checks.violation(node, "R7 leads term " + node.core().term() + " with " + count + " votes");
             }
         }
     }
@@ -396,36 +396,36 @@ final class Rules {
     /** R14, figure 8 of the Raft paper. */
     private static final class LeaderCommitsByItsOwnTerm extends Check {
         private final Checks checks;
-        private final long[] commits;
+        private final long[] commitIndexes;
 
         LeaderCommitsByItsOwnTerm(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
-            this.commits = new long[simulation.size()];
+            this.commitIndexes = new long[simulation.size()];
         }
 
         @Override
         void started(SimulatedNode node) {
-            commits[node.position()] = node.core().commitIndex();
+            commitIndexes[node.position()] = node.core().commitIndex();
         }
 
         @Override
         void onElected(SimulatedNode node) {
             // What it committed as a follower in the same turn.
-            commits[node.position()] = node.core().commitIndex();
+            commitIndexes[node.position()] = node.core().commitIndex();
         }
 
         @Override
         void afterStep(SimulatedNode node) {
             int i = node.position();
             RaftCore core = node.core();
-            if (core.commitIndex() > commits[i]) {
+            if (core.commitIndex() > commitIndexes[i]) {
                 if (core.role() == RaftRole.LEADER && node.termAt(core.commitIndex()) != core.term()) {
-                    throw checks.violated(
+                    throw checks.violation(
                             node,
                             "R14 leader of term " + core.term() + " committed " + core.commitIndex() + " of term "
                                     + node.termAt(core.commitIndex()));
                 }
-                commits[i] = core.commitIndex();
+                commitIndexes[i] = core.commitIndex();
             }
         }
     }
@@ -453,11 +453,11 @@ final class Rules {
                 SimulatedNode other = simulation.node(peer.id());
                 long match = peer.matchIndex();
                 if (match > 0
-                        && !other.damageable()
+                        && !other.corruptible()
                         && !other.isWiped()
                         && !other.durability().hardState().highestLogEnd().isUnknown()
-                        && !other.durability().holds(match, node.termAt(match))) {
-                    throw checks.violated(
+                        && !other.durability().hasSyncedEntry(match, node.termAt(match))) {
+                    throw checks.violation(
                             node,
                             "R19 counts entry " + match + " of term " + node.termAt(match)
                                     + " as replica " + peer.id() + "'s, which has term "
@@ -477,10 +477,12 @@ final class Rules {
         }
 
         @Override
-        void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
+        void onSent(SimulatedNode node, ReplicaId to, RaftMessage message) {
             boolean leaders = message instanceof AppendRequest || message instanceof Heartbeat;
-            if (leaders && message.term() != node.ledTerm() && node.core().term() != message.term()) {
-                throw checks.violated(node, "R11 sends " + message + " but leads no such term");
+            if (leaders
+                    && message.term() != node.lastLeaderTerm()
+                    && node.core().term() != message.term()) {
+                throw checks.violation(node, "R11 sends " + message + " but leads no such term");
             }
         }
     }
@@ -489,17 +491,17 @@ final class Rules {
     private static final class MembershipChangesOneByOne extends Check {
         private final Checks checks;
         private final long[] indexes;
-        private final List<Optional<Membership>> last;
+        private final List<Optional<Membership>> lastMemberships;
 
         MembershipChangesOneByOne(RaftSimulation simulation, Checks checks) {
             this.checks = checks;
             this.indexes = new long[simulation.size()];
-            this.last = new ArrayList<>(Collections.nCopies(simulation.size(), Optional.empty()));
+            this.lastMemberships = new ArrayList<>(Collections.nCopies(simulation.size(), Optional.empty()));
         }
 
         @Override
         void started(SimulatedNode node) {
-            last.set(node.position(), Optional.empty());
+            lastMemberships.set(node.position(), Optional.empty());
         }
 
         @Override
@@ -509,22 +511,24 @@ final class Rules {
             Optional<IndexedMembership> now = core.membership();
             long index = now.map(IndexedMembership::index).orElse(0L);
             if (index != indexes[i]
-                    && last.get(i).isPresent()
+                    && lastMemberships.get(i).isPresent()
                     && core.role() == RaftRole.LEADER
                     && node.termAt(index) == core.term()) {
                 long commit = core.commitIndex();
                 if (node.termAt(commit) != core.term()) {
-                    throw checks.violated(node, "E10 R49 changes the membership before an entry of its term stands");
+                    throw checks.violation(node, "E10 R49 changes the membership before an entry of its term stands");
                 }
                 if (indexes[i] > commit) {
-                    throw checks.violated(node, "E10 R50 changes the membership before the last change is committed");
+                    throw checks.violation(node, "E10 R50 changes the membership before the last change is committed");
                 }
-                if (countChangedVoters(last.get(i).get(), now.orElseThrow().membership()) > 1) {
-                    throw checks.violated(node, "E10 R50 changes two voters at once");
+                if (countChangedVoters(
+                                lastMemberships.get(i).get(), now.orElseThrow().membership())
+                        > 1) {
+                    throw checks.violation(node, "E10 R50 changes two voters at once");
                 }
             }
             indexes[i] = index;
-            last.set(i, now.map(IndexedMembership::membership));
+            lastMemberships.set(i, now.map(IndexedMembership::membership));
         }
 
         private static int countChangedVoters(Membership before, Membership after) {
@@ -548,20 +552,20 @@ final class Rules {
         }
 
         @Override
-        void sent(SimulatedNode node, ReplicaId to, RaftMessage message) {
+        void onSent(SimulatedNode node, ReplicaId to, RaftMessage message) {
             if (node.core().membership().isEmpty()
                     || (node.isNonMember() && node.membership().isPresent())) {
-                throw checks.violated(node, "E13 is a stranger and sends " + message);
+                throw checks.violation(node, "E13 is a stranger and sends " + message);
             }
             if (message instanceof VoteRequest m && m.preVote() && !mayLead(node)) {
-                throw checks.violated(node, "E13 is no voter and sends " + message);
+                throw checks.violation(node, "E13 is no voter and sends " + message);
             }
         }
 
         @Override
         void onElected(SimulatedNode node) {
             if (!mayLead(node)) {
-                throw checks.violated(node, "E13 is no voter and leads");
+                throw checks.violation(node, "E13 is no voter and leads");
             }
         }
 
@@ -586,7 +590,7 @@ final class Rules {
         private final Checks checks;
 
         /** One instance for each distinct membership. Comparing all members after every event would be slow. */
-        private final Map<Membership, Membership> distinct = new HashMap<>();
+        private final Map<Membership, Membership> internedMemberships = new HashMap<>();
 
         private final IdentityHashMap<Membership, Membership> distinctByInstance = new IdentityHashMap<>();
 
@@ -597,13 +601,13 @@ final class Rules {
         @Override
         void afterStep(SimulatedNode node) {
             RaftCore core = node.core();
-            if (core.isInstalling() || !core.isIntact()) {
+            if (core.isInstallingSnapshot() || !core.isLogIntact()) {
                 return;
             }
             long index = Math.min(core.commitIndex(), core.durableIndex());
             Optional<IndexedMembership> committed = checks.membershipAt(index);
             requireAtLeast(node, committed, core.membershipAt(index), "knows");
-            if (!node.durability().isDamaged()) {
+            if (!node.durability().isCorrupt()) {
                 List<IndexedMembership> onDisk = node.durability().memberships();
                 Optional<IndexedMembership> newest = newestUpTo(index, onDisk);
                 requireAtLeast(node, committed, newest, "stores");
@@ -626,7 +630,7 @@ final class Rules {
 
         private Membership interned(IndexedMembership indexed) {
             return distinctByInstance.computeIfAbsent(
-                    indexed.membership(), instance -> distinct.computeIfAbsent(instance, first -> first));
+                    indexed.membership(), instance -> internedMemberships.computeIfAbsent(instance, first -> first));
         }
 
         private void requireAtLeast(
@@ -639,7 +643,7 @@ final class Rules {
                             || actual.get().index() < expected.get().index()
                             || (actual.get().index() == expected.get().index()
                                     && !interned(actual.get()).equals(interned(expected.get()))))) {
-                throw checks.violated(node, "E15 " + verb + " membership " + actual + ", in the log is " + expected);
+                throw checks.violation(node, "E15 " + verb + " membership " + actual + ", in the log is " + expected);
             }
         }
     }
@@ -654,8 +658,8 @@ final class Rules {
 
         @Override
         void onApplied(SimulatedNode node, LogEntry entry) {
-            if (!node.durability().holds(entry.index(), entry.term())) {
-                throw checks.violated(node, "R41 applied " + entry + " before it was durable here");
+            if (!node.durability().hasSyncedEntry(entry.index(), entry.term())) {
+                throw checks.violation(node, "R41 applied " + entry + " before it was durable here");
             }
         }
     }

@@ -12,8 +12,8 @@ public final class RunStatistics {
     long events;
     long messages;
     long messagesLost;
-    long messagesDoubled;
-    long messagesCut;
+    long messagesDuplicated;
+    long messagesPartitioned;
     long elections;
     long entriesCommitted;
     long operations;
@@ -21,13 +21,13 @@ public final class RunStatistics {
     long readsConfirmed;
     long logReads;
     long diskErrorsHit;
-    long withoutQuorum;
+    long runsWithoutQuorum;
     long snapshotsTaken;
     long snapshotsRestored;
     long filesRepaired;
     long filesKept;
     long filesBackfilled;
-    long partsGarbled;
+    long chunksCorrupted;
     long membershipsCommitted;
     long scrubsFinished;
     final Map<FaultClass, Long> faults = new EnumMap<>(FaultClass.class);
@@ -42,8 +42,8 @@ public final class RunStatistics {
         events += other.events;
         messages += other.messages;
         messagesLost += other.messagesLost;
-        messagesDoubled += other.messagesDoubled;
-        messagesCut += other.messagesCut;
+        messagesDuplicated += other.messagesDuplicated;
+        messagesPartitioned += other.messagesPartitioned;
         elections += other.elections;
         entriesCommitted += other.entriesCommitted;
         operations += other.operations;
@@ -51,13 +51,13 @@ public final class RunStatistics {
         readsConfirmed += other.readsConfirmed;
         logReads += other.logReads;
         diskErrorsHit += other.diskErrorsHit;
-        withoutQuorum += other.withoutQuorum;
+        runsWithoutQuorum += other.runsWithoutQuorum;
         snapshotsTaken += other.snapshotsTaken;
         snapshotsRestored += other.snapshotsRestored;
         filesRepaired += other.filesRepaired;
         filesKept += other.filesKept;
         filesBackfilled += other.filesBackfilled;
-        partsGarbled += other.partsGarbled;
+        chunksCorrupted += other.chunksCorrupted;
         membershipsCommitted += other.membershipsCommitted;
         scrubsFinished += other.scrubsFinished;
         other.faults.forEach((fault, count) -> faults.merge(fault, count, Long::sum));
@@ -77,8 +77,8 @@ public final class RunStatistics {
                 events,
                 messages,
                 messagesLost,
-                messagesDoubled,
-                messagesCut,
+                messagesDuplicated,
+                messagesPartitioned,
                 elections,
                 entriesCommitted,
                 operations,
@@ -86,13 +86,13 @@ public final class RunStatistics {
                 readsConfirmed,
                 logReads,
                 diskErrorsHit,
-                withoutQuorum,
+                runsWithoutQuorum,
                 snapshotsTaken,
                 snapshotsRestored,
                 filesRepaired,
                 filesKept,
                 filesBackfilled,
-                partsGarbled,
+                chunksCorrupted,
                 membershipsCommitted,
                 scrubsFinished,
                 faults);

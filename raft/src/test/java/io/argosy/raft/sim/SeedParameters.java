@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
 final class SeedParameters {
 
     static final long MILLI = 1_000_000;
-    private static final int[] VOTERS = {3, 3, 3, 3, 5, 5, 5, 7, 1, 2, 4};
+    private static final int[] VOTER_COUNTS = {3, 3, 3, 3, 5, 5, 5, 7, 1, 2, 4};
     private static final List<FaultClass> LATER_ADDED_FAULTS = List.of(
             FaultClass.TRANSFER,
             FaultClass.PRIORITY,
@@ -28,7 +28,7 @@ final class SeedParameters {
 
     final int voters;
     /** Machines with empty disks that may join. */
-    final int spares;
+    final int spareNodes;
 
     final Set<FaultClass> faults;
     final long virtualNanos;
@@ -38,7 +38,7 @@ final class SeedParameters {
     final long delayMeanNanos;
     final int lossPermille;
     final int duplicatePermille;
-    final boolean inOrder;
+    final boolean orderedDelivery;
 
     // Disk.
     final long fsyncMeanNanos;
@@ -54,7 +54,7 @@ final class SeedParameters {
     final long faultIntervalNanos;
     final long downMeanNanos;
     final int corruptibleNodes;
-    final double driftMax;
+    final double clockDriftMax;
 
     final RaftConfig.ReplicationLimits limits;
     final RaftConfig.StorageConfig storage;
@@ -62,7 +62,7 @@ final class SeedParameters {
     /** Everything is drawn, whatever the plan overrules: all else stays as it is. */
     SeedParameters(SplittableRandom random, Plan plan) {
         Set<FaultClass> without = plan.excludedFaults();
-        voters = plan.voters().orElse(VOTERS[random.nextInt(VOTERS.length)]);
+        voters = plan.voters().orElse(VOTER_COUNTS[random.nextInt(VOTER_COUNTS.length)]);
         faults = EnumSet.noneOf(FaultClass.class);
         int share = 1 + random.nextInt(4);
         for (FaultClass fault : FaultClass.values()) {
@@ -78,7 +78,7 @@ final class SeedParameters {
         lossPermille = faults.contains(FaultClass.LOSS) ? loss : 0;
         int duplicates = random.nextInt(300);
         duplicatePermille = faults.contains(FaultClass.DUPLICATION) ? duplicates : 0;
-        inOrder = random.nextInt(3) == 0;
+        orderedDelivery = random.nextInt(3) == 0;
 
         fsyncMeanNanos = random.nextInt(3) == 0 ? 1 + random.nextLong(60 * MILLI) : 50_000 + random.nextLong(4 * MILLI);
         maintainNanos = (5 + random.nextInt(200)) * MILLI;
@@ -89,7 +89,7 @@ final class SeedParameters {
 
         faultIntervalNanos = (100 + random.nextInt(2_000)) * MILLI;
         downMeanNanos = (50 + random.nextInt(2_000)) * MILLI;
-        driftMax = 0.01;
+        clockDriftMax = 0.01;
 
         boolean small = random.nextBoolean();
         limits = new RaftConfig.ReplicationLimits(
@@ -107,7 +107,7 @@ final class SeedParameters {
             }
         }
         int drawn = random.nextInt(4);
-        spares = faults.contains(FaultClass.MEMBERSHIP) || faults.contains(FaultClass.WIPE) ? 2 + drawn : 0;
+        spareNodes = faults.contains(FaultClass.MEMBERSHIP) || faults.contains(FaultClass.WIPE) ? 2 + drawn : 0;
         corruptibleNodes =
                 faults.contains(FaultClass.BIT_FLIP) || faults.contains(FaultClass.MISDIRECT) ? (voters - 1) / 2 : 0;
         // Whole segments are trimmed, and sealed ones are hit: there must be some.
@@ -117,7 +117,7 @@ final class SeedParameters {
         boolean asyncDrawn = random.nextBoolean();
         if (asyncDrawn
                 && voters > 2
-                && spares == 0
+                && spareNodes == 0
                 && corruptibleNodes == 0
                 && !faults.contains(FaultClass.BREAK_OFF)
                 && !without.contains(FaultClass.ASYNC)) {
@@ -148,16 +148,16 @@ final class SeedParameters {
         this(voters, 0);
     }
 
-    SeedParameters(int voters, int spares) {
+    SeedParameters(int voters, int spareNodes) {
         this.voters = voters;
-        this.spares = spares;
+        this.spareNodes = spareNodes;
         faults = EnumSet.noneOf(FaultClass.class);
         virtualNanos = 0;
         delayMinNanos = 100_000;
         delayMeanNanos = 200_000;
         lossPermille = 0;
         duplicatePermille = 0;
-        inOrder = false;
+        orderedDelivery = false;
         fsyncMeanNanos = MILLI;
         maintainNanos = 20 * MILLI;
         flushMeanNanos = 1_000 * MILLI;
@@ -167,7 +167,7 @@ final class SeedParameters {
         faultIntervalNanos = 1_000 * MILLI;
         downMeanNanos = 1_000 * MILLI;
         corruptibleNodes = 0;
-        driftMax = 0;
+        clockDriftMax = 0;
         limits = RaftConfig.ReplicationLimits.DEFAULT;
         storage = new RaftConfig.StorageConfig(
                 RaftConfig.FlushMode.FSYNC, 1 << 20, 1L << 40, RaftConfig.ScrubConfig.NEVER);
@@ -183,9 +183,10 @@ final class SeedParameters {
 
     @Override
     public String toString() {
-        return "voters=" + voters + " spares=" + spares + " faults=" + faults + " delay=" + delayMinNanos / 1000 + "+"
+        return "voters=" + voters + " spares=" + spareNodes + " faults=" + faults + " delay=" + delayMinNanos / 1000
+                + "+"
                 + delayMeanNanos / 1000
-                + "us loss=" + lossPermille + " dup=" + duplicatePermille + " inOrder=" + inOrder + " fsync="
+                + "us loss=" + lossPermille + " dup=" + duplicatePermille + " inOrder=" + orderedDelivery + " fsync="
                 + fsyncMeanNanos / 1000 + "us rate=" + requestsPerSecond + " payload=" + payloadBytesMax + " strike="
                 + faultIntervalNanos / MILLI + "ms down=" + downMeanNanos / MILLI + "ms segment="
                 + storage.segmentBytes()

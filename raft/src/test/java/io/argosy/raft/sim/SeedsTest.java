@@ -20,7 +20,7 @@ class SeedsTest {
     private static final long SEEDS = LongRun.ENABLED ? 100 : 8;
 
     /** Among so many, each kind of fault happens. */
-    private static final long ENOUGH_SEEDS = 100;
+    private static final long FULL_COVERAGE_SEEDS = 100;
 
     /** A seed runs another history with what did not exist when it found something. */
     private static final Set<FaultClass> LATER_ADDED_FAULTS = EnumSet.of(FaultClass.REST, FaultClass.DIRECT_IO);
@@ -32,7 +32,7 @@ class SeedsTest {
         RunStatistics sum = new RunStatistics();
         for (long seed = first; seed < first + seeds; seed++) {
             RaftSimulation simulation = assertThatSeed(seed, EnumSet.noneOf(FaultClass.class));
-            sum.add(simulation.counts());
+            sum.add(simulation.statistics());
             if (seed % 4 == 0) {
                 RaftSimulation again = assertThatSeed(seed, EnumSet.noneOf(FaultClass.class));
                 assertThat(again.trace().hash())
@@ -42,7 +42,7 @@ class SeedsTest {
         }
         // A run that does nothing proves nothing; of few seeds not each kind can be expected.
         assertThat(sum.elections).isGreaterThanOrEqualTo(seeds);
-        if (seeds < ENOUGH_SEEDS) {
+        if (seeds < FULL_COVERAGE_SEEDS) {
             return;
         }
         assertThat(sum.faults).containsOnlyKeys(Nemesis.kinds());
@@ -63,7 +63,7 @@ class SeedsTest {
      */
     @ParameterizedTest
     @ValueSource(longs = {6, 45, 50, 73, 155})
-    void entriesFoundWhenALogOpensAreDurable(long seed) {
+    void entriesRecoveredAtLogOpenAreDurable(long seed) {
         assertThatSampledSeed(seed);
     }
 
@@ -106,7 +106,7 @@ class SeedsTest {
      */
     @ParameterizedTest
     @ValueSource(longs = {2344, 2581, 3439, 208397, 220205, 224284})
-    void frontOfTheLogIsRepairedLikeTheRest(long seed) {
+    void corruptionAtTheLogStartIsRepaired(long seed) {
         assertThatSampledSeed(seed);
     }
 
@@ -183,7 +183,7 @@ class SeedsTest {
      */
     @Test
     void learnerOnASlowLinkEventuallyCatchesUp() {
-        RaftSimulation.of(Plan.of(3140691).withVoters(1).without(LATER_ADDED_FAULTS), new Ledger())
+        RaftSimulation.of(Plan.of(3140691).withVoters(1).withoutFaults(LATER_ADDED_FAULTS), new Ledger())
                 .run();
     }
 
@@ -199,7 +199,7 @@ class SeedsTest {
     }
 
     private static RaftSimulation assertThatSeed(long seed, Set<FaultClass> without) {
-        RaftSimulation simulation = RaftSimulation.of(Plan.of(seed).without(without), new Ledger());
+        RaftSimulation simulation = RaftSimulation.of(Plan.of(seed).withoutFaults(without), new Ledger());
         try {
             return simulation.run();
         } catch (Violation e) {

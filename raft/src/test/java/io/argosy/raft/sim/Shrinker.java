@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  */
 final class Shrinker {
 
-    private static final int[] VOTERS = {1, 2, 3, 4, 5, 6};
+    private static final int[] VOTER_COUNTS = {1, 2, 3, 4, 5, 6};
     private static final int[] SECONDS = {1, 2, 3, 5, 8, 12};
     private static final int[] RATES = {5, 20, 50};
 
@@ -23,13 +23,13 @@ final class Shrinker {
     private final int runsMax;
     private final long endNanos;
     private int runs;
-    private String rule = "";
+    private String violatedRule = "";
     private Plan plan = Plan.of(0);
     private String failure = "";
     private int faultCount;
 
     /** @param runs how many it took to find it */
-    record Smallest(Plan plan, String failure, int runs) {}
+    record ShrinkResult(Plan plan, String failure, int runs) {}
 
     /** Stops at whichever bound it meets first. */
     Shrinker(Supplier<Workload> workloads, int runsMax, long nanosMax) {
@@ -39,7 +39,7 @@ final class Shrinker {
     }
 
     /** @throws IllegalArgumentException if the plan does not fail */
-    Smallest shrink(Plan failing) {
+    ShrinkResult shrink(Plan failing) {
         if (!violatesSameRule(failing)) {
             throw new IllegalArgumentException(failing.asOptions() + " does not fail");
         }
@@ -55,7 +55,7 @@ final class Shrinker {
                 break;
             }
         } while (runs > before && !isBudgetExhausted());
-        return new Smallest(plan, failure, runs);
+        return new ShrinkResult(plan, failure, runs);
     }
 
     /** A rule's number, or the sentence up to where it names the replica and the time. */
@@ -78,14 +78,14 @@ final class Shrinker {
             return false;
         }
         runs++;
-        PlanRun attempt = PlanRun.at(candidate, workloads);
+        PlanRun attempt = PlanRun.execute(candidate, workloads);
         Optional<String> again = attempt.failure();
-        if (again.isEmpty() || (!rule.isEmpty() && !ruleOf(again.get()).equals(rule))) {
+        if (again.isEmpty() || (!violatedRule.isEmpty() && !ruleOf(again.get()).equals(violatedRule))) {
             return false;
         }
         plan = candidate;
         failure = again.get();
-        rule = ruleOf(failure);
+        violatedRule = ruleOf(failure);
         faultCount = attempt.simulation().faultCount();
         return true;
     }
@@ -95,14 +95,14 @@ final class Shrinker {
         for (FaultClass kind : FaultClass.values()) {
             Set<FaultClass> without = EnumSet.of(kind);
             without.addAll(plan.excludedFaults());
-            smaller |= !plan.excludedFaults().contains(kind) && violatesSameRule(plan.without(without));
+            smaller |= !plan.excludedFaults().contains(kind) && violatesSameRule(plan.withoutFaults(without));
         }
         return smaller;
     }
 
     private boolean dropVoters() {
-        int now = PlanRun.sizeOf(plan, workloads).voters;
-        for (int fewer : VOTERS) {
+        int now = PlanRun.parametersOf(plan, workloads).voters;
+        for (int fewer : VOTER_COUNTS) {
             if (fewer < now && violatesSameRule(plan.withVoters(fewer))) {
                 return true;
             }
@@ -111,7 +111,7 @@ final class Shrinker {
     }
 
     private boolean reduceDuration() {
-        long now = PlanRun.sizeOf(plan, workloads).virtualNanos / 1_000_000_000;
+        long now = PlanRun.parametersOf(plan, workloads).virtualNanos / 1_000_000_000;
         for (int fewer : SECONDS) {
             if (fewer < now && violatesSameRule(plan.withSeconds(fewer))) {
                 return true;
@@ -121,7 +121,7 @@ final class Shrinker {
     }
 
     private boolean reduceLoad() {
-        int now = PlanRun.sizeOf(plan, workloads).requestsPerSecond;
+        int now = PlanRun.parametersOf(plan, workloads).requestsPerSecond;
         for (int fewer : RATES) {
             if (fewer < now && violatesSameRule(plan.withRate(fewer))) {
                 return true;

@@ -9,10 +9,16 @@ import java.util.Set;
  * A seed that fails, and what the shrinker makes of it.
  *
  * @param options replay it
- * @param replayed what they say then
+ * @param replayedFailure what they say then
  * @param faultsLeft of those that the shrunk plan allows
  */
-public record ShrunkSeed(String rule, String options, String found, String shrunk, String replayed, int faultsLeft) {
+public record ShrunkSeed(
+        String violatedRule,
+        String options,
+        String originalFailure,
+        String shrunkFailure,
+        String replayedFailure,
+        int faultsLeft) {
 
     private static final int FAULTS_MIN = 10;
 
@@ -22,12 +28,13 @@ public record ShrunkSeed(String rule, String options, String found, String shrun
      */
     public static ShrunkSeed firstOf(long firstSeed, int runsMax) {
         for (long seed = firstSeed; ; seed++) {
-            PlanRun attempt = PlanRun.at(Plan.of(seed), Ledger::new);
+            PlanRun attempt = PlanRun.execute(Plan.of(seed), Ledger::new);
             Optional<String> found = attempt.failure();
             if (found.isEmpty() || attempt.simulation().faultCount() < FAULTS_MIN) {
                 continue;
             }
-            Shrinker.Smallest smallest = new Shrinker(Ledger::new, runsMax, Long.MAX_VALUE / 2).shrink(Plan.of(seed));
+            Shrinker.ShrinkResult smallest =
+                    new Shrinker(Ledger::new, runsMax, Long.MAX_VALUE / 2).shrink(Plan.of(seed));
             Optional<Set<Integer>> strikes = smallest.plan().faultNumbers();
             if (strikes.isPresent()) {
                 String options = smallest.plan().asOptions();
@@ -36,7 +43,7 @@ public record ShrunkSeed(String rule, String options, String found, String shrun
                         options,
                         found.get(),
                         smallest.failure(),
-                        PlanRun.at(parse(options), Ledger::new).failure().orElse("passes"),
+                        PlanRun.execute(parse(options), Ledger::new).failure().orElse("passes"),
                         strikes.get().size());
             }
         }
@@ -52,6 +59,7 @@ public record ShrunkSeed(String rule, String options, String found, String shrun
     }
 
     public List<String> texts() {
-        return List.of(rule, options, found, shrunk, replayed, String.valueOf(faultsLeft));
+        return List.of(
+                violatedRule, options, originalFailure, shrunkFailure, replayedFailure, String.valueOf(faultsLeft));
     }
 }

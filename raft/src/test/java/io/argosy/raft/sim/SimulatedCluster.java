@@ -35,11 +35,11 @@ public final class SimulatedCluster {
     private long lastProposal;
     private long traceHash;
     private int transfersStarted;
-    private final int founders;
+    private final int initialVoters;
 
     private SimulatedCluster(int voterCount, int spares, long seed) {
         this.seed = seed;
-        this.founders = voterCount;
+        this.initialVoters = voterCount;
         this.random = new SplittableRandom(seed);
         List<RaftMember> voters = new ArrayList<>();
         int size = voterCount + spares;
@@ -101,7 +101,7 @@ public final class SimulatedCluster {
             if (!events.runNext(untilNanos)) {
                 return false;
             }
-            if (events.executed() % 1_000 == 0) {
+            if (events.executedCount() % 1_000 == 0) {
                 invariants.checkLogsMatch();
             }
             return true;
@@ -120,7 +120,7 @@ public final class SimulatedCluster {
 
     /** Proposals and reads, mostly at the leader. */
     public SimulatedCluster withLoad(long meanGapNanos) {
-        events.after(random.nextLong(2 * meanGapNanos), () -> {
+        events.schedule(random.nextLong(2 * meanGapNanos), () -> {
             SimulatedReplica target = anyLeader()
                     .filter(r -> random.nextInt(10) > 0)
                     .orElse(replicas.get(random.nextInt(replicas.size())));
@@ -169,7 +169,7 @@ public final class SimulatedCluster {
     }
 
     public long eventsExecuted() {
-        return events.executed();
+        return events.executedCount();
     }
 
     public long readsConfirmed() {
@@ -243,7 +243,10 @@ public final class SimulatedCluster {
                     now.learners().get(random.nextInt(now.learners().size())).id());
         }
         // As many replicas may leave as were added, so that enough of them remain.
-        int mayGo = replicas.size() - founders - unused.size() - now.retired().size();
+        int mayGo = replicas.size()
+                - initialVoters
+                - unused.size()
+                - now.retiredIds().size();
         return what < 9 && mayGo > 0
                 ? new MembershipChange.Remove(
                         now.voters().get(random.nextInt(now.voters().size())).id())
@@ -282,7 +285,7 @@ public final class SimulatedCluster {
         }
         for (SimulatedReplica other : replicas) {
             if (other != victim) {
-                events.after(random.nextLong(5 * MILLI), () -> {
+                events.schedule(random.nextLong(5 * MILLI), () -> {
                     if (!victim.isUp()) {
                         other.peerUnreachable(victim.id());
                         other.peerLost(victim.id());
@@ -300,8 +303,8 @@ public final class SimulatedCluster {
 
     public void isolate(SimulatedReplica victim) {
         for (SimulatedReplica other : replicas) {
-            network.cut(other.position(), victim.position());
-            network.cut(victim.position(), other.position());
+            network.cutLink(other.position(), victim.position());
+            network.cutLink(victim.position(), other.position());
         }
     }
 
@@ -328,7 +331,7 @@ public final class SimulatedCluster {
 
     private void openStream(SimulatedReplica from, SimulatedReplica to) {
         long session = ++lastSession;
-        events.after(random.nextLong(20 * MILLI), () -> from.peerReset(to.id(), session));
+        events.schedule(random.nextLong(20 * MILLI), () -> from.peerReset(to.id(), session));
     }
 
     /** No voter may need what is trimmed (D11). */
@@ -336,7 +339,7 @@ public final class SimulatedCluster {
         long lowest = Long.MAX_VALUE;
         for (SimulatedReplica replica : replicas) {
             if (!committedMembership().isRetired(replica.id())) {
-                lowest = Math.min(lowest, invariants.matchOf(replica));
+                lowest = Math.min(lowest, invariants.matchIndexOf(replica));
             }
         }
         replicas.get(random.nextInt(replicas.size())).trim(lowest);
@@ -356,7 +359,7 @@ public final class SimulatedCluster {
         return invariants;
     }
 
-    boolean readFails() {
+    boolean shouldFailRead() {
         return chaos.filter(c -> !c.isStopped()).isPresent() && random.nextInt(50) == 0;
     }
 
@@ -366,13 +369,13 @@ public final class SimulatedCluster {
 
     void send(SimulatedReplica from, OutboundMessage outbound) {
         RaftMessage message = outbound.message();
-        invariants.sent(from, outbound.to(), message);
+        invariants.onSent(from, outbound.to(), message);
         trace(from.position() * 31L + outbound.to().value(), message.term());
-        trace(message.getClass().getSimpleName().hashCode(), detail(message));
+        trace(message.getClass().getSimpleName().hashCode(), traceDetail(message));
         network.send(from, replicas.get(outbound.to().value() - 1), message);
     }
 
-    private static long detail(RaftMessage message) {
+    private static long traceDetail(RaftMessage message) {
         if (message instanceof RaftMessage.AppendRequest m) {
             return m.prevIndex() * 31 + m.entries().size() + m.commitIndex();
         }
@@ -387,7 +390,7 @@ public final class SimulatedCluster {
     }
 
     String describeNow() {
-        return "seed " + seed + ", event " + events.executed() + ", " + nowMillis() + " ms";
+        return "seed " + seed + ", event " + events.executedCount() + ", " + nowMillis() + " ms";
     }
 
     private String describe() {

@@ -40,7 +40,7 @@ final class SimulatedDisk {
         return entries.get((int) index - 1);
     }
 
-    boolean holds(long index, long term) {
+    boolean hasEntry(long index, long term) {
         return index <= lastIndex() && get(index).term() == term;
     }
 

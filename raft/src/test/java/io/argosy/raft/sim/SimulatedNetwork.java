@@ -74,7 +74,7 @@ final class SimulatedNetwork {
         quality = newQuality;
     }
 
-    void cut(int from, int to) {
+    void cutLink(int from, int to) {
         cutLinks[from][to] = true;
     }
 
@@ -99,7 +99,7 @@ final class SimulatedNetwork {
                 delayNanos = Math.max(delayNanos, links[to.position()] - events.nowNanos());
                 links[to.position()] = events.nowNanos() + delayNanos;
             }
-            events.after(delayNanos, () -> {
+            events.schedule(delayNanos, () -> {
                 if (!cutLinks[from.position()][to.position()]) {
                     to.receive(from.id(), message);
                 }

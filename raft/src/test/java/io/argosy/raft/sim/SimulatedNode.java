@@ -60,12 +60,12 @@ public final class SimulatedNode {
     private long pausedUntilNanos;
     private long diskStalledUntilNanos;
     private long applyStalledUntilNanos;
-    private boolean damageable;
+    private boolean corruptible;
     private boolean broken;
     private boolean errorInjected;
     private boolean diskFailed;
     private boolean torn;
-    private long ledTerm;
+    private long lastLeaderTerm;
 
     SimulatedNode(
             RaftSimulation simulation, SplittableRandom random, int position, RaftConfig config, Workload workload) {
@@ -80,7 +80,7 @@ public final class SimulatedNode {
         this.durability = new DurabilityRecorder(this, simulation.checks());
         this.clockOffsetNanos = random.nextLong(1L << 40) - (1L << 39);
         this.clockDrift = simulation.parameters().hasFault(FaultClass.CLOCK)
-                ? (random.nextDouble() * 2 - 1) * simulation.parameters().driftMax
+                ? (random.nextDouble() * 2 - 1) * simulation.parameters().clockDriftMax
                 : 0;
     }
 
@@ -96,8 +96,8 @@ public final class SimulatedNode {
         return durability;
     }
 
-    RunStatistics counts() {
-        return simulation.counts();
+    RunStatistics statistics() {
+        return simulation.statistics();
     }
 
     FaultyDisk disk() {
@@ -140,8 +140,8 @@ public final class SimulatedNode {
     }
 
     /** The disk may hold bytes that no program wrote. */
-    boolean damageable() {
-        return damageable;
+    boolean corruptible() {
+        return corruptible;
     }
 
     /** Its group may acknowledge before it syncs. */
@@ -150,12 +150,12 @@ public final class SimulatedNode {
     }
 
     void markCorruptible() {
-        damageable = true;
+        corruptible = true;
     }
 
     /** The log may be damaged: until it is repaired, it need not equal the others. */
     boolean mayBeCorrupt() {
-        return damageable || durability.hasUncertainRanges();
+        return corruptible || durability.hasUncertainRanges();
     }
 
     /** The disk was replaced: the group knows another store under this id. */
@@ -171,15 +171,16 @@ public final class SimulatedNode {
     /** It belongs to no group, or its name there is another store's. */
     boolean isNonMember() {
         return membership
-                .filter(m ->
-                        storeUuid.filter(uuid -> !m.hasOtherStore(id(), uuid)).isPresent())
+                .filter(m -> storeUuid
+                        .filter(uuid -> !m.hasStoreMismatch(id(), uuid))
+                        .isPresent())
                 .isEmpty();
     }
 
     /** Synced here once, if only on a disk that was taken out since. */
     boolean everStored(long index, long term) {
         return durability.everStored(index, term)
-                || replacedDisk.filter(g -> g.holds(index, term)).isPresent();
+                || replacedDisk.filter(g -> g.hasSyncedEntry(index, term)).isPresent();
     }
 
     /** An operator replaces the disk by an empty one. */
@@ -205,7 +206,7 @@ public final class SimulatedNode {
                         "disk full",
                         "for " + spanNanos / MILLI + " ms, " + freeBytes + " bytes free",
                         spanNanos);
-        events.after(spanNanos, () -> disk.quota(Long.MAX_VALUE));
+        events.schedule(spanNanos, () -> disk.quota(Long.MAX_VALUE));
     }
 
     /** It refuses to start, rightly: its disk is damaged. */
@@ -214,17 +215,17 @@ public final class SimulatedNode {
     }
 
     /** The last term that it led in this life. */
-    long ledTerm() {
-        return ledTerm;
+    long lastLeaderTerm() {
+        return lastLeaderTerm;
     }
 
     void onBecameLeader(long term) {
-        ledTerm = term;
+        lastLeaderTerm = term;
     }
 
     /** Term of an entry in this replica's log as it stands in memory. */
     long termAt(long index) {
-        return core().cached(index).map(LogEntry::term).orElseGet(() -> durability.termAt(index));
+        return core().cachedEntry(index).map(LogEntry::term).orElseGet(() -> durability.termAt(index));
     }
 
     int incarnation() {
@@ -248,8 +249,9 @@ public final class SimulatedNode {
         }
         NodeProcess begun = new NodeProcess(++processCount);
         try {
-            DiskReplicaStore store = DiskReplicaStore.openStepped(disk, directory(), config.storage(), this::uuid);
-            ReplicaStore watched = durability.watch(store, damageable);
+            DiskReplicaStore store =
+                    DiskReplicaStore.openWithoutThread(disk, directory(), config.storage(), this::uuid);
+            ReplicaStore watched = durability.verifyAndWrap(store, corruptible);
             diskFailed = false;
             if (store.publishedSnapshot().isEmpty()) {
                 requireConsistentState(store.log().firstIndex());
@@ -263,10 +265,10 @@ public final class SimulatedNode {
                     begun,
                     simulation.network().transport(this),
                     TestEnvironments.of(begun, random.split(), this::uuid, Thread::new, begun),
-                    begun.wakes());
+                    begun.wakeCallbacks());
         } catch (CorruptStoreException e) {
-            if (!damageable) {
-                throw simulation.checks().violated(this, "R3 refuses to start: " + e.getMessage());
+            if (!corruptible) {
+                throw simulation.checks().violation(this, "R3 refuses to start: " + e.getMessage());
             }
             broken = true;
             simulation.trace().add(position, "refuses to start:", e, 1);
@@ -287,7 +289,7 @@ public final class SimulatedNode {
             return;
         }
         process = begun;
-        ledTerm = 0;
+        lastLeaderTerm = 0;
         simulation
                 .trace()
                 .add(
@@ -390,13 +392,13 @@ public final class SimulatedNode {
     void heal() {
         diskStalledUntilNanos = 0;
         applyStalledUntilNanos = 0;
-        disk.failAt(-disk.operations() - 1);
-        disk.losePowerAt(-disk.operations() - 1);
+        disk.failAt(-disk.operationCount() - 1);
+        disk.losePowerAt(-disk.operationCount() - 1);
         disk.quota(Long.MAX_VALUE);
     }
 
     /** Runs the action as the process of this moment would: later if it is stopped, never if it is dead by then. */
-    void inProcess(Runnable action) {
+    void runInProcess(Runnable action) {
         NodeProcess now = process;
         if (now != null) {
             now.receive(action);
@@ -412,7 +414,7 @@ public final class SimulatedNode {
         return id() + " " + core.role() + " term=" + core.term() + " last=" + core.lastIndex() + " durable="
                 + core.durableIndex() + " commit=" + core.commitIndex() + " applied=" + appliedIndex()
                 + (isPaused() ? " paused" : "")
-                + (damageable ? " damageable" : "")
+                + (corruptible ? " damageable" : "")
                 + (isWiped() ? " wiped" : "")
                 + (isLeader() ? " " + core.peers() : "");
     }
@@ -423,7 +425,7 @@ public final class SimulatedNode {
         private final SteppedLane loop = new SteppedLane("loop", this::stepLoop, () -> true);
         private final SteppedLane writer = new SteppedLane("log-writer", this::stepWriter, this::writerHasWork);
         private final SteppedLane applier = new SteppedLane("applier", this::stepApplier, this::applierHasWork);
-        private final SteppedLane bulk = new SteppedLane("bulk", this::stepBulk, () -> true);
+        private final SteppedLane bulkLane = new SteppedLane("bulk", this::stepBulk, () -> true);
         private @Nullable DiskReplicaStore store;
         private SteppedReplica replica;
         private boolean ended;
@@ -436,8 +438,8 @@ public final class SimulatedNode {
             this.number = number;
         }
 
-        WakeCallbacks wakes() {
-            return new WakeCallbacks(loop::wake, writer::wake, applier::wake, bulk::wake, this::read);
+        WakeCallbacks wakeCallbacks() {
+            return new WakeCallbacks(loop::wake, writer::wake, applier::wake, bulkLane::wake, this::read);
         }
 
         void start() {
@@ -447,19 +449,19 @@ public final class SimulatedNode {
             loop.wake();
             writer.wake();
             applier.wake();
-            schedule(simulation.parameters().maintainNanos, this::maintain);
+            schedule(simulation.parameters().maintainNanos, this::runMaintenance);
             schedule(random.nextLong(2 * simulation.parameters().flushMeanNanos), this::flush);
             if (!simulation.parameters().isScrubEnabled()) {
                 schedule(
                         random.nextLong(1_000 * MILLI),
                         () -> runGuarded("verify", () -> {
-                            replica.verify();
+                            replica.verifyLog();
                         }));
             }
         }
 
         private void schedule(long delayNanos, Runnable action) {
-            events.after(delayNanos, () -> {
+            events.schedule(delayNanos, () -> {
                 if (!ended) {
                     receive(action);
                 }
@@ -476,14 +478,14 @@ public final class SimulatedNode {
             }
             deferredTasks.add(action);
             if (deferredTasks.size() == 1) {
-                events.after(pausedUntilNanos - events.nowNanos(), this::runDeferredTasks);
+                events.schedule(pausedUntilNanos - events.nowNanos(), this::runDeferredTasks);
             }
         }
 
         /** In the order in which it came: a pause may have been followed by another one. */
         private void runDeferredTasks() {
             if (isPaused()) {
-                events.after(pausedUntilNanos - events.nowNanos(), this::runDeferredTasks);
+                events.schedule(pausedUntilNanos - events.nowNanos(), this::runDeferredTasks);
                 return;
             }
             List<Runnable> all = List.copyOf(deferredTasks);
@@ -498,23 +500,23 @@ public final class SimulatedNode {
             return clockOffsetNanos + events.nowNanos() + (long) (events.nowNanos() * clockDrift);
         }
 
-        private void maintain() {
+        private void runMaintenance() {
             if (diskStalledUntilNanos <= events.nowNanos()) {
                 runGuarded("log-keeper", () -> {
                     try {
                         if (store != null) {
-                            store.maintain();
+                            store.runMaintenance();
                         }
                     } catch (IOException e) {
                         // The keeper's thread ends the log, and the writer finds out.
                         if (!errorInjected && !disk.powerLost()) {
                             throw new Violation("maintaining the store of replica " + id(), e);
                         }
-                        failed(FatalErrorHandler.DISK_FAILED, e);
+                        failed(FatalErrorHandler.EXIT_DISK_FAILED, e);
                     }
                 });
             }
-            schedule(simulation.parameters().maintainNanos, this::maintain);
+            schedule(simulation.parameters().maintainNanos, this::runMaintenance);
         }
 
         private void flush() {
@@ -555,18 +557,18 @@ public final class SimulatedNode {
 
         private long stepWriter() {
             if (!writing) {
-                if (!replica.writerGathers()) {
-                    return replica.writerIdles();
+                if (!replica.gatherWrites()) {
+                    return replica.stepIdleWriter();
                 }
                 writing = true;
-                return exponential(simulation.parameters().fsyncMeanNanos);
+                return exponentialDelay(simulation.parameters().fsyncMeanNanos);
             }
             long stalled = diskStalledUntilNanos - events.nowNanos();
             if (stalled > 0) {
                 return stalled;
             }
             writing = false;
-            return replica.writerPerforms();
+            return replica.performWrites();
         }
 
         private boolean writerHasWork() {
@@ -590,7 +592,7 @@ public final class SimulatedNode {
             if (writing) {
                 disk.losePowerAt(operations);
                 try {
-                    replica.writerPerforms();
+                    replica.performWrites();
                 } catch (RuntimeException e) {
                     simulation.trace().add(position, "broke off", "after " + operations + " operations", operations);
                 }
@@ -615,11 +617,11 @@ public final class SimulatedNode {
                 simulation.restartLater(SimulatedNode.this);
                 return;
             }
-            if (exitCode != FatalErrorHandler.DISK_FAILED || !errorInjected) {
+            if (exitCode != FatalErrorHandler.EXIT_DISK_FAILED || !errorInjected) {
                 throw new Violation(
                         "replica " + id() + " stopped itself: " + cause + "; " + simulation.describe(), cause);
             }
-            simulation.counts().diskErrorsHit++;
+            simulation.statistics().diskErrorsHit++;
             diskFailed = true;
             // Halts at once, so that nothing of this step has any effect any more.
             crash("halts", false);
@@ -646,7 +648,7 @@ public final class SimulatedNode {
         @Override
         public long snapshot(Path toDirectory) throws IOException {
             long index = machine.snapshot(toDirectory);
-            simulation.counts().snapshotsTaken++;
+            simulation.statistics().snapshotsTaken++;
             simulation.states().compareNow(SimulatedNode.this);
             simulation.trace().add(position, "snapshot", "up to entry " + index, index);
             return index;
@@ -662,7 +664,7 @@ public final class SimulatedNode {
             }
             machine.restore(fromDirectory);
             torn = false;
-            simulation.counts().snapshotsRestored++;
+            simulation.statistics().snapshotsRestored++;
             simulation.states().compareNow(SimulatedNode.this);
             simulation
                     .trace()
@@ -685,7 +687,7 @@ public final class SimulatedNode {
         }
 
         @Override
-        public long neededFromIndex() {
+        public long firstNeededIndex() {
             return SimulatedNode.this.neededFromIndex();
         }
 
@@ -700,7 +702,7 @@ public final class SimulatedNode {
             private final String name;
             private final LongSupplier step;
             private final BooleanSupplier hasWork;
-            private final EventQueue.Event next = new EventQueue.Event(this::onDue);
+            private final EventQueue.Event nextStep = new EventQueue.Event(this::onDue);
             /** Waits for the disk, or a fault has stopped it: new work does not wake it. */
             private boolean busy;
 
@@ -717,8 +719,8 @@ public final class SimulatedNode {
             }
 
             private void schedule(long atNanos) {
-                if (!ended && (!next.isWaiting() || atNanos < next.atNanos())) {
-                    events.scheduleAt(next, atNanos);
+                if (!ended && (!nextStep.isScheduled() || atNanos < nextStep.atNanos())) {
+                    events.scheduleAt(nextStep, atNanos);
                 }
             }
 
@@ -766,11 +768,11 @@ public final class SimulatedNode {
         ScrubStatus status = replica().scrubStatus();
         return !simulation.parameters().isScrubEnabled()
                 || (status.completedPasses() >= (processCount == processCountAtScrub ? scrubsExpected : 1)
-                        && status.open().stream().allMatch(this::isInADamagedFile));
+                        && status.openIssues().stream().allMatch(this::isInADamagedFile));
     }
 
     /**
-     * Damaged entries are judged by {@link #isUndamaged}. Those that all others have trimmed stay until they are
+     * Damaged entries are judged by {@link #isUncorrupted}. Those that all others have trimmed stay until they are
      * trimmed here as well, and until then their file can't be rewritten, whatever else it has lost.
      */
     private boolean isInADamagedFile(String open) {
@@ -780,20 +782,20 @@ public final class SimulatedNode {
     /** Nothing is damaged or missing here. */
     boolean isIntact() {
         RaftStatus status = replica().status();
-        return !status.backfilling() && isScrubbed() && isUndamaged();
+        return !status.backfilling() && isScrubbed() && isUncorrupted();
     }
 
     /** R32: all damage was found and repaired, so the next start finds none. */
-    void restartScrubbed() {
+    void restartAfterScrub() {
         if (simulation.parameters().isScrubEnabled()) {
             kill();
             start();
             simulation.checks().require(process != null, this, "R32 was scrubbed and does not start");
-            simulation.checks().require(isUndamaged(), this, "R32 was scrubbed and is damaged when it starts");
+            simulation.checks().require(isUncorrupted(), this, "R32 was scrubbed and is damaged when it starts");
         }
     }
 
-    private boolean isUndamaged() {
+    private boolean isUncorrupted() {
         return replica().status().corruptRanges().stream().allMatch(damage -> damage.toIndex() < comparableFrom());
     }
 
@@ -805,7 +807,7 @@ public final class SimulatedNode {
         long from = simulation.repairableFrom(this);
         List<CorruptRange> corruptRanges = replica().status().corruptRanges();
         Set<String> waiting = corruptRanges.stream()
-                .filter(d -> simulation.anyBroken() && d.fromIndex() < from)
+                .filter(d -> simulation.hasBrokenMember() && d.fromIndex() < from)
                 .map(CorruptRange::file)
                 .collect(Collectors.toSet());
         return corruptRanges.stream()
@@ -836,7 +838,7 @@ public final class SimulatedNode {
 
     /** Bodies that the state refers to; of no interest to most seeds. */
     long neededFromIndex() {
-        return simulation.parameters().hasFault(FaultClass.BACKFILL) ? machine.neededFromIndex() : Long.MAX_VALUE;
+        return simulation.parameters().hasFault(FaultClass.BACKFILL) ? machine.firstNeededIndex() : Long.MAX_VALUE;
     }
 
     /** It was killed in the middle of something that is not told how. */
@@ -848,7 +850,7 @@ public final class SimulatedNode {
         }
     }
 
-    private long exponential(long meanNanos) {
+    private long exponentialDelay(long meanNanos) {
         return (long) (-Math.log(1 - random.nextDouble()) * meanNanos);
     }
 }

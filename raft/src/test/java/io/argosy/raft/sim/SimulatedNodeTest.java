@@ -21,9 +21,9 @@ class SimulatedNodeTest {
 
         node.pause(100 * MILLI);
         simulation.runFor(50 * MILLI);
-        node.inProcess(() -> received.add("first"));
+        node.runInProcess(() -> received.add("first"));
         node.pause(100 * MILLI);
-        node.inProcess(() -> received.add("second"));
+        node.runInProcess(() -> received.add("second"));
         simulation.runFor(1_000 * MILLI);
 
         assertThat(received).containsExactly("first", "second");

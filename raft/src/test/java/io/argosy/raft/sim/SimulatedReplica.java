@@ -119,7 +119,7 @@ public final class SimulatedReplica {
         core = new RaftCore(config, disk.restore(electable), random.split(), clock());
         cluster.invariants().onRestarted(this);
         int startIncarnation = incarnation;
-        events.after(random.nextLong(TICK_NANOS), () -> tick(startIncarnation));
+        events.schedule(random.nextLong(TICK_NANOS), () -> tick(startIncarnation));
         cluster.openStreams(this);
     }
 
@@ -178,15 +178,15 @@ public final class SimulatedReplica {
     }
 
     void peerReset(ReplicaId peer, long session) {
-        input(c -> c.peerReset(peer, session));
+        input(c -> c.onPeerReset(peer, session));
     }
 
     void peerUnreachable(ReplicaId peer) {
-        input(c -> c.peerUnreachable(peer));
+        input(c -> c.onPeerUnreachable(peer));
     }
 
     void peerLost(ReplicaId peer) {
-        input(c -> c.peerLost(peer, clock()));
+        input(c -> c.onPeerLost(peer, clock()));
     }
 
     void resign() {
@@ -220,10 +220,10 @@ public final class SimulatedReplica {
         if (startIncarnation != incarnation || core == null) {
             return;
         }
-        events.after(TICK_NANOS, () -> tick(startIncarnation));
+        events.schedule(TICK_NANOS, () -> tick(startIncarnation));
         if (!isPaused()) {
             core.tick(clock());
-            core.diskHealth(syncingRequests.isEmpty() ? 0 : events.nowNanos() - syncStartedNanos, clock());
+            core.onDiskLatency(syncingRequests.isEmpty() ? 0 : events.nowNanos() - syncStartedNanos, clock());
             scheduleEffects();
         }
     }
@@ -235,7 +235,7 @@ public final class SimulatedReplica {
         if (isPaused()) {
             deferredInputs.add(action);
             int startIncarnation = incarnation;
-            events.after(pausedUntilNanos - events.nowNanos(), () -> {
+            events.schedule(pausedUntilNanos - events.nowNanos(), () -> {
                 if (startIncarnation == incarnation) {
                     runDeferredInputs();
                 }
@@ -261,7 +261,7 @@ public final class SimulatedReplica {
         if (!effectsScheduled) {
             effectsScheduled = true;
             int startIncarnation = incarnation;
-            events.after(random.nextLong(100_000), () -> {
+            events.schedule(random.nextLong(100_000), () -> {
                 if (startIncarnation == incarnation && core != null) {
                     effectsScheduled = false;
                     processEffects();
@@ -277,15 +277,15 @@ public final class SimulatedReplica {
         }
         RaftOutput effects = running.takeEffects();
         effects.persist().ifPresent(this::enqueue);
-        for (OutboundMessage outbound : effects.sendNow()) {
+        for (OutboundMessage outbound : effects.immediateMessages()) {
             cluster.send(this, outbound);
         }
         apply(effects.commitIndex());
         for (ReadReady ready : effects.readsReady()) {
-            cluster.invariants().readConfirmed(this, ready);
+            cluster.invariants().onReadConfirmed(this, ready);
         }
-        for (long context : effects.readsFailed()) {
-            cluster.invariants().readFailed(this, context);
+        for (long context : effects.failedReads()) {
+            cluster.invariants().onReadFailed(this, context);
         }
         for (LogRead read : effects.logReads()) {
             readLog(read);
@@ -315,7 +315,7 @@ public final class SimulatedReplica {
     }
 
     private void finishSyncAfter(int startIncarnation, long delayNanos) {
-        events.after(delayNanos, () -> {
+        events.schedule(delayNanos, () -> {
             if (startIncarnation != incarnation || core == null) {
                 return;
             }
@@ -359,10 +359,10 @@ public final class SimulatedReplica {
     private void readLog(LogRead read) {
         int startIncarnation = incarnation;
         List<LogEntry> entries =
-                cluster.readFails() ? List.<LogEntry>of() : disk.read(read.fromIndex(), read.bytesMax());
-        events.after(random.nextLong(cluster.fsyncNanos()), () -> {
+                cluster.shouldFailRead() ? List.<LogEntry>of() : disk.read(read.fromIndex(), read.bytesMax());
+        events.schedule(random.nextLong(cluster.fsyncNanos()), () -> {
             if (startIncarnation == incarnation) {
-                input(c -> c.logRead(read.peer(), read.session(), entries));
+                input(c -> c.onLogRead(read.peer(), read.session(), entries));
             }
         });
     }

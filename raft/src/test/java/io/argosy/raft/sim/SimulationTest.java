@@ -25,7 +25,7 @@ class SimulationTest {
     }
 
     @Test
-    void sameSeedMeansSameRun() {
+    void runsWithTheSameSeedAreIdentical() {
         SimulatedCluster first = runChaos(42);
         SimulatedCluster second = runChaos(42);
 
@@ -56,7 +56,7 @@ class SimulationTest {
     }
 
     @Test
-    void leaderThatIsCutOffIsReplacedWithinTwoElectionTimeouts() {
+    void partitionedLeaderIsReplacedWithinTwoElectionTimeouts() {
         for (int seed = 0; seed < 50; seed++) {
             SimulatedCluster cluster =
                     SimulatedCluster.of(3, seed).runUntil(c -> c.leader().isPresent(), 3_000);
@@ -93,7 +93,7 @@ class SimulationTest {
     /** R61: as soon as it must go. */
     @Test
     @Tag("R61")
-    void leaderThatIsCutOffOnALossyNetworkIsReplacedWithinStatedBounds() {
+    void partitionedLeaderOnALossyNetworkIsReplacedWithinDocumentedBounds() {
         for (int seed = 0; seed < 10; seed++) {
             SimulatedCluster cluster = SimulatedCluster.of(3, seed)
                     .withPacketLoss(0.2)
@@ -112,7 +112,7 @@ class SimulationTest {
     /** R8, R12. */
     @Test
     @Tag("R12")
-    void replicaThatWasCutOffComesBackWithoutDeposingTheLeader() {
+    void partitionedReplicaRejoinsWithoutDeposingTheLeader() {
         SimulatedCluster cluster = SimulatedCluster.of(3, 5).withLoad(20_000_000);
         cluster.runUntil(c -> c.leader().isPresent(), 3_000).runFor(1_000);
         SimulatedReplica leader = cluster.leader().orElseThrow();
@@ -140,7 +140,7 @@ class SimulationTest {
             SimulatedCluster cluster = runChaos(seed);
             memberships += cluster.membershipsCommitted();
             transfers += cluster.transfersStarted();
-            removed += cluster.committedMembership().retired().size();
+            removed += cluster.committedMembership().retiredIds().size();
             newVoters += (int) cluster.committedMembership().voters().stream()
                     .filter(voter -> cluster.membership().voter(voter.id()).isEmpty())
                     .count();

@@ -6,10 +6,10 @@ import java.util.Map;
 /** E11: state is a function of the applied index, on every node and in every life. Compared where runs end alike. */
 final class StateHashChecker {
 
-    private static final int KEEP_EVERY = 16;
+    private static final int SAMPLE_INTERVAL = 16;
 
     private final RaftSimulation simulation;
-    private final Map<Long, Long> hashes = new HashMap<>();
+    private final Map<Long, Long> hashesByIndex = new HashMap<>();
 
     StateHashChecker(RaftSimulation simulation) {
         this.simulation = simulation;
@@ -17,16 +17,16 @@ final class StateHashChecker {
 
     void compare(SimulatedNode node) {
         long index = node.appliedIndex();
-        if (index % KEEP_EVERY == 0) {
+        if (index % SAMPLE_INTERVAL == 0) {
             compareNow(node);
         }
     }
 
     void compareNow(SimulatedNode node) {
         long hash = node.machine().stateHash();
-        Long other = hashes.putIfAbsent(node.appliedIndex(), hash);
+        Long other = hashesByIndex.putIfAbsent(node.appliedIndex(), hash);
         if (other != null && other != hash) {
-            throw simulation.checks().violated(node, "E11 state at " + node.appliedIndex() + " differs");
+            throw simulation.checks().violation(node, "E11 state at " + node.appliedIndex() + " differs");
         }
     }
 }

@@ -51,7 +51,7 @@ final class TraceFormatter {
                     + (m.transfer() ? ", the leader asked me to" : "")
                     + (m.leaderLost() ? ", the leader has died" : "")
                     + (m.backfilling() ? ", I lack messages" : "")
-                    + (m.abandonsLost() ? ", no replica has more entries" : "");
+                    + (m.discardsLostEntries() ? ", no replica has more entries" : "");
         } else if (message instanceof VoteResponse m) {
             String vote = m.preVote() ? "would vote" : "votes";
             return m.granted()
@@ -69,11 +69,13 @@ final class TraceFormatter {
         } else if (message instanceof Heartbeat m) {
             return "heartbeat, committed up to " + m.commitIndex() + ", leader of term " + m.term() + ", read round "
                     + m.readRound()
-                    + (m.windowEnd() > 0 ? ", hash of what was applied up to " + m.windowEnd() : "");
+                    + (m.hashWindowEnd() > 0 ? ", hash of what was applied up to " + m.hashWindowEnd() : "");
         } else if (message instanceof HeartbeatResponse m) {
             return "answer to a heartbeat, on disk up to " + m.durableIndex() + ", applied up to " + m.appliedIndex()
                     + ", term " + m.term() + ", read round " + m.readRound()
-                    + (m.completeFrom() == Long.MAX_VALUE ? ", holds nothing" : ", holds all from " + m.completeFrom())
+                    + (m.completeFromIndex() == Long.MAX_VALUE
+                            ? ", holds nothing"
+                            : ", holds all from " + m.completeFromIndex())
                     + (m.diskSlow() ? ", disk slow" : "");
         } else if (message instanceof TimeoutNow m) {
             return "campaign at once, says the leader of term " + m.term();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The force of the log's keeper fails, in a group that flushes asynchronously: it notes that entries may be lost. */
 class BackgroundFsyncFailureTest {
 
-    private static final HardState VOTED = new HardState(5, Optional.of(new ReplicaId(2)));
+    private static final HardState VOTED_STATE = new HardState(5, Optional.of(new ReplicaId(2)));
 
     @TempDir
     Path directory;
@@ -50,13 +50,13 @@ class BackgroundFsyncFailureTest {
                 public void force() throws IOException {
                     boolean inBackground = Thread.currentThread() != writer;
                     try {
-                        if (armed && inBackground && name.equals(DurableLogEndMark.NAME)) {
+                        if (armed && inBackground && name.equals(DurableLogEndMark.FILE_NAME)) {
                             maintenanceThread = Thread.currentThread();
                             beforeFsyncFailure();
                             throw new IOException("made to fail");
                         }
                         super.force();
-                        if (armed && name.equals(HardStateFile.NAME)) {
+                        if (armed && name.equals(HardStateFile.FILE_NAME)) {
                             onHardStateFsync(inBackground);
                         }
                     } catch (InterruptedException e) {
@@ -71,7 +71,7 @@ class BackgroundFsyncFailureTest {
         DiskReplicaStore store =
                 DiskReplicaStore.open(disk, directory, RaftConfig.StorageConfig.DEFAULT, UUID::randomUUID);
         store.saveHardState(new HardState(4, Optional.empty()));
-        store.allowUnsynced(true);
+        store.allowUnsyncedAcks(true);
         disk.armed = true;
         store.log().append(List.of(LogEntry.of(1, 4, EntryType.COMMAND, ByteBuffer.allocate(200))));
         store.log().sync();
@@ -87,13 +87,13 @@ class BackgroundFsyncFailureTest {
 
     /** Fails in the middle of the writer's next save of the hard state. */
     private static final class DuringASave extends FailingFsyncDisk {
-        private final CountDownLatch saving = new CountDownLatch(1);
+        private final CountDownLatch saveStarted = new CountDownLatch(1);
         private final CountDownLatch backgroundSlotWrites = new CountDownLatch(2);
         private int slots;
 
         @Override
         void beforeFsyncFailure() throws InterruptedException {
-            saving.await();
+            saveStarted.await();
         }
 
         @Override
@@ -101,7 +101,7 @@ class BackgroundFsyncFailureTest {
             if (inBackground) {
                 backgroundSlotWrites.countDown();
             } else if (++slots == 2) {
-                saving.countDown();
+                saveStarted.countDown();
                 await().until(() -> super.maintenanceThread.getState() == Thread.State.BLOCKED
                         || backgroundSlotWrites.getCount() == 0);
             }
@@ -112,20 +112,20 @@ class BackgroundFsyncFailureTest {
     void recordingTheFailureKeepsAVoteThatIsBeingSaved() throws IOException {
         DuringASave disk = new DuringASave();
         try (DiskReplicaStore store = populatedStore(disk)) {
-            store.saveHardState(VOTED);
+            store.saveHardState(VOTED_STATE);
 
             await().until(() -> ((FailingFsyncDisk) disk).maintenanceThread.getState() == Thread.State.TERMINATED);
             assertThatThrownBy(() -> store.saveHardState(new HardState(6, Optional.empty())))
                     .isInstanceOf(IOException.class);
         }
         assertThat(hardStateAfterRestart().term()).isEqualTo(5);
-        assertThat(hardStateAfterRestart().votedFor()).isEqualTo(VOTED.votedFor());
+        assertThat(hardStateAfterRestart().votedFor()).isEqualTo(VOTED_STATE.votedFor());
         assertThat(hardStateAfterRestart().highestLogEnd()).isNotEqualTo(LogEnd.NONE);
     }
 
     /** Holds the note back before it counts as written. */
     private static final class DelayedFailureRecord extends FailingFsyncDisk {
-        private final CountDownLatch recording = new CountDownLatch(1);
+        private final CountDownLatch recordingStarted = new CountDownLatch(1);
         private final CountDownLatch mayContinue = new CountDownLatch(1);
 
         @Override
@@ -134,7 +134,7 @@ class BackgroundFsyncFailureTest {
         @Override
         void onHardStateFsync(boolean inBackground) throws InterruptedException {
             if (inBackground) {
-                recording.countDown();
+                recordingStarted.countDown();
                 mayContinue.await();
             }
         }
@@ -145,7 +145,7 @@ class BackgroundFsyncFailureTest {
     void failureIsRecordedBeforeItIsReported() throws Exception {
         DelayedFailureRecord disk = new DelayedFailureRecord();
         try (DiskReplicaStore store = populatedStore(disk)) {
-            disk.recording.await();
+            disk.recordingStarted.await();
 
             store.log().sync();
 

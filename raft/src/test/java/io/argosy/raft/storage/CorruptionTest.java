@@ -56,7 +56,7 @@ class CorruptionTest {
     /** Two sealed segments and one in use, everything durable. */
     @BeforeEach
     void writeSampleLog() throws IOException {
-        DiskReplicaStore store = adopt();
+        DiskReplicaStore store = joinGroup();
         for (int i = 0; i < 9; i++) {
             append(store, 1 + i % 3, 700);
             store.log().sync();
@@ -72,7 +72,7 @@ class CorruptionTest {
     }
 
     /** Entry 1 is the membership, the hard state is that of term 9. */
-    private DiskReplicaStore adopt() throws IOException {
+    private DiskReplicaStore joinGroup() throws IOException {
         DiskReplicaStore store = open(disk);
         Membership membership =
                 new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
@@ -113,7 +113,7 @@ class CorruptionTest {
 
     private boolean check(DiskReplicaStore store, String description) throws IOException {
         RaftLog log = store.log();
-        RestoredRaftState restored = store.restored(1);
+        RestoredRaftState restored = store.restoredState(1);
         assertThat(restored.hardState()).as(description).isEqualTo(new HardState(9, Optional.of(new ReplicaId(1))));
         assertThat(log.firstIndex()).as(description).isEqualTo(1);
         assertThat(log.lastIndex()).as(description).isGreaterThanOrEqualTo(entries.size());
@@ -130,7 +130,7 @@ class CorruptionTest {
         }
         if (damaged) {
             assertThat(log.corruptRanges()).as(description).isNotEmpty();
-            assertThat(store.restored(1).electable()).as(description).isFalse();
+            assertThat(store.restoredState(1).electable()).as(description).isFalse();
         }
         return damaged;
     }
@@ -142,7 +142,7 @@ class CorruptionTest {
         for (int marked = 0; marked < 2; marked++) {
             if (marked == 1) {
                 DiskReplicaStore store = open(disk);
-                store.maintain();
+                store.runMaintenance();
                 store.close();
             }
             for (String name : disk.list(DIRECTORY)) {
@@ -155,7 +155,7 @@ class CorruptionTest {
                     String description = name + " at " + at + " marked " + marked;
                     FaultyDisk corrupted = disk.copy();
                     corrupted.flipBits(file, at, 1 << random.nextInt(8));
-                    if (name.equals(StoreIdentity.NAME)) {
+                    if (name.equals(StoreIdentity.FILE_NAME)) {
                         assertThatThrownBy(() -> open(corrupted))
                                 .as(description)
                                 .isInstanceOf(CorruptStoreException.class);
@@ -173,7 +173,7 @@ class CorruptionTest {
     void flippedBitInASmallLogIsNeverServedAndDropsNoAckedEntry() throws IOException {
         disk = new FaultyDisk(random);
         entries.clear();
-        DiskReplicaStore store = adopt();
+        DiskReplicaStore store = joinGroup();
         append(store, 2, 20);
         store.log().sync();
         store.log().truncateFrom(store.log().lastIndex());
@@ -200,7 +200,7 @@ class CorruptionTest {
                     String description = name + " at " + at + " bit " + bit;
                     FaultyDisk corrupted = disk.copy();
                     corrupted.flipBits(file, at, 1 << bit);
-                    if (name.equals(StoreIdentity.NAME)) {
+                    if (name.equals(StoreIdentity.FILE_NAME)) {
                         assertThatThrownBy(() -> open(corrupted))
                                 .as(description)
                                 .isInstanceOf(CorruptStoreException.class);
@@ -226,7 +226,7 @@ class CorruptionTest {
     @Test
     void overwrittenSectorIsCorruptionNotATornWrite() throws IOException {
         DiskReplicaStore closed = open(disk);
-        closed.maintain();
+        closed.runMaintenance();
         closed.close();
         for (String name : segmentFiles(disk)) {
             Path file = DIRECTORY.resolve(name);
@@ -248,7 +248,7 @@ class CorruptionTest {
     @Test
     void truncatedOrLostSegmentKeepsTheLogLength() throws IOException {
         DiskReplicaStore closed = open(disk);
-        closed.maintain();
+        closed.runMaintenance();
         closed.close();
         for (String name : segmentFiles(disk)) {
             Path file = DIRECTORY.resolve(name);
@@ -269,7 +269,7 @@ class CorruptionTest {
     @Test
     void storeOpensAfterATornLastWrite() throws IOException {
         DiskReplicaStore store = open(disk);
-        store.maintain();
+        store.runMaintenance();
         long synced = store.log().lastIndex();
         append(store, 3, 400);
         String name = segmentFiles(disk).get(segmentFiles(disk).size() - 1);
@@ -288,7 +288,7 @@ class CorruptionTest {
     @Test
     void lostIndexOrTailMarkFileLosesNoEntries() throws IOException {
         for (String name : disk.list(DIRECTORY)) {
-            if (name.endsWith(".index") || name.equals(DurableLogEndMark.NAME)) {
+            if (name.endsWith(".index") || name.equals(DurableLogEndMark.FILE_NAME)) {
                 FaultyDisk corrupted = disk.copy();
                 corrupted.loseFile(DIRECTORY.resolve(name));
                 assertThat(checkOpens(corrupted, name)).isFalse();
@@ -300,29 +300,29 @@ class CorruptionTest {
     @Tag("R3")
     void storeDoesNotOpenWithoutHardStateOrIdentity() throws IOException {
         FaultyDisk noVote = disk.copy();
-        noVote.loseFile(DIRECTORY.resolve(HardStateFile.NAME));
+        noVote.loseFile(DIRECTORY.resolve(HardStateFile.FILE_NAME));
         assertThatThrownBy(() -> open(noVote))
                 .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining("lost the record of its vote");
 
         FaultyDisk bothSlots = disk.copy();
-        bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.NAME), 20, 1);
+        bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.FILE_NAME), 20, 1);
         open(bothSlots).close();
-        bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.NAME), 20, 1);
-        bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.NAME), TwoSlotFile.SLOT_BYTES + 20, 1);
+        bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.FILE_NAME), 20, 1);
+        bothSlots.flipBits(DIRECTORY.resolve(HardStateFile.FILE_NAME), TwoSlotFile.SLOT_BYTES + 20, 1);
         assertThatThrownBy(() -> open(bothSlots))
                 .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining("both copies");
 
         FaultyDisk noName = disk.copy();
-        noName.loseFile(DIRECTORY.resolve(StoreIdentity.NAME));
+        noName.loseFile(DIRECTORY.resolve(StoreIdentity.FILE_NAME));
         assertThatThrownBy(() -> open(noName))
                 .isInstanceOf(CorruptStoreException.class)
                 .hasMessageContaining("identity");
     }
 
     @Test
-    void verifyFindsDamageInASealedSegmentThatNobodyRead() throws IOException {
+    void verifyFindsCorruptionInAnUnreadSealedSegment() throws IOException {
         DiskReplicaStore store = open(disk);
         String sealed = segmentFiles(disk).get(0);
         disk.flipBits(DIRECTORY.resolve(sealed), SegmentHeader.BYTES + 2000, 1);
@@ -335,7 +335,7 @@ class CorruptionTest {
                 .satisfies(d -> assertThat(d.file()).isEqualTo(sealed));
         store.close();
         DiskReplicaStore reopened = open(disk);
-        assertThat(reopened.restored(0).electable()).isFalse();
+        assertThat(reopened.restoredState(0).electable()).isFalse();
         reopened.close();
     }
 
@@ -346,15 +346,15 @@ class CorruptionTest {
         DiskReplicaStore store = open(disk);
         Path file = DIRECTORY.resolve(segmentFiles(disk).get(segmentFiles(disk).size() - 1));
         long index = store.log().lastIndex() + 1;
-        int before = appendAlone(store, file, index, 40);
-        disk.flipBits(file, before + SegmentRecordHeader.HEAD_BYTES + LogEntry.HEADER_BYTES, 1);
+        int before = appendSingleEntry(store, file, index, 40);
+        disk.flipBits(file, before + SegmentRecordHeader.HEADER_BYTES + LogEntry.HEADER_BYTES, 1);
         store.log().verify();
         assertThat(store.log().corruptRanges()).isNotEmpty();
         assertThat(store.log().termKnown(index)).isTrue();
 
         store.log().truncateFrom(index);
-        int replaced = appendAlone(store, file, index, 41);
-        int behind = appendAlone(store, file, index + 1, 41);
+        int replaced = appendSingleEntry(store, file, index, 41);
+        int behind = appendSingleEntry(store, file, index + 1, 41);
         for (int at = replaced; at < behind; at++) {
             disk.flipBits(file, at, 0xff);
         }
@@ -373,7 +373,7 @@ class CorruptionTest {
     }
 
     /** Returns where its record begins in the last file. */
-    private int appendAlone(DiskReplicaStore store, Path lastFile, long index, long term) throws IOException {
+    private int appendSingleEntry(DiskReplicaStore store, Path lastFile, long index, long term) throws IOException {
         int position = disk.content(lastFile).length;
         store.log().append(List.of(LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.allocate(300))));
         store.log().sync();
@@ -381,11 +381,11 @@ class CorruptionTest {
     }
 
     @Test
-    void entriesThatWereAppliedButAreGoneCountAsDamaged() throws IOException {
+    void missingAppliedEntriesCountAsCorrupt() throws IOException {
         DiskReplicaStore store = open(disk);
         long last = store.log().lastIndex();
 
-        RestoredRaftState restored = store.restored(last + 5);
+        RestoredRaftState restored = store.restoredState(last + 5);
 
         assertThat(restored.lastIndex()).isEqualTo(last + 5);
         assertThat(restored.electable()).isFalse();
@@ -398,7 +398,7 @@ class CorruptionTest {
     }
 
     @Test
-    void membershipWhoseEntryIsDamagedIsKnownAtTheNextStart() throws IOException {
+    void membershipWithACorruptEntrySurvivesARestart() throws IOException {
         DiskReplicaStore store = open(disk);
         Membership founding = store.membership().orElseThrow();
         Membership later = new Membership(
@@ -420,14 +420,14 @@ class CorruptionTest {
         store.log().sync();
         store.close();
         for (String sealed : segmentFiles(disk).subList(0, 3)) {
-            damageRecords(DIRECTORY.resolve(sealed));
+            corruptRecords(DIRECTORY.resolve(sealed));
         }
 
         DiskReplicaStore reopened = open(disk);
 
         assertThat(reopened.log().corruptRanges()).isNotEmpty();
         assertThat(reopened.membership()).contains(later);
-        assertThat(reopened.restored(0).memberships())
+        assertThat(reopened.restoredState(0).memberships())
                 .extracting(c -> c.index())
                 .containsExactly(1L, last + 1, newer, newer + 1);
         reopened.close();
@@ -437,7 +437,7 @@ class CorruptionTest {
     void onlySegmentMayLoseTheInitialMembership() throws IOException {
         disk = new FaultyDisk(random);
         DiskReplicaStore store = open(disk);
-        byte[] recordedBefore = disk.content(DIRECTORY.resolve(MembershipFile.NAME));
+        byte[] recordedBefore = disk.content(DIRECTORY.resolve(MembershipFile.FILE_NAME));
         Membership founding =
                 new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
         store.joinGroup("g", founding);
@@ -445,13 +445,13 @@ class CorruptionTest {
         store.log().sync();
         store.close();
         // As if the process had died before it put the membership beside the log.
-        try (Disk.DiskFile file = disk.open(DIRECTORY.resolve(MembershipFile.NAME), false)) {
+        try (Disk.DiskFile file = disk.open(DIRECTORY.resolve(MembershipFile.FILE_NAME), false)) {
             file.write(new ByteBuffer[] {ByteBuffer.wrap(recordedBefore)}, 1, 0);
             file.force();
         }
         disk.flipBits(
                 DIRECTORY.resolve(segmentFiles(disk).get(0)),
-                SegmentHeader.BYTES + SegmentRecordHeader.HEAD_BYTES + LogEntry.HEADER_BYTES,
+                SegmentHeader.BYTES + SegmentRecordHeader.HEADER_BYTES + LogEntry.HEADER_BYTES,
                 1);
 
         DiskReplicaStore reopened = open(disk);
@@ -464,7 +464,7 @@ class CorruptionTest {
     }
 
     /** Damages every record, but not the header. */
-    private void damageRecords(Path file) {
+    private void corruptRecords(Path file) {
         int size = disk.content(file).length;
         for (int at = SegmentHeader.BYTES; at < size; at += 97) {
             disk.flipBits(file, at, 1);

@@ -31,7 +31,7 @@ class CrashTest {
     private static final UUID GROUP = new UUID(7, 7);
 
     /** What the store may hold after a crash. */
-    private record Allowed(List<LogEntry> synced, List<LogEntry> written) {}
+    private record AllowedStates(List<LogEntry> synced, List<LogEntry> written) {}
 
     /** One run: a store, the list it is compared with, and the disk that fails below it. */
     @SuppressWarnings("NullAway.Init") // Opened as the first step of each story.
@@ -48,7 +48,7 @@ class CrashTest {
 
         List<LogEntry> written = new ArrayList<>();
         /** The other state that a crash may leave, while a truncation runs. */
-        Optional<List<LogEntry>> truncated = Optional.empty();
+        Optional<List<LogEntry>> truncatedEntries = Optional.empty();
 
         long firstIndexMin = 1;
         long firstIndexMax = 1;
@@ -66,10 +66,10 @@ class CrashTest {
         }
 
         void open() throws IOException {
-            store = DiskReplicaStore.openStepped(disk, DIRECTORY, config, uuids);
+            store = DiskReplicaStore.openWithoutThread(disk, DIRECTORY, config, uuids);
         }
 
-        void adopt() throws IOException {
+        void joinGroup() throws IOException {
             membership = new Membership(GROUP, List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
             store.joinGroup("g", membership);
             LogEntry first = LogEntry.of(1, 0, EntryType.CONFIG, membership.encode());
@@ -100,11 +100,11 @@ class CrashTest {
 
         void truncateFrom(long index) throws IOException {
             List<LogEntry> after = new ArrayList<>(written.subList(0, (int) index - 1));
-            truncated = Optional.of(after);
+            truncatedEntries = Optional.of(after);
             store.log().truncateFrom(index);
             written = after;
             synced = new ArrayList<>(after);
-            truncated = Optional.empty();
+            truncatedEntries = Optional.empty();
             term++;
         }
 
@@ -131,9 +131,9 @@ class CrashTest {
                     }
                 }
                 case 2 -> trim(random.nextInt(synced.size() + 1));
-                case 3, 4 -> store.maintain();
+                case 3, 4 -> store.runMaintenance();
                 case 5 -> append(1 + random.nextInt(3), 2000);
-                case 6 -> check(new Allowed(written, written));
+                case 6 -> checkAgainstModel(new AllowedStates(written, written));
                 default -> {
                     append(1 + random.nextInt(4), 3000);
                     sync();
@@ -172,15 +172,15 @@ class CrashTest {
             assertThat(store.hardState()).isIn(savedHardState, pendingHardState);
             savedHardState = store.hardState();
             RaftLog log = store.log();
-            Allowed before = new Allowed(synced, written);
-            if (truncated.isPresent() && (log.lastIndex() < synced.size() || !matches(log, before))) {
-                before = new Allowed(truncated.get(), truncated.get());
+            AllowedStates before = new AllowedStates(synced, written);
+            if (truncatedEntries.isPresent() && (log.lastIndex() < synced.size() || !matches(log, before))) {
+                before = new AllowedStates(truncatedEntries.get(), truncatedEntries.get());
             }
-            check(before);
+            checkAgainstModel(before);
             assertThat(log.firstIndex()).isBetween(firstIndexMin, firstIndexMax);
             firstIndexMin = log.firstIndex();
             written = new ArrayList<>(before.written().subList(0, (int) log.lastIndex()));
-            truncated = Optional.empty();
+            truncatedEntries = Optional.empty();
             if (!log.corruptRanges().isEmpty()) {
                 // Nothing acknowledged is in there: a leader would send it again.
                 damaged++;
@@ -191,11 +191,11 @@ class CrashTest {
                 assertThat(log.corruptRanges()).isEmpty();
             }
             synced = new ArrayList<>(written);
-            check(new Allowed(written, written));
+            checkAgainstModel(new AllowedStates(written, written));
             term += 2;
         }
 
-        private boolean matches(RaftLog log, Allowed allowed) throws IOException {
+        private boolean matches(RaftLog log, AllowedStates allowed) throws IOException {
             for (long i = log.firstIndex(); i <= log.lastIndex(); i++) {
                 if (i > allowed.written().size()
                         || !entryMatches(log, i, allowed.written().get((int) i - 1), false)) {
@@ -205,7 +205,7 @@ class CrashTest {
             return true;
         }
 
-        void check(Allowed allowed) throws IOException {
+        void checkAgainstModel(AllowedStates allowed) throws IOException {
             RaftLog log = store.log();
             assertThat(log.lastIndex()).isBetween((long) allowed.synced().size(), (long)
                     allowed.written().size());
@@ -216,7 +216,7 @@ class CrashTest {
                         .isTrue();
             }
             for (long i = log.firstIndex(); i <= log.lastIndex(); ) {
-                List<LogEntry> run = readable(log, i);
+                List<LogEntry> run = readableEntries(log, i);
                 for (LogEntry entry : run) {
                     assertThat(entry.index()).isEqualTo(i);
                     assertThat(entry.payload())
@@ -241,11 +241,11 @@ class CrashTest {
                                             : allowed.written().get((int) i - 1).term());
                 }
             }
-            assertThat(store.restored(0).membership().orElseThrow().membership())
+            assertThat(store.restoredState(0).membership().orElseThrow().membership())
                     .isEqualTo(membership);
         }
 
-        private static List<LogEntry> readable(RaftLog log, long index) throws IOException {
+        private static List<LogEntry> readableEntries(RaftLog log, long index) throws IOException {
             try {
                 return log.read(index, 20_000);
             } catch (CorruptEntryException e) {
@@ -285,7 +285,7 @@ class CrashTest {
             }
             try {
                 run.open();
-                run.adopt();
+                run.joinGroup();
                 for (int step = 0; step < 60; step++) {
                     if (run.random.nextInt(12) == 0) {
                         run.disk.losePowerAt(1 + run.random.nextInt(8));
@@ -302,7 +302,7 @@ class CrashTest {
                 run.disk.losePowerAt(Long.MAX_VALUE / 2);
                 run.store.close();
                 run.open();
-                run.check(new Allowed(run.written, run.written));
+                run.checkAgainstModel(new AllowedStates(run.written, run.written));
                 assertThat(run.store.log().corruptRanges()).isEmpty();
             } catch (IOException | RuntimeException | AssertionError e) {
                 throw new AssertionError("seed " + seed, e);
@@ -323,14 +323,14 @@ class CrashTest {
             for (int failAt = 1; !finished; failAt++) {
                 Run run = new Run(variant * 10_000L + failAt, 20 << 10);
                 run.open();
-                run.adopt();
+                run.joinGroup();
                 run.disk.losePowerAt(failAt);
                 try {
                     for (int i = 0; i < 12; i++) {
                         run.append(2, 2500);
                         run.sync();
                         if (i % 4 == 3) {
-                            run.store.maintain();
+                            run.store.runMaintenance();
                         }
                     }
                     run.saveHardState();
@@ -350,7 +350,7 @@ class CrashTest {
                     run.crash();
                     run.append(3, 500);
                     run.sync();
-                    run.check(new Allowed(run.written, run.written));
+                    run.checkAgainstModel(new AllowedStates(run.written, run.written));
                 }
             }
         }
@@ -367,7 +367,7 @@ class CrashTest {
                 Run run = new Run(variant * 10_000L + failAt, 96 << 10);
                 run.disk.directWrites(OptionalInt.of(1024 << variant % 4));
                 run.open();
-                run.adopt();
+                run.joinGroup();
                 run.disk.losePowerAt(failAt);
                 try {
                     for (int i = 0; i < 10; i++) {
@@ -395,7 +395,7 @@ class CrashTest {
 
     @Test
     @Tag("R4")
-    void creationAndAdoptionAreAllOrNothingAtEveryOperation() throws IOException {
+    void storeCreationAndGroupJoinAreAtomicAtEveryCrashPoint() throws IOException {
         for (int seed = 0; seed < 10; seed++) {
             boolean finished = false;
             for (int failAt = 1; !finished; failAt++) {
@@ -406,7 +406,7 @@ class CrashTest {
                 try {
                     run.open();
                     uuid = Optional.of(run.store.storeUuid());
-                    run.adopt();
+                    run.joinGroup();
                     adopted = true;
                     run.store.close();
                     finished = true;
@@ -426,7 +426,11 @@ class CrashTest {
                     Membership membership =
                             new Membership(GROUP, List.of(new RaftMember(new ReplicaId(1), run.store.storeUuid())));
                     run.store.joinGroup("g", membership);
-                    assertThat(run.store.restored(0).membership().orElseThrow().membership())
+                    assertThat(run.store
+                                    .restoredState(0)
+                                    .membership()
+                                    .orElseThrow()
+                                    .membership())
                             .isEqualTo(membership);
                     assertThat(log.lastIndex()).isEqualTo(1);
                 }

@@ -29,7 +29,7 @@ class DirectIoFileReaderTest {
         random.nextBytes(content);
         Path file = Files.write(directory.resolve("file"), content);
         reads = new DirectIoFileReader(file, DirectIoFileReader.buffers(BUFFER_BYTES), position -> inMemory);
-        assumeTrue(reads.shouldBypass(0, 1), "the file system reads through the page cache only");
+        assumeTrue(reads.shouldBypassCache(0, 1), "the file system reads through the page cache only");
     }
 
     @AfterEach
@@ -56,29 +56,29 @@ class DirectIoFileReaderTest {
 
     @Test
     void cachedDataIsReadFromMemoryUntilItMayHaveBeenEvicted() throws IOException {
-        long part = 7 * DirectIoFileReader.PART_BYTES;
+        long part = 7 * DirectIoFileReader.REGION_BYTES;
         inMemory = true;
-        assertThat(reads.shouldBypass(part, CHUNK_BYTES)).isFalse();
+        assertThat(reads.shouldBypassCache(part, CHUNK_BYTES)).isFalse();
         inMemory = false;
-        for (long at = CHUNK_BYTES; at < DirectIoFileReader.PART_BYTES; at += CHUNK_BYTES) {
-            assertThat(reads.shouldBypass(part + at, CHUNK_BYTES)).isFalse();
+        for (long at = CHUNK_BYTES; at < DirectIoFileReader.REGION_BYTES; at += CHUNK_BYTES) {
+            assertThat(reads.shouldBypassCache(part + at, CHUNK_BYTES)).isFalse();
         }
 
-        assertThat(reads.shouldBypass(part, CHUNK_BYTES)).isTrue();
+        assertThat(reads.shouldBypassCache(part, CHUNK_BYTES)).isTrue();
     }
 
     @Test
     void secondReaderLoadsDataIntoThePageCache() throws IOException {
-        long part = 7 * DirectIoFileReader.PART_BYTES;
-        for (long at = 0; at < DirectIoFileReader.PART_BYTES; at += CHUNK_BYTES) {
-            assertThat(reads.shouldBypass(part + at, CHUNK_BYTES)).isTrue();
+        long part = 7 * DirectIoFileReader.REGION_BYTES;
+        for (long at = 0; at < DirectIoFileReader.REGION_BYTES; at += CHUNK_BYTES) {
+            assertThat(reads.shouldBypassCache(part + at, CHUNK_BYTES)).isTrue();
         }
-        for (long again = 0; again < DirectIoFileReader.PART_BYTES / 2; again += CHUNK_BYTES) {
-            reads.shouldBypass(part, CHUNK_BYTES);
+        for (long again = 0; again < DirectIoFileReader.REGION_BYTES / 2; again += CHUNK_BYTES) {
+            reads.shouldBypassCache(part, CHUNK_BYTES);
         }
 
-        assertThat(reads.shouldBypass(part, CHUNK_BYTES)).isFalse();
-        assertThat(reads.shouldBypass(part + DirectIoFileReader.PART_BYTES, CHUNK_BYTES))
+        assertThat(reads.shouldBypassCache(part, CHUNK_BYTES)).isFalse();
+        assertThat(reads.shouldBypassCache(part + DirectIoFileReader.REGION_BYTES, CHUNK_BYTES))
                 .isTrue();
     }
 }

@@ -58,7 +58,7 @@ class DirectWritesTest {
         try (DiskFile file = disk(DirectIoWriteChannel::open).open(directory.resolve("file"), true)) {
             for (int i = 0; i < 10; i++) {
                 nanos.addAndGet(HighWriteRateDetector.WINDOW_NANOS);
-                assertThat(file.directBlockBytes(HighWriteRateDetector.HIGH_BYTES - 1))
+                assertThat(file.directBlockBytes(HighWriteRateDetector.THRESHOLD_BYTES - 1))
                         .isEmpty();
             }
 
@@ -116,14 +116,14 @@ class DirectWritesTest {
 
     /** The sizes make the staging buffer grow, overflow in the middle of an append, and shrink again. */
     private void appendAndReadBack(Disk disk) throws IOException {
-        rate.isHighAfter(HighWriteRateDetector.HIGH_BYTES);
+        rate.recordAndCheckRate(HighWriteRateDetector.THRESHOLD_BYTES);
         Random random = new Random(1);
         Path data = directory.resolve("store");
         RaftConfig.StorageConfig config = TestStores.fsyncConfig(16 << 20);
         int[][] appends = {{700}, {200_000, 5}, {100}, {300_001}, {3 << 20, 2 << 20}, {9 << 20}, {2 << 20}, {9}};
         List<LogEntry> written = new ArrayList<>();
         try (DiskReplicaStore store =
-                DiskReplicaStore.openStepped(disk, data, config, () -> new UUID(1, random.nextLong()))) {
+                DiskReplicaStore.openWithoutThread(disk, data, config, () -> new UUID(1, random.nextLong()))) {
             store.joinGroup(
                     "g", new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
             for (int[] sizes : appends) {
@@ -138,7 +138,7 @@ class DirectWritesTest {
             }
         }
         try (DiskReplicaStore store =
-                DiskReplicaStore.openStepped(disk, data, config, () -> new UUID(1, random.nextLong()))) {
+                DiskReplicaStore.openWithoutThread(disk, data, config, () -> new UUID(1, random.nextLong()))) {
             store.log().verify();
             assertThat(store.log().corruptRanges()).isEmpty();
             assertLogContains(store.log(), written);

@@ -51,7 +51,7 @@ class DiskReplicaStoreTest {
         try (DiskReplicaStore store = open()) {
             uuid = store.storeUuid();
             assertThat(store.groupUuid()).isEmpty();
-            assertThat(store.restored(0).membership()).isEmpty();
+            assertThat(store.restoredState(0).membership()).isEmpty();
             membership = new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), uuid)));
             store.joinGroup("default", membership);
             store.joinGroup("default", membership);
@@ -61,7 +61,7 @@ class DiskReplicaStoreTest {
         }
 
         try (DiskReplicaStore store = open()) {
-            RestoredRaftState restored = store.restored(1);
+            RestoredRaftState restored = store.restoredState(1);
 
             assertThat(store.storeUuid()).isEqualTo(uuid);
             assertThat(store.groupUuid()).contains(membership.groupUuid());
@@ -143,7 +143,7 @@ class DiskReplicaStoreTest {
     }
 
     @Test
-    void rejectsAnotherGroupAfterAdoption() throws IOException {
+    void rejectsJoiningASecondGroup() throws IOException {
         try (DiskReplicaStore store = open()) {
             RaftMember self = new RaftMember(new ReplicaId(1), store.storeUuid());
             store.joinGroup("a", new Membership(UUID.randomUUID(), List.of(self)));

@@ -54,7 +54,7 @@ class FaultTest {
         return result;
     }
 
-    private static void adopt(DiskReplicaStore store) throws IOException {
+    private static void joinGroup(DiskReplicaStore store) throws IOException {
         store.joinGroup(
                 "g", new Membership(new UUID(1, 1), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
     }
@@ -65,7 +65,7 @@ class FaultTest {
         for (int n = 1; n < 30; n++) {
             disk = new FaultyDisk(random);
             DiskReplicaStore store = open(16 << 10);
-            adopt(store);
+            joinGroup(store);
             long acknowledged = 1;
             boolean failed = false;
             disk.failAt(n);
@@ -110,7 +110,7 @@ class FaultTest {
         for (int n = 1; n <= 4; n++) {
             disk = new FaultyDisk(random);
             DiskReplicaStore store = open(16 << 10);
-            adopt(store);
+            joinGroup(store);
             HardState vote = new HardState(1, Optional.of(new ReplicaId(2)));
             disk.failAt(n);
 
@@ -129,7 +129,7 @@ class FaultTest {
         for (int quota = 30_000; quota < 60_000; quota += 377) {
             disk = new FaultyDisk(random);
             DiskReplicaStore store = open(16 << 10);
-            adopt(store);
+            joinGroup(store);
             disk.quota(quota);
             long next = 2;
             for (int i = 0; i < 60; i++) {
@@ -171,7 +171,7 @@ class FaultTest {
     @Test
     void entryThatOverwritesATornWriteIsReadable() throws IOException {
         DiskReplicaStore store = open(1 << 20);
-        adopt(store);
+        joinGroup(store);
         Path file = DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
         int before = disk.content(file).length;
         store.log().append(entries(2, 20, 1, 4_000));
@@ -197,7 +197,7 @@ class FaultTest {
     @Test
     void logOpensOnAFullDiskWithoutTheIndexOfASegment() throws IOException {
         try (DiskReplicaStore store = open(16 << 10)) {
-            adopt(store);
+            joinGroup(store);
             for (int i = 2; i < 60; i++) {
                 store.log().append(entries(i, 1, 1, 900));
                 store.log().sync();
@@ -215,9 +215,9 @@ class FaultTest {
     }
 
     @Test
-    void readersNeverSeeAnEntryThatWasNotThere() throws Exception {
+    void concurrentReadersNeverSeeAnEntryThatWasNotWritten() throws Exception {
         DiskReplicaStore store = open(64 << 10);
-        adopt(store);
+        joinGroup(store);
         RaftLog log = store.log();
         AtomicBoolean done = new AtomicBoolean();
         AtomicReference<Optional<Throwable>> failure = new AtomicReference<>(Optional.empty());
@@ -229,7 +229,7 @@ class FaultTest {
                         Random choice = new Random(seed);
                         try {
                             while (!done.get()) {
-                                readSome(log, choice);
+                                readAndVerify(log, choice);
                             }
                         } catch (Throwable e) {
                             failure.set(Optional.of(e));
@@ -264,12 +264,12 @@ class FaultTest {
     @Test
     void readRacingWithTruncationReportsNoCorruption() throws IOException {
         DiskReplicaStore store = open(64 << 10);
-        adopt(store);
+        joinGroup(store);
         RaftLog log = store.log();
         log.append(entries(2, 5, 1, 2000));
         log.sync();
         disk.flipBits(DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX), SegmentHeader.BYTES + 5_000, 1);
-        long damaged = damagedIndex(disk.copy());
+        long damaged = corruptIndex(disk.copy());
         AtomicInteger reads = new AtomicInteger();
         disk.readHook(() -> {
             // The first read meets the flip; before it is looked at more closely, the entry is gone.
@@ -285,7 +285,7 @@ class FaultTest {
         assertThat(log.corruptRanges()).isEmpty();
     }
 
-    private long damagedIndex(FaultyDisk twin) throws IOException {
+    private long corruptIndex(FaultyDisk twin) throws IOException {
         DiskReplicaStore store = open(twin, 64 << 10);
         store.log().verify();
         return store.log().corruptRanges().get(0).fromIndex();
@@ -300,7 +300,7 @@ class FaultTest {
     }
 
     /** The payload follows from index and term, so a mix of two lives of an index shows. */
-    private static void readSome(RaftLog log, Random choice) throws IOException {
+    private static void readAndVerify(RaftLog log, Random choice) throws IOException {
         long first = log.firstIndex();
         long from = first + choice.nextLong(Math.max(1, log.lastIndex() - first + 1));
         List<LogEntry> found;
@@ -326,7 +326,7 @@ class FaultTest {
     @Test
     void readErrorThrowsInsteadOfReturningNoEntries() throws IOException {
         DiskReplicaStore store = open(64 << 10);
-        adopt(store);
+        joinGroup(store);
         store.log().append(entries(2, 3, 1, 100));
         disk.losePowerAt(1);
         assertThatThrownBy(() -> store.log().sync()).isInstanceOf(IOException.class);
@@ -336,9 +336,9 @@ class FaultTest {
     }
 
     @Test
-    void batchesLargerThanOneRecordAndEntriesOfFullSizeAreRead() throws IOException {
+    void multiRecordBatchesAndMaximumSizeEntriesAreReadBack() throws IOException {
         DiskReplicaStore store = open(256L << 20);
-        adopt(store);
+        joinGroup(store);
         store.log().append(entries(2, 9, 1, 1 << 20));
         store.log().append(List.of(entry(11, 2, LogEntry.PAYLOAD_BYTES_MAX), entry(12, 3, 0), entry(13, 3, 5)));
         store.log().sync();
@@ -361,7 +361,7 @@ class FaultTest {
     @Test
     void writesOfAKilledProcessAreDurableAfterRecovery() throws IOException {
         DiskReplicaStore store = open(64 << 10);
-        adopt(store);
+        joinGroup(store);
         store.saveHardState(new HardState(3, Optional.empty()));
         store.log().append(entries(2, 3, 3, 100));
         disk.afterProcessCrash();
@@ -383,7 +383,7 @@ class FaultTest {
         for (int failing = 1; failing <= 4; failing++) {
             disk = new FaultyDisk(new java.util.SplittableRandom(failing));
             DiskReplicaStore store = open(64 << 10);
-            adopt(store);
+            joinGroup(store);
             disk.failAt(failing);
             try {
                 store.saveHardState(new HardState(3, Optional.empty()));
@@ -415,8 +415,8 @@ class FaultTest {
             for (int seed = 0; seed < 30; seed++) {
                 disk = new FaultyDisk(new java.util.SplittableRandom(seed));
                 DiskReplicaStore store = open(64 << 10);
-                adopt(store);
-                store.maintain();
+                joinGroup(store);
+                store.runMaintenance();
                 store.log().append(entries(2, 3, 3, 700));
                 store.log().sync();
                 disk = disk.crash();
@@ -449,14 +449,14 @@ class FaultTest {
                 String where = "operation " + n + " by " + sectors + " sectors";
                 disk = new FaultyDisk(new java.util.SplittableRandom(n));
                 DiskReplicaStore store = open(16 << 10);
-                adopt(store);
+                joinGroup(store);
                 disk.misdirectAt(n, sectors);
                 HardState vote = HardState.INITIAL;
                 for (int i = 0; i < 14; i++) {
                     store.log().append(entries(2 + 2L * i, 2, 1, 900));
                     store.log().sync();
                     // The evidence of the last record, without which a record that is not there was never written.
-                    store.maintain();
+                    store.runMaintenance();
                     if (i % 5 == 0) {
                         vote = new HardState(1 + i, Optional.of(new ReplicaId(1 + i)));
                         store.saveHardState(vote);
@@ -495,7 +495,7 @@ class FaultTest {
     void tornTailIsRemovedAndDoesNotReappearAfterNewWrites() throws IOException {
         Path file = DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
         DiskReplicaStore store = open(64 << 10);
-        adopt(store);
+        joinGroup(store);
         store.log().append(entries(2, 1, 1, 20));
         store.log().sync();
         int end = disk.content(file).length;

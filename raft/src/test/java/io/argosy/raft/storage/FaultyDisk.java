@@ -56,59 +56,59 @@ public final class FaultyDisk implements Disk {
     private static final class Inode {
         byte[] bytes = new byte[0];
         int length;
-        byte[] durable = new byte[0];
+        byte[] durableBytes = new byte[0];
         int durableLength;
-        final BitSet dirty = new BitSet();
+        final BitSet dirtySectors = new BitSet();
         /** The dirty sectors that were written directly. */
-        final BitSet direct = new BitSet();
+        final BitSet directSectors = new BitSet();
         /** Sectors that fail when they are read. */
-        final BitSet unreadable = new BitSet();
+        final BitSet unreadableSectors = new BitSet();
         /** Dirty sectors that the disk will put elsewhere: sector to sector. */
-        final Map<Integer, Integer> misdirected = new TreeMap<>();
+        final Map<Integer, Integer> misdirectTargets = new TreeMap<>();
 
         boolean sizeDirty;
 
-        void reserve(int size) {
+        void ensureCapacity(int size) {
             if (bytes.length < size) {
                 bytes = Arrays.copyOf(bytes, Math.max(size, bytes.length * 2));
             }
         }
 
         void force() {
-            if (durable.length < length) {
-                durable = Arrays.copyOf(durable, bytes.length);
+            if (durableBytes.length < length) {
+                durableBytes = Arrays.copyOf(durableBytes, bytes.length);
             }
-            for (int s = dirty.nextSetBit(0); s >= 0; s = dirty.nextSetBit(s + 1)) {
+            for (int s = dirtySectors.nextSetBit(0); s >= 0; s = dirtySectors.nextSetBit(s + 1)) {
                 int from = s * SECTOR_BYTES;
-                if (misdirected.isEmpty()) {
-                    s = dirty.nextClearBit(s);
+                if (misdirectTargets.isEmpty()) {
+                    s = dirtySectors.nextClearBit(s);
                     int to = Math.min(s * SECTOR_BYTES, length);
-                    System.arraycopy(bytes, from, durable, from, Math.max(0, to - from));
+                    System.arraycopy(bytes, from, durableBytes, from, Math.max(0, to - from));
                 } else {
                     forceSector(s, from);
                 }
             }
             // A misdirected write may lie anywhere after the end.
-            int used = misdirected.isEmpty() ? durableLength : durable.length;
+            int used = misdirectTargets.isEmpty() ? durableLength : durableBytes.length;
             if (length < used) {
-                Arrays.fill(durable, length, used, (byte) 0);
+                Arrays.fill(durableBytes, length, used, (byte) 0);
             }
             durableLength = length;
-            clean();
+            markClean();
         }
 
         private void forceSector(int sector, int from) {
             int to = Math.min(from + SECTOR_BYTES, length);
-            int target = misdirected.getOrDefault(sector, sector) * SECTOR_BYTES;
-            if (to > from && target >= 0 && target + to - from <= durable.length) {
-                System.arraycopy(bytes, from, durable, target, to - from);
+            int target = misdirectTargets.getOrDefault(sector, sector) * SECTOR_BYTES;
+            if (to > from && target >= 0 && target + to - from <= durableBytes.length) {
+                System.arraycopy(bytes, from, durableBytes, target, to - from);
             }
         }
 
-        void clean() {
-            dirty.clear();
-            direct.clear();
-            misdirected.clear();
+        void markClean() {
+            dirtySectors.clear();
+            directSectors.clear();
+            misdirectTargets.clear();
             sizeDirty = false;
         }
     }
@@ -122,15 +122,15 @@ public final class FaultyDisk implements Disk {
     private final Set<Path> locks = new HashSet<>();
     private final RandomGenerator random;
 
-    private long operations;
-    private long failAt = -1;
+    private long operationCount;
+    private long failAtOperation = -1;
     private long powerLostAt = -1;
     private boolean powerLost;
     private long quotaBytes = Long.MAX_VALUE;
     private long misdirectAt = -1;
     private int misdirectSectors;
     private boolean misdirects;
-    private Consumer<Operation> hook = operation -> {};
+    private Consumer<Operation> operationHook = operation -> {};
     private Runnable readHook = () -> {};
 
     private long bootCount;
@@ -154,18 +154,18 @@ public final class FaultyDisk implements Disk {
 
     // Faults
 
-    public synchronized long operations() {
-        return operations;
+    public synchronized long operationCount() {
+        return operationCount;
     }
 
     /** The n-th operation from now on, counted from 1, fails with an I/O error. */
     public synchronized void failAt(long n) {
-        failAt = operations + n;
+        failAtOperation = operationCount + n;
     }
 
     /** The power is lost in the n-th operation from now on, counted from 1. */
     public synchronized void losePowerAt(long n) {
-        powerLostAt = operations + n;
+        powerLostAt = operationCount + n;
     }
 
     public synchronized boolean powerLost() {
@@ -178,7 +178,7 @@ public final class FaultyDisk implements Disk {
      * place.
      */
     public synchronized void misdirectAt(long n, int sectors) {
-        misdirectAt = operations + n;
+        misdirectAt = operationCount + n;
         misdirectSectors = sectors;
     }
 
@@ -201,13 +201,14 @@ public final class FaultyDisk implements Disk {
         int count = Math.min(sectors * SECTOR_BYTES, Math.min(bytes.length - start, inode.length - at));
         if (count > 0) {
             System.arraycopy(bytes, start, inode.bytes, at, count);
-            System.arraycopy(bytes, start, inode.durable, at, Math.min(count, Math.max(0, inode.durable.length - at)));
+            System.arraycopy(
+                    bytes, start, inode.durableBytes, at, Math.min(count, Math.max(0, inode.durableBytes.length - at)));
         }
     }
 
     /** Runs before each operation, outside all locks; may wait, to hang the disk, or throw. */
     public synchronized void hook(Consumer<Operation> wanted) {
-        hook = wanted;
+        operationHook = wanted;
     }
 
     /** Runs before each read, outside all locks. */
@@ -219,25 +220,25 @@ public final class FaultyDisk implements Disk {
     public synchronized void flipBits(Path file, int position, int mask) {
         Inode inode = requireInode(file);
         inode.bytes[position] ^= (byte) mask;
-        if (position < inode.durable.length) {
-            inode.durable[position] ^= (byte) mask;
+        if (position < inode.durableBytes.length) {
+            inode.durableBytes[position] ^= (byte) mask;
         }
     }
 
     /** Reads that touch these bytes fail from now on, until they are rewritten. */
     public synchronized void unreadable(Path file, int position, int bytes) {
         Inode inode = requireInode(file);
-        inode.unreadable.set(position / SECTOR_BYTES, (position + bytes - 1) / SECTOR_BYTES + 1);
+        inode.unreadableSectors.set(position / SECTOR_BYTES, (position + bytes - 1) / SECTOR_BYTES + 1);
     }
 
     /** Cuts a file from outside. */
     public synchronized void truncateFile(Path file, int sizeBytes) {
         Inode inode = requireInode(file);
-        inode.reserve(sizeBytes);
+        inode.ensureCapacity(sizeBytes);
         Arrays.fill(inode.bytes, sizeBytes, inode.bytes.length, (byte) 0);
         inode.length = sizeBytes;
         for (int s = 0; s * SECTOR_BYTES < inode.bytes.length; s++) {
-            inode.dirty.set(s);
+            inode.dirtySectors.set(s);
         }
         inode.force();
     }
@@ -270,7 +271,7 @@ public final class FaultyDisk implements Disk {
             Inode copy = new Inode();
             copy.bytes = inode.bytes.clone();
             copy.length = inode.length;
-            copy.durable = Arrays.copyOf(inode.bytes, inode.length);
+            copy.durableBytes = Arrays.copyOf(inode.bytes, inode.length);
             copy.durableLength = inode.length;
             result.names.put(path, copy);
             result.durableNames.put(path, copy);
@@ -285,7 +286,7 @@ public final class FaultyDisk implements Disk {
     public synchronized FaultyDisk afterProcessCrash() {
         powerLost = false;
         powerLostAt = -1;
-        failAt = -1;
+        failAtOperation = -1;
         locks.clear();
         return this;
     }
@@ -322,16 +323,16 @@ public final class FaultyDisk implements Disk {
     private Inode inodeAfterCrash(Inode inode) {
         Inode result = new Inode();
         result.length = inode.sizeDirty && random.nextBoolean() ? inode.durableLength : inode.length;
-        result.bytes = Arrays.copyOf(inode.durable, Math.max(inode.bytes.length, inode.durable.length));
+        result.bytes = Arrays.copyOf(inode.durableBytes, Math.max(inode.bytes.length, inode.durableBytes.length));
         int bufferedShare = randomSurvivalPercent();
-        int directShare = inode.direct.isEmpty() ? 0 : randomSurvivalPercent();
-        for (int s = inode.dirty.nextSetBit(0); s >= 0; s = inode.dirty.nextSetBit(s + 1)) {
+        int directShare = inode.directSectors.isEmpty() ? 0 : randomSurvivalPercent();
+        for (int s = inode.dirtySectors.nextSetBit(0); s >= 0; s = inode.dirtySectors.nextSetBit(s + 1)) {
             int from = s * SECTOR_BYTES;
             int to = Math.min(from + SECTOR_BYTES, inode.length);
             if (to <= from) {
                 continue;
             }
-            int newShare = inode.direct.get(s) ? directShare : bufferedShare;
+            int newShare = inode.directSectors.get(s) ? directShare : bufferedShare;
             if (newShare == 50 && random.nextInt(8) == 0) {
                 for (int i = from; i < to; i++) {
                     result.bytes[i] = (byte) random.nextInt();
@@ -341,7 +342,7 @@ public final class FaultyDisk implements Disk {
             }
         }
         Arrays.fill(result.bytes, result.length, result.bytes.length, (byte) 0);
-        result.durable = Arrays.copyOf(result.bytes, result.length);
+        result.durableBytes = Arrays.copyOf(result.bytes, result.length);
         result.durableLength = result.length;
         return result;
     }
@@ -358,16 +359,16 @@ public final class FaultyDisk implements Disk {
 
     // Disk
 
-    private void before(Operation operation) throws IOException {
+    private void beforeOperation(Operation operation) throws IOException {
         Consumer<Operation> wanted;
         synchronized (this) {
-            wanted = hook;
+            wanted = operationHook;
         }
         wanted.accept(operation);
         synchronized (this) {
             requirePower();
-            operations++;
-            if (operations == failAt) {
+            operationCount++;
+            if (operationCount == failAtOperation) {
                 throw new IOException("Input/output error");
             }
         }
@@ -380,15 +381,15 @@ public final class FaultyDisk implements Disk {
     }
 
     /** Called when the operation has happened, as far as it was to happen. */
-    private void after() throws IOException {
-        if (operations == powerLostAt) {
+    private void afterOperation() throws IOException {
+        if (operationCount == powerLostAt) {
             powerLost = true;
             throw new PowerLostException();
         }
     }
 
     private boolean losesPowerNow() {
-        return operations == powerLostAt;
+        return operationCount == powerLostAt;
     }
 
     @Override
@@ -422,16 +423,16 @@ public final class FaultyDisk implements Disk {
         if (!create) {
             throw new NoSuchFileException(file.toString());
         }
-        before(Operation.CREATE);
+        beforeOperation(Operation.CREATE);
         synchronized (this) {
             Inode inode = new Inode();
-            change(file, Map.of(file, Optional.of(inode)));
-            after();
+            applyNameChange(file, Map.of(file, Optional.of(inode)));
+            afterOperation();
             return new OpenFile(inode);
         }
     }
 
-    private void change(Path file, Map<Path, Optional<Inode>> changes) {
+    private void applyNameChange(Path file, Map<Path, Optional<Inode>> changes) {
         changes.forEach((path, inode) -> {
             if (inode.isPresent()) {
                 names.put(path, inode.get());
@@ -446,34 +447,34 @@ public final class FaultyDisk implements Disk {
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        before(Operation.RENAME);
+        beforeOperation(Operation.RENAME);
         synchronized (this) {
             Inode inode = names.get(from);
             if (inode == null) {
                 throw new NoSuchFileException(from.toString());
             }
-            change(to, Map.of(from, Optional.empty(), to, Optional.of(inode)));
-            after();
+            applyNameChange(to, Map.of(from, Optional.empty(), to, Optional.of(inode)));
+            afterOperation();
         }
     }
 
     @Override
     public void delete(Path file) throws IOException {
-        before(Operation.DELETE);
+        beforeOperation(Operation.DELETE);
         synchronized (this) {
             if (names.containsKey(file)) {
-                change(file, Map.of(file, Optional.empty()));
+                applyNameChange(file, Map.of(file, Optional.empty()));
             }
-            after();
+            afterOperation();
         }
     }
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        before(Operation.SYNC_FOLDER);
+        beforeOperation(Operation.SYNC_FOLDER);
         synchronized (this) {
             if (losesPowerNow() && random.nextBoolean()) {
-                after();
+                afterOperation();
             }
             pendingNameChanges
                     .getOrDefault(directory, List.of())
@@ -485,7 +486,7 @@ public final class FaultyDisk implements Disk {
                         }
                     }));
             pendingNameChanges.remove(directory);
-            after();
+            afterOperation();
         }
     }
 
@@ -552,7 +553,7 @@ public final class FaultyDisk implements Disk {
                     return -1;
                 }
                 int count = (int) Math.min(target.remaining(), inode.length - position);
-                int bad = inode.unreadable.nextSetBit((int) position / SECTOR_BYTES);
+                int bad = inode.unreadableSectors.nextSetBit((int) position / SECTOR_BYTES);
                 if (count > 0 && bad >= 0 && (long) bad * SECTOR_BYTES < position + count) {
                     throw new IOException("Input/output error");
                 }
@@ -563,10 +564,10 @@ public final class FaultyDisk implements Disk {
 
         @Override
         public void write(ByteBuffer[] sources, int count, long position) throws IOException {
-            before(Operation.WRITE);
+            beforeOperation(Operation.WRITE);
             synchronized (FaultyDisk.this) {
                 requireOpen();
-                misdirects = operations == misdirectAt;
+                misdirects = operationCount == misdirectAt;
                 long at = position;
                 for (int i = 0; i < count; i++) {
                     while (sources[i].hasRemaining()) {
@@ -577,7 +578,7 @@ public final class FaultyDisk implements Disk {
                         at += piece;
                     }
                 }
-                after();
+                afterOperation();
             }
         }
 
@@ -603,7 +604,7 @@ public final class FaultyDisk implements Disk {
                 throw new AssertionError("unaligned direct write of " + blocks + " at " + position);
             }
             try {
-                before(Operation.WRITE);
+                beforeOperation(Operation.WRITE);
             } catch (PowerLostException e) {
                 throw e;
             } catch (IOException e) {
@@ -613,37 +614,37 @@ public final class FaultyDisk implements Disk {
             synchronized (FaultyDisk.this) {
                 requireOpen();
                 putBlocks(blocks, (int) position, blockBytes, losesPowerNow() && random.nextBoolean());
-                after();
+                afterOperation();
             }
         }
 
         private void putBlocks(ByteBuffer blocks, int position, int blockBytes, boolean partly) throws IOException {
             synchronized (FaultyDisk.this) {
                 directWriteCount++;
-                misdirects = operations == misdirectAt;
+                misdirects = operationCount == misdirectAt;
                 for (int at = position; blocks.hasRemaining(); at += blockBytes) {
                     if (partly && random.nextBoolean()) {
                         blocks.position(blocks.position() + blockBytes);
                     } else {
                         requireSpaceUpTo(at + blockBytes);
                         put(blocks, at, blockBytes);
-                        inode.direct.set(at / SECTOR_BYTES, (at + blockBytes) / SECTOR_BYTES);
+                        inode.directSectors.set(at / SECTOR_BYTES, (at + blockBytes) / SECTOR_BYTES);
                     }
                 }
             }
         }
 
         private void put(ByteBuffer source, int at, int bytes) {
-            inode.direct.clear(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
-            inode.reserve(at + bytes);
+            inode.directSectors.clear(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
+            inode.ensureCapacity(at + bytes);
             source.get(inode.bytes, at, bytes);
-            inode.dirty.set(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
-            inode.unreadable.clear(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
+            inode.dirtySectors.set(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
+            inode.unreadableSectors.clear(at / SECTOR_BYTES, (at + bytes - 1) / SECTOR_BYTES + 1);
             for (int sector = at / SECTOR_BYTES; sector <= (at + bytes - 1) / SECTOR_BYTES; sector++) {
                 if (misdirects) {
-                    inode.misdirected.put(sector, sector + misdirectSectors);
+                    inode.misdirectTargets.put(sector, sector + misdirectSectors);
                 } else {
-                    inode.misdirected.remove(sector);
+                    inode.misdirectTargets.remove(sector);
                 }
             }
             if (at + bytes > inode.length) {
@@ -655,38 +656,38 @@ public final class FaultyDisk implements Disk {
         @Override
         public void force() throws IOException {
             try {
-                before(Operation.FORCE);
+                beforeOperation(Operation.FORCE);
             } catch (PowerLostException e) {
                 throw e;
             } catch (IOException e) {
                 synchronized (FaultyDisk.this) {
-                    inode.clean();
+                    inode.markClean();
                 }
                 throw e;
             }
             synchronized (FaultyDisk.this) {
                 requireOpen();
                 if (losesPowerNow() && random.nextBoolean()) {
-                    after();
+                    afterOperation();
                 }
                 inode.force();
-                after();
+                afterOperation();
             }
         }
 
         @Override
         public void truncate(long sizeBytes) throws IOException {
-            before(Operation.TRUNCATE);
+            beforeOperation(Operation.TRUNCATE);
             synchronized (FaultyDisk.this) {
                 requireOpen();
                 if (sizeBytes < inode.length) {
                     int size = (int) sizeBytes;
                     Arrays.fill(inode.bytes, size, inode.length, (byte) 0);
-                    inode.dirty.set(size / SECTOR_BYTES, inode.length / SECTOR_BYTES + 1);
+                    inode.dirtySectors.set(size / SECTOR_BYTES, inode.length / SECTOR_BYTES + 1);
                     inode.length = size;
                     inode.sizeDirty = true;
                 }
-                after();
+                afterOperation();
             }
         }
 

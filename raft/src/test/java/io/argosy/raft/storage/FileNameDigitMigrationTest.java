@@ -26,8 +26,8 @@ class FileNameDigitMigrationTest {
 
     private static final Path DIRECTORY = Path.of("/store");
     private static final RaftConfig.StorageConfig CONFIG = TestStores.fsyncConfig(16 << 10);
-    private static final char PERSIAN = '\u06F0';
-    private static final char ARABIC = '\u0660';
+    private static final char PERSIAN_ZERO = '\u06F0';
+    private static final char ARABIC_ZERO = '\u0660';
     private static final int ENTRIES = 40;
 
     private FaultyDisk disk = new FaultyDisk(new Random(3));
@@ -58,13 +58,13 @@ class FileNameDigitMigrationTest {
     private static void rename(Disk disk, Path directory, char zero, long lastIndex) throws IOException {
         for (String name : disk.list(directory)) {
             if (name.matches("\\d{20}\\..*") && Long.parseLong(name.substring(0, 20)) <= lastIndex) {
-                disk.rename(directory.resolve(name), directory.resolve(inDigits(name, zero)));
+                disk.rename(directory.resolve(name), directory.resolve(localizeDigits(name, zero)));
             }
         }
         disk.syncDirectory(directory);
     }
 
-    private static String inDigits(String name, char zero) {
+    private static String localizeDigits(String name, char zero) {
         StringBuilder result = new StringBuilder();
         name.chars().forEach(one -> result.append((char) (one >= '0' && one <= '9' ? one - '0' + zero : one)));
         return result.toString();
@@ -91,7 +91,7 @@ class FileNameDigitMigrationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(chars = {PERSIAN, ARABIC})
+    @ValueSource(chars = {PERSIAN_ZERO, ARABIC_ZERO})
     void logWithLocalizedFileNamesIsFullyRead(char zero) throws IOException {
         write(disk, DIRECTORY);
         rename(disk, DIRECTORY, zero, ENTRIES);
@@ -100,7 +100,7 @@ class FileNameDigitMigrationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(chars = {PERSIAN, ARABIC})
+    @ValueSource(chars = {PERSIAN_ZERO, ARABIC_ZERO})
     void logIsFullyReadAfterALocaleChange(char zero) throws IOException {
         write(disk, DIRECTORY);
         rename(disk, DIRECTORY, zero, ENTRIES / 2);
@@ -111,7 +111,7 @@ class FileNameDigitMigrationTest {
     @Test
     void logIsFullyReadAfterAnOlderVersionFailedToStart() throws IOException {
         write(disk, DIRECTORY);
-        rename(disk, DIRECTORY, PERSIAN, ENTRIES / 2);
+        rename(disk, DIRECTORY, PERSIAN_ZERO, ENTRIES / 2);
         LogDirectory files = new LogDirectory(
                 disk,
                 DIRECTORY,
@@ -126,16 +126,16 @@ class FileNameDigitMigrationTest {
     }
 
     @Test
-    void powerMayBeLostWhileFilesAreRenamed() throws IOException {
+    void migrationSurvivesPowerLossDuringRenames() throws IOException {
         write(disk, DIRECTORY);
-        rename(disk, DIRECTORY, PERSIAN, ENTRIES / 2);
+        rename(disk, DIRECTORY, PERSIAN_ZERO, ENTRIES / 2);
         FaultyDisk before = disk;
         boolean lost = true;
         for (int operation = 1; lost; operation++) {
             disk = before.copy();
             disk.losePowerAt(operation);
             try {
-                FileNameDigitMigration.restore(disk, DIRECTORY);
+                FileNameDigitMigration.migrate(disk, DIRECTORY);
                 lost = false;
             } catch (PowerLostException e) {
                 assertLogIntact(disk.crash(), DIRECTORY);
@@ -148,7 +148,7 @@ class FileNameDigitMigrationTest {
     void twoFilesForTheSameIndexNeedManualRepair() throws IOException {
         write(disk, DIRECTORY);
         String name = LogSegment.name(1) + LogSegment.SUFFIX;
-        try (Disk.DiskFile file = disk.open(DIRECTORY.resolve(inDigits(name, PERSIAN)), true)) {
+        try (Disk.DiskFile file = disk.open(DIRECTORY.resolve(localizeDigits(name, PERSIAN_ZERO)), true)) {
             file.write(new ByteBuffer[] {ByteBuffer.wrap(disk.content(DIRECTORY.resolve(name)))}, 1, 0);
         }
 
@@ -162,7 +162,7 @@ class FileNameDigitMigrationTest {
     void filesAreFoundInAnAsciiOnlyLocale(@TempDir Path directory) throws Exception {
         FileSystemDisk real = new FileSystemDisk();
         write(real, directory);
-        rename(real, directory, PERSIAN, ENTRIES / 2);
+        rename(real, directory, PERSIAN_ZERO, ENTRIES / 2);
         ProcessBuilder builder = new ProcessBuilder(
                         ProcessHandle.current().info().command().orElseThrow(),
                         "-cp",

@@ -63,8 +63,8 @@ class FileSystemDiskTest {
             assertThat(readOnce(file)).isEqualTo(ByteBuffer.wrap(content));
 
             DirectIoFileReader.PageCacheProbe pageCache = DirectIoFileReader.pageCacheOf(channel);
-            assertThat(pageCache.holds(content.length / 2)).isFalse();
-            assertThat(pageCache.holds(content.length / 2)).isTrue();
+            assertThat(pageCache.isCached(content.length / 2)).isFalse();
+            assertThat(pageCache.isCached(content.length / 2)).isTrue();
         }
     }
 
@@ -80,7 +80,7 @@ class FileSystemDiskTest {
 
     private ByteBuffer readOnce(DiskFile file) throws IOException {
         ByteBuffer target = ByteBuffer.allocateDirect(content.length);
-        Disk.PositionalReader once = file::readOnce;
+        Disk.PositionalReader once = file::readUncached;
         once.readFully(target, 0);
         return target.flip();
     }

@@ -23,14 +23,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** A full disk is told from a broken one in every language that the system speaks. */
 class FullDiskDetectionTest {
 
-    private static final Path FULL = Path.of("/dev/full");
+    private static final Path DEV_FULL = Path.of("/dev/full");
 
     @TempDir
     private Path directory = Path.of(".");
 
     /** Writes to a device that is always full; prints what comes of it. */
     public static void main(String[] args) throws IOException {
-        try (DiskFile file = new FileSystemDisk().open(FULL, false)) {
+        try (DiskFile file = new FileSystemDisk().open(DEV_FULL, false)) {
             file.write(new ByteBuffer[] {ByteBuffer.allocate(1)}, 1, 0);
         } catch (IOException e) {
             System.out.println(e);
@@ -68,7 +68,7 @@ class FullDiskDetectionTest {
         assumeTrue(
                 !output.toLowerCase(Locale.ROOT).contains("no space left"),
                 "needs the German messages of the C library (package libc-l10n)");
-        assertThat(output).contains(DiskFullException.class.getName(), FULL.toString());
+        assertThat(output).contains(DiskFullException.class.getName(), DEV_FULL.toString());
     }
 
     /** The locale is made here: few machines have more than their own. */

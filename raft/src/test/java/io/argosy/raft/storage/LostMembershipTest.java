@@ -25,14 +25,14 @@ import org.junit.jupiter.api.Test;
 class LostMembershipTest {
 
     private static final Path DIRECTORY = Path.of("/store");
-    private static final Path FILE = DIRECTORY.resolve(MembershipFile.NAME);
+    private static final Path FILE = DIRECTORY.resolve(MembershipFile.FILE_NAME);
     private static final RaftConfig.StorageConfig CONFIG = TestStores.fsyncConfig(12 << 10);
 
     private final Random random = new Random(5);
     private final FaultyDisk disk = new FaultyDisk(random);
     private final Membership initialMembership = new Membership(new UUID(7, 7), List.of(member(1)));
-    private final Membership second = initialMembership.withLearner(member(2));
-    private final Membership third = second.withLearner(member(3));
+    private final Membership secondMembership = initialMembership.withLearner(member(2));
+    private final Membership thirdMembership = secondMembership.withLearner(member(3));
 
     private static RaftMember member(int id) {
         return new RaftMember(new ReplicaId(id), new UUID(0, id));
@@ -50,7 +50,7 @@ class LostMembershipTest {
     void createGroupWithEntries() throws IOException {
         try (DiskReplicaStore store = open()) {
             store.joinGroup("g", initialMembership);
-            fill(store, 30);
+            appendCommands(store, 30);
         }
     }
 
@@ -58,7 +58,7 @@ class LostMembershipTest {
         return LogEntry.of(index, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[400]));
     }
 
-    private static void fill(DiskReplicaStore store, int count) throws IOException {
+    private static void appendCommands(DiskReplicaStore store, int count) throws IOException {
         for (int i = 0; i < count; i++) {
             store.log().append(List.of(command(store.log().lastIndex() + 1)));
             store.log().sync();
@@ -68,20 +68,20 @@ class LostMembershipTest {
     /** Fills until the last file holds no more than the returned entry. */
     private static long rollSegment(DiskReplicaStore store) throws IOException {
         do {
-            fill(store, 1);
+            appendCommands(store, 1);
         } while (store.log().segmentStart(store.log().lastIndex())
                 != store.log().lastIndex());
         return store.log().lastIndex();
     }
 
-    private static long change(DiskReplicaStore store, Membership to) throws IOException {
+    private static long appendMembership(DiskReplicaStore store, Membership to) throws IOException {
         long index = store.log().lastIndex() + 1;
         store.log().append(List.of(LogEntry.of(index, 1, EntryType.CONFIG, to.encode())));
         store.log().sync();
         return index;
     }
 
-    private void loseHeaders(long firstIndexOfFile) {
+    private void corruptHeaders(long firstIndexOfFile) {
         Path file = DIRECTORY.resolve(LogSegment.name(firstIndexOfFile) + LogSegment.SUFFIX);
         disk.flipBits(file, 100, 4);
         disk.flipBits(file, SegmentHeader.COPY_BYTES + 100, 4);
@@ -92,70 +92,70 @@ class LostMembershipTest {
         long file;
         try (DiskReplicaStore store = open()) {
             file = rollSegment(store);
-            change(store, to);
+            appendMembership(store, to);
         }
-        loseHeaders(file);
+        corruptHeaders(file);
         return file;
     }
 
     @Test
     void membershipOfALostEntryIsInEffect() throws IOException {
-        appendAndLoseMembership(second);
+        appendAndLoseMembership(secondMembership);
         for (int start = 0; start < 3; start++) {
             try (DiskReplicaStore store = open()) {
                 assertThat(store.log().corruptRanges()).isNotEmpty();
-                assertThat(store.membership()).contains(second);
-                fill(store, 40);
+                assertThat(store.membership()).contains(secondMembership);
+                appendCommands(store, 40);
             }
         }
     }
 
     @Test
     void membershipStaysInEffectAfterItsEntryIsTrimmed() throws IOException {
-        long lost = appendAndLoseMembership(second);
+        long lost = appendAndLoseMembership(secondMembership);
         long next;
         try (DiskReplicaStore store = open()) {
             next = store.log().lastIndex() + 1;
-            fill(store, 60);
+            appendCommands(store, 60);
             store.log().trim(store.log().lastIndex());
             assertThat(store.log().firstIndex()).isGreaterThan(next);
-            assertThat(store.membership()).contains(second);
+            assertThat(store.membership()).contains(secondMembership);
         }
         try (DiskReplicaStore store = open()) {
             assertThat(store.log().firstIndex()).isGreaterThan(lost);
-            assertThat(store.membership()).contains(second);
+            assertThat(store.membership()).contains(secondMembership);
         }
     }
 
     @Test
     void membershipIsInEffectAgainAfterALaterOneIsTruncated() throws IOException {
-        long file = appendAndLoseMembership(second);
+        long file = appendAndLoseMembership(secondMembership);
         try (DiskReplicaStore store = open()) {
-            fill(store, 1);
-            long later = change(store, third);
-            assertThat(store.membership()).contains(third);
+            appendCommands(store, 1);
+            long later = appendMembership(store, thirdMembership);
+            assertThat(store.membership()).contains(thirdMembership);
             store.log().truncateFrom(later);
-            assertThat(store.membership()).contains(second);
+            assertThat(store.membership()).contains(secondMembership);
         }
         try (DiskReplicaStore store = open()) {
             assertThat(store.log().corruptRanges().get(0).fromIndex()).isEqualTo(file);
-            assertThat(store.membership()).contains(second);
+            assertThat(store.membership()).contains(secondMembership);
         }
     }
 
     @Test
-    void twoChangesInALostFileLeaveTheOlderOneWhenTheNewerIsTruncated() throws IOException {
+    void truncatingTheNewerOfTwoMembershipsInALostSegmentRestoresTheOlder() throws IOException {
         long file;
         long later;
         try (DiskReplicaStore store = open()) {
             file = rollSegment(store);
-            change(store, second);
-            later = change(store, third);
+            appendMembership(store, secondMembership);
+            later = appendMembership(store, thirdMembership);
             store.log().truncateFrom(later);
         }
-        loseHeaders(file);
+        corruptHeaders(file);
         try (DiskReplicaStore store = open()) {
-            assertThat(store.membership()).contains(second);
+            assertThat(store.membership()).contains(secondMembership);
         }
     }
 
@@ -164,13 +164,13 @@ class LostMembershipTest {
         long file;
         try (DiskReplicaStore store = open()) {
             file = rollSegment(store);
-            long index = change(store, second);
+            long index = appendMembership(store, secondMembership);
             store.log().truncateFrom(index);
             assertThat(store.membership()).contains(initialMembership);
-            fill(store, 1);
+            appendCommands(store, 1);
             assertThat(store.log().lastIndex()).isEqualTo(index);
         }
-        loseHeaders(file);
+        corruptHeaders(file);
         try (DiskReplicaStore store = open()) {
             assertThat(store.log().corruptRanges().get(0).toIndex()).isEqualTo(file + 1);
             assertThat(store.membership()).contains(initialMembership);
@@ -180,11 +180,11 @@ class LostMembershipTest {
     @Test
     void membershipThatNoLogContainsIsNotInEffect() throws IOException {
         try (DiskReplicaStore store = open()) {
-            store.log().truncateFrom(change(store, second));
+            store.log().truncateFrom(appendMembership(store, secondMembership));
         }
         try (DiskReplicaStore store = open()) {
             assertThat(store.membership()).contains(initialMembership);
-            assertThat(store.restored(0).membership().orElseThrow().membership())
+            assertThat(store.restoredState(0).membership().orElseThrow().membership())
                     .isEqualTo(initialMembership);
         }
     }
@@ -198,13 +198,13 @@ class LostMembershipTest {
         long index;
         try (DiskReplicaStore store = open()) {
             file = DIRECTORY.resolve(LogSegment.name(rollSegment(store)) + LogSegment.SUFFIX);
-            store.maintain();
+            store.runMaintenance();
             endBytes = store.log().sizeBytes();
             for (String name : disk.list(DIRECTORY)) {
                 boolean sealed = name.endsWith(LogSegment.SUFFIX) && !file.endsWith(name);
                 endBytes -= sealed ? disk.content(DIRECTORY.resolve(name)).length : 0;
             }
-            index = change(store, second);
+            index = appendMembership(store, secondMembership);
             cut = disk.copy();
         }
         cut.truncateFile(file, (int) endBytes);
@@ -212,32 +212,32 @@ class LostMembershipTest {
             assertThat(store.log().lastIndex()).isEqualTo(index - 1);
             assertThat(store.membership()).contains(initialMembership);
 
-            assertThat(store.restored(index).membership().orElseThrow().membership())
-                    .isEqualTo(second);
+            assertThat(store.restoredState(index).membership().orElseThrow().membership())
+                    .isEqualTo(secondMembership);
         }
         try (DiskReplicaStore store = open(cut)) {
-            assertThat(store.membership()).contains(second);
+            assertThat(store.membership()).contains(secondMembership);
         }
     }
 
     /** An entry that was never committed may come back as another one. */
     @Test
     void repairedEntriesOverrideTheMembershipInTheFiles() throws IOException {
-        long file = appendAndLoseMembership(second);
+        long file = appendAndLoseMembership(secondMembership);
         try (DiskReplicaStore store = open()) {
-            fill(store, 1);
-            assertThat(store.log().patchRanges().get(0).from()).isEqualTo(file);
-            rewriteRange(store, store.log().patchRanges().get(0));
+            appendCommands(store, 1);
+            assertThat(store.log().repairRanges().get(0).from()).isEqualTo(file);
+            rewriteRange(store, store.log().repairRanges().get(0));
             assertThat(store.membership()).contains(initialMembership);
         }
         try (DiskReplicaStore store = open()) {
             assertThat(store.membership()).contains(initialMembership);
             rollSegment(store);
-            for (IndexRange range : store.log().patchRanges()) {
+            for (IndexRange range : store.log().repairRanges()) {
                 rewriteRange(store, range); // begun while the change was thought to be before it
             }
         }
-        loseHeaders(file);
+        corruptHeaders(file);
         try (DiskReplicaStore store = open()) {
             assertThat(store.log().corruptRanges()).isNotEmpty();
             assertThat(store.membership()).contains(initialMembership);
@@ -245,12 +245,12 @@ class LostMembershipTest {
     }
 
     private static void rewriteRange(DiskReplicaStore store, IndexRange range) throws IOException {
-        try (ReplacementSegment patch = store.beginPatch(range, 1)) {
+        try (ReplacementSegment patch = store.beginReplacement(range, 1)) {
             while (!patch.isComplete()) {
                 patch.add(List.of(command(patch.nextIndex())));
             }
             patch.seal();
-            assertThat(store.insert(patch)).isTrue();
+            assertThat(store.insertSegment(patch)).isTrue();
         }
     }
 
@@ -261,7 +261,7 @@ class LostMembershipTest {
     @Test
     void snapshotThatIsBeingInstalledDeterminesTheMembership() throws IOException {
         byte[] recordedBefore = disk.content(FILE);
-        long lost = appendAndLoseMembership(second);
+        long lost = appendAndLoseMembership(secondMembership);
         try (Disk.DiskFile file = disk.open(FILE, false)) {
             file.write(new ByteBuffer[] {ByteBuffer.wrap(recordedBefore)}, 1, 0);
             file.force();
@@ -269,29 +269,31 @@ class LostMembershipTest {
         SnapshotManifest snapshot;
         try (DiskReplicaStore store = open()) {
             assertThat(store.membership()).contains(initialMembership);
-            fill(store, 3);
+            appendCommands(store, 3);
             ByteBuffer state = ByteBuffer.wrap(new byte[10]);
             snapshot = new SnapshotManifest(
                     store.log().lastIndex(),
                     1,
-                    Optional.of(new IndexedMembership(lost, second)),
+                    Optional.of(new IndexedMembership(lost, secondMembership)),
                     List.of(new SnapshotManifest.SnapshotFile("state", 10, LogEntry.crcOf(state))));
             IncomingSnapshot incoming = store.receiveSnapshot(snapshot);
-            assertThat(incoming.write(incoming.next(100).orElseThrow(), state, LogEntry.crcOf(state)))
+            assertThat(incoming.write(incoming.nextChunk(100).orElseThrow(), state, LogEntry.crcOf(state)))
                     .isTrue();
             assertThat(incoming.verify()).isTrue();
             incoming.publish(true);
         }
         FaultyDisk endIsLost = disk.copy();
-        endIsLost.loseFile(DIRECTORY.resolve(DurableLogEndMark.NAME));
+        endIsLost.loseFile(DIRECTORY.resolve(DurableLogEndMark.FILE_NAME));
         endIsLost.list(DIRECTORY).stream()
                 .filter(name -> LogSegment.firstIndex(name).orElse(0L) >= lost)
                 .forEach(name -> endIsLost.loseFile(DIRECTORY.resolve(name)));
         for (FaultyDisk disk : List.of(disk, endIsLost)) {
             for (int start = 0; start < 2; start++) {
                 try (DiskReplicaStore store = open(disk)) {
-                    assertThat(store.restored(snapshot.index()).membership().orElseThrow())
-                            .isEqualTo(new IndexedMembership(lost, second));
+                    assertThat(store.restoredState(snapshot.index())
+                                    .membership()
+                                    .orElseThrow())
+                            .isEqualTo(new IndexedMembership(lost, secondMembership));
                     assertThat(store.log().corruptRanges()).isNotEmpty();
                     store.discardSnapshot();
                 }
@@ -306,14 +308,14 @@ class LostMembershipTest {
         long lost;
         try (DiskReplicaStore store = open()) {
             lost = rollSegment(store);
-            change(store, second);
+            appendMembership(store, secondMembership);
             rollSegment(store);
         }
         try (Disk.DiskFile file = disk.open(FILE, false)) {
             file.write(new ByteBuffer[] {ByteBuffer.wrap(recordedBefore)}, 1, 0);
             file.force();
         }
-        loseHeaders(lost);
+        corruptHeaders(lost);
         try (DiskReplicaStore store = open()) {
             assertThat(store.log().corruptRanges()).isNotEmpty();
             assertThat(store.membership()).contains(initialMembership);
@@ -327,9 +329,9 @@ class LostMembershipTest {
         try (DiskReplicaStore store = open()) {
             lost = rollSegment(store);
             behind = rollSegment(store);
-            fill(store, 1); // still the file that is written: it has no index yet, so that the start scans it
+            appendCommands(store, 1); // still the file that is written: it has no index yet, so that the start scans it
         }
-        loseHeaders(lost);
+        corruptHeaders(lost);
         Path file = DIRECTORY.resolve(LogSegment.name(behind) + LogSegment.SUFFIX);
         for (int i = 0; i < 512; i++) {
             disk.flipBits(file, SegmentHeader.BYTES + i, 255);
@@ -337,13 +339,13 @@ class LostMembershipTest {
         try (DiskReplicaStore store = open()) {
             assertThat(store.log().termKnown(behind)).isFalse();
             assertThat(store.log().termKnown(behind + 1)).isTrue();
-            try (ReplacementSegment patch = store.beginPatch(new IndexRange(lost, behind - 1), 1)) {
+            try (ReplacementSegment patch = store.beginReplacement(new IndexRange(lost, behind - 1), 1)) {
                 while (!patch.isComplete()) {
                     patch.add(List.of(
                             LogEntry.of(patch.nextIndex(), 3, EntryType.COMMAND, ByteBuffer.wrap(new byte[400]))));
                 }
                 patch.seal();
-                assertThat(store.insert(patch)).isFalse();
+                assertThat(store.insertSegment(patch)).isFalse();
             }
         }
     }
@@ -351,24 +353,24 @@ class LostMembershipTest {
     @Test
     void missingMembershipFileIsRebuiltFromAnIntactLog() throws IOException {
         try (DiskReplicaStore store = open()) {
-            change(store, second);
+            appendMembership(store, secondMembership);
         }
         disk.loseFile(FILE);
         open().close();
         disk.flipBits(FILE, 20, 4);
         disk.flipBits(FILE, MembershipFile.SLOT_BYTES + 20, 4);
         try (DiskReplicaStore store = open()) {
-            assertThat(store.membership()).contains(second);
+            assertThat(store.membership()).contains(secondMembership);
         }
-        loseHeaders(1);
+        corruptHeaders(1);
         try (DiskReplicaStore store = open()) {
-            assertThat(store.membership()).contains(second);
+            assertThat(store.membership()).contains(secondMembership);
         }
     }
 
     @Test
     void logWithGapsIsRejectedWithoutMembershipFile() throws IOException {
-        appendAndLoseMembership(second);
+        appendAndLoseMembership(secondMembership);
         disk.loseFile(FILE);
         assertThatThrownBy(this::open)
                 .isInstanceOf(CorruptStoreException.class)
@@ -377,11 +379,11 @@ class LostMembershipTest {
     }
 
     @Test
-    void logBehindTheStateIsRejectedWithoutMembershipFile() throws IOException {
+    void logBehindTheStateMachineIsRejectedWithoutMembershipFile() throws IOException {
         disk.loseFile(FILE);
         try (DiskReplicaStore store = open()) {
             long applied = store.log().lastIndex() + 1;
-            assertThatThrownBy(() -> store.restored(applied)).isInstanceOf(CorruptStoreException.class);
+            assertThatThrownBy(() -> store.restoredState(applied)).isInstanceOf(CorruptStoreException.class);
         }
     }
 }

@@ -69,28 +69,28 @@ class OpenSegmentLimiterTest {
         return ByteBuffer.wrap(payload);
     }
 
-    private static void check(DiskReplicaStore store, long index) throws IOException {
+    private static void assertReadable(DiskReplicaStore store, long index) throws IOException {
         assertThat(store.log().read(index, 1).get(0).payload()).isEqualTo(payload(index));
     }
 
     @Test
-    void fewFilesAreOpenHoweverManySegmentsThereAre() throws IOException {
+    void openFileCountIsBoundedRegardlessOfSegmentCount() throws IOException {
         DiskReplicaStore store = open();
         append(store, 600);
         for (int i = 0; i < 1000; i++) {
-            check(store, 1 + random.nextInt(600));
+            assertReadable(store, 1 + random.nextInt(600));
         }
         store.log().truncateFrom(101);
         append(store, 400);
         for (long index = 1; index <= 500; index++) {
-            check(store, index);
+            assertReadable(store, index);
         }
         store.close();
         assertThat(openFiles).hasValue(0);
 
         store = open();
         for (long index = 1; index <= 500; index++) {
-            check(store, index);
+            assertReadable(store, index);
         }
         store.close();
         assertThat(mostOpenFiles.get())
@@ -104,10 +104,10 @@ class OpenSegmentLimiterTest {
         DiskReplicaStore store = open();
         for (int i = 0; i < 400; i++) {
             append(store, 1);
-            check(store, store.log().lastIndex());
+            assertReadable(store, store.log().lastIndex());
         }
         for (long index = 1; index <= 400; index++) {
-            check(store, index);
+            assertReadable(store, index);
         }
         store.close();
         assertThat(mostOpenFiles.get()).isLessThanOrEqualTo(OpenSegmentLimiter.FILES_MAX + OTHER_FILES);
@@ -127,7 +127,7 @@ class OpenSegmentLimiterTest {
                         long first = store.log().firstIndex();
                         long index = first + own.nextInt((int) (store.log().lastIndex() - first + 1));
                         try {
-                            check(store, index);
+                            assertReadable(store, index);
                         } catch (TrimmedException e) {
                             assertThat(store.log().firstIndex()).isGreaterThan(index);
                         }
@@ -162,7 +162,7 @@ class OpenSegmentLimiterTest {
                 new SegmentHeader(1, 1, 0, SegmentHeader.PreviousSegment.NONE, Optional.empty()),
                 new SegmentIndex());
         assertThat(dropped.acquire()).isTrue();
-        dropped.drop();
+        dropped.releaseLogReference();
         dropped.closeIfIdle();
         assertThat(dropped.file().sizeBytes()).isPositive();
         dropped.release();
@@ -183,8 +183,8 @@ class OpenSegmentLimiterTest {
             assertThat(damage.fromIndex()).isEqualTo(1);
             assertThat(damage.detail()).contains("missing");
         });
-        check(store, store.log().corruptRanges().get(0).toIndex() + 1);
-        assertThat(store.log().patchRanges()).hasSize(1);
+        assertReadable(store, store.log().corruptRanges().get(0).toIndex() + 1);
+        assertThat(store.log().repairRanges()).hasSize(1);
         store.close();
     }
 }

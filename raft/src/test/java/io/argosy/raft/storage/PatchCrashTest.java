@@ -61,7 +61,7 @@ class PatchCrashTest {
             store.log().append(List.of(entry));
             store.log().sync();
         }
-        store.maintain();
+        store.runMaintenance();
         return store;
     }
 
@@ -75,16 +75,16 @@ class PatchCrashTest {
     private void repair(DiskReplicaStore store) throws IOException {
         while (!store.log().corruptRanges().isEmpty()
                 || !store.log().degradedFiles().isEmpty()) {
-            if (store.log().patchRanges().isEmpty()) {
-                store.sealCorrupt();
+            if (store.log().repairRanges().isEmpty()) {
+                store.rollIfCorrupt();
             }
-            IndexRange range = store.log().patchRanges().get(0);
-            try (ReplacementSegment patch = store.beginPatch(range, termOf(range.from() - 1))) {
+            IndexRange range = store.log().repairRanges().get(0);
+            try (ReplacementSegment patch = store.beginReplacement(range, termOf(range.from() - 1))) {
                 while (!patch.isComplete()) {
                     patch.add(List.of(entries.get((int) patch.nextIndex() - 1)));
                 }
                 patch.seal();
-                assertThat(store.insert(patch)).isTrue();
+                assertThat(store.insertSegment(patch)).isTrue();
             }
         }
     }
@@ -94,7 +94,7 @@ class PatchCrashTest {
     }
 
     /** Everything that can be read is as it was; returns how many entries can't. */
-    private int check(DiskReplicaStore store, long firstIndex, String description) throws IOException {
+    private int verifyEntries(DiskReplicaStore store, long firstIndex, String description) throws IOException {
         RaftLog log = store.log();
         assertThat(log.lastIndex()).as(description).isGreaterThanOrEqualTo(entries.size());
         assertThat(log.firstIndex()).as(description).isEqualTo(firstIndex);
@@ -115,7 +115,7 @@ class PatchCrashTest {
         void apply(FaultyDisk disk, Path file);
     }
 
-    private void survivesEveryOperation(String description, int segment, Corruption hurt) throws IOException {
+    private void assertCrashSafe(String description, int segment, Corruption hurt) throws IOException {
         disk = new FaultyDisk(random);
         entries.clear();
         writeSampleLog().close();
@@ -153,22 +153,22 @@ class PatchCrashTest {
 
             DiskReplicaStore reopened = open(after);
             readAll(reopened);
-            int damaged = check(reopened, 1, where);
+            int damaged = verifyEntries(reopened, 1, where);
             sawOld |= damaged > 0 || !reopened.log().degradedFiles().isEmpty();
             sawNew |= damaged == 0 && reopened.log().degradedFiles().isEmpty();
             if (finished) {
                 assertThat(reopened.log().corruptRanges()).as(where).isEmpty();
             }
             repair(reopened);
-            assertThat(check(reopened, 1, where)).as(where).isZero();
-            assertThat(reopened.restored(0).electable()).as(where).isTrue();
-            assertThat(reopened.restored(0).membership().orElseThrow().index())
+            assertThat(verifyEntries(reopened, 1, where)).as(where).isZero();
+            assertThat(reopened.restoredState(0).electable()).as(where).isTrue();
+            assertThat(reopened.restoredState(0).membership().orElseThrow().index())
                     .as(where)
                     .isEqualTo(16);
             reopened.close();
             DiskReplicaStore last = open(after);
             readAll(last);
-            assertThat(check(last, 1, where)).as(where).isZero();
+            assertThat(verifyEntries(last, 1, where)).as(where).isZero();
             assertThat(last.log().corruptRanges()).as(where).isEmpty();
             assertThat(after.list(DIRECTORY.resolve(ReplacementSegment.DIRECTORY)))
                     .as(where)
@@ -180,7 +180,7 @@ class PatchCrashTest {
     }
 
     private static void readAll(DiskReplicaStore store) throws IOException {
-        LogVerifier check = store.beginCheck();
+        LogVerifier check = store.newLogVerifier();
         while (!check.isDone()) {
             check.step(1 << 20);
         }
@@ -188,37 +188,37 @@ class PatchCrashTest {
 
     @Test
     void repairOfAPayloadIsAllOrNothing() throws IOException {
-        survivesEveryOperation("payload", 1, (d, file) -> d.flipBits(file, SegmentHeader.BYTES + 3000, 8));
+        assertCrashSafe("payload", 1, (d, file) -> d.flipBits(file, SegmentHeader.BYTES + 3000, 8));
     }
 
     @Test
     void repairOfTheFirstFileIsAllOrNothing() throws IOException {
-        survivesEveryOperation("first file", 0, (d, file) -> d.flipBits(file, SegmentHeader.BYTES + 3000, 8));
+        assertCrashSafe("first file", 0, (d, file) -> d.flipBits(file, SegmentHeader.BYTES + 3000, 8));
     }
 
     @Test
     void repairOfBothHeadersIsAllOrNothing() throws IOException {
-        survivesEveryOperation("headers", 1, (d, file) -> loseHeaders(d, String.valueOf(file.getFileName())));
+        assertCrashSafe("headers", 1, (d, file) -> corruptHeaders(d, String.valueOf(file.getFileName())));
     }
 
     @Test
     void restoringAMissingFileIsAtomic() throws IOException {
-        survivesEveryOperation("lost", 1, FaultyDisk::loseFile);
+        assertCrashSafe("lost", 1, FaultyDisk::loseFile);
     }
 
     @Test
     void restoringATruncatedFileIsAtomic() throws IOException {
-        survivesEveryOperation("cut", 1, (d, file) -> d.truncateFile(file, SegmentHeader.BYTES + 5000));
+        assertCrashSafe("cut", 1, (d, file) -> d.truncateFile(file, SegmentHeader.BYTES + 5000));
     }
 
     @Test
     void repairOfTheActiveSegmentIsAtomic() throws IOException {
-        survivesEveryOperation("active", -1, (d, file) -> d.flipBits(file, SegmentHeader.BYTES + 700, 8));
+        assertCrashSafe("active", -1, (d, file) -> d.flipBits(file, SegmentHeader.BYTES + 700, 8));
     }
 
     @Test
     void restoringALostSpareCopyIsAtomic() throws IOException {
-        survivesEveryOperation("spare", 1, (d, file) -> d.flipBits(file, 20, 8));
+        assertCrashSafe("spare", 1, (d, file) -> d.flipBits(file, 20, 8));
     }
 
     /** Of a patch that is not yet in its place every byte may rot or be cut off: what comes of it is damage again. */
@@ -236,8 +236,8 @@ class PatchCrashTest {
                 corrupted.flipBits(DIRECTORY.resolve(segmentFiles(corrupted).get(1)), SegmentHeader.BYTES + 3000, 8);
                 DiskReplicaStore store = open(corrupted);
                 readAll(store);
-                IndexRange range = store.log().patchRanges().get(0);
-                try (ReplacementSegment patch = store.beginPatch(range, termOf(range.from() - 1))) {
+                IndexRange range = store.log().repairRanges().get(0);
+                try (ReplacementSegment patch = store.beginReplacement(range, termOf(range.from() - 1))) {
                     patch.add(entries.subList((int) range.from() - 1, (int) range.to()));
                     patch.seal();
                     Path file = DIRECTORY
@@ -251,16 +251,16 @@ class PatchCrashTest {
                     } else {
                         corrupted.truncateFile(file, at);
                     }
-                    store.insert(patch);
+                    store.insertSegment(patch);
                 }
                 readAll(store);
-                check(store, 1, where);
+                verifyEntries(store, 1, where);
                 store.close();
                 DiskReplicaStore reopened = open(corrupted);
                 readAll(reopened);
-                check(reopened, 1, where);
+                verifyEntries(reopened, 1, where);
                 repair(reopened);
-                assertThat(check(reopened, 1, where)).as(where).isZero();
+                assertThat(verifyEntries(reopened, 1, where)).as(where).isZero();
                 reopened.close();
             }
         }
@@ -314,7 +314,7 @@ class PatchCrashTest {
                 entries.clear();
                 entries.addAll(before);
                 FaultyDisk corruptDisk = intact.copy();
-                gone.forEach(name -> loseHeaders(corruptDisk, name));
+                gone.forEach(name -> corruptHeaders(corruptDisk, name));
                 DiskReplicaStore store = open(corruptDisk);
                 corruptDisk.losePowerAt(failAt);
                 try {
@@ -332,7 +332,7 @@ class PatchCrashTest {
                 } else {
                     sawOld = true;
                 }
-                check(reopened, first, where);
+                verifyEntries(reopened, first, where);
                 reopened.log().truncateFrom(index, termOf(index - 1));
                 entries.subList((int) index - 1, entries.size()).clear();
                 appendMore(reopened);
@@ -340,7 +340,7 @@ class PatchCrashTest {
                 reopened.close();
                 DiskReplicaStore last = open(disk);
                 readAll(last);
-                assertThat(check(last, first, where)).as(where).isZero();
+                assertThat(verifyEntries(last, first, where)).as(where).isZero();
                 assertThat(last.log().lastIndex()).as(where).isEqualTo(entries.size());
                 assertThat(last.log().corruptRanges()).as(where).isEmpty();
                 last.close();
@@ -358,7 +358,7 @@ class PatchCrashTest {
         }
     }
 
-    private static void loseHeaders(FaultyDisk where, String name) {
+    private static void corruptHeaders(FaultyDisk where, String name) {
         where.flipBits(DIRECTORY.resolve(name), 20, 8);
         where.flipBits(DIRECTORY.resolve(name), SegmentHeader.COPY_BYTES + 20, 8);
     }
@@ -388,24 +388,24 @@ class PatchCrashTest {
             readAll(reopened);
             assertThat(reopened.log().firstIndex()).as(where).isIn(begins, begins - 10, begins - 20);
             assertThat(reopened.log().corruptRanges()).as(where).isEmpty();
-            assertThat(check(reopened, reopened.log().firstIndex(), where))
+            assertThat(verifyEntries(reopened, reopened.log().firstIndex(), where))
                     .as(where)
                     .isZero();
             long first = reopened.log().firstIndex();
             prepend(reopened, first - 5, first - 1);
             reopened.close();
             reopened = open(disk);
-            assertThat(check(reopened, first - 5, where)).as(where).isZero();
+            assertThat(verifyEntries(reopened, first - 5, where)).as(where).isZero();
             assertThat(reopened.log().corruptRanges()).as(where).isEmpty();
             reopened.close();
         }
     }
 
     private void prepend(DiskReplicaStore store, long from, long to) throws IOException {
-        try (ReplacementSegment patch = store.beginPatch(new IndexRange(from, to), termOf(from - 1))) {
+        try (ReplacementSegment patch = store.beginReplacement(new IndexRange(from, to), termOf(from - 1))) {
             patch.add(entries.subList((int) from - 1, (int) to));
             patch.seal();
-            assertThat(store.insert(patch)).isTrue();
+            assertThat(store.insertSegment(patch)).isTrue();
         }
     }
 }

@@ -36,7 +36,7 @@ class ScatteredReadTest {
     private final Random random = new Random(7);
     private final List<byte[]> payloads = new ArrayList<>();
     private final FaultyDisk disk = new FaultyDisk(random);
-    private final Set<Path> readOnce = new HashSet<>();
+    private final Set<Path> uncachedReadFiles = new HashSet<>();
     private DiskReplicaStore store;
 
     /** Four segments of entries of 0 to 100,000 bytes, most of them small, some of them written twice. */
@@ -63,9 +63,9 @@ class ScatteredReadTest {
             public DiskFile open(Path file, boolean create) throws IOException {
                 return new ForwardingFile(super.open(file, create)) {
                     @Override
-                    public int readOnce(ByteBuffer target, long position) throws IOException {
-                        readOnce.add(file);
-                        return super.readOnce(target, position);
+                    public int readUncached(ByteBuffer target, long position) throws IOException {
+                        uncachedReadFiles.add(file);
+                        return super.readUncached(target, position);
                     }
                 };
             }
@@ -140,10 +140,10 @@ class ScatteredReadTest {
     void onlySealedSegmentsBypassThePageCache() throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(SEGMENT_BYTES);
         store.log().read(new long[] {payloads.size() - 1, payloads.size()}, 0, 2, buffer);
-        assertThat(readOnce).isEmpty();
+        assertThat(uncachedReadFiles).isEmpty();
 
         store.log().read(new long[] {2, 3}, 0, 2, buffer);
-        assertThat(readOnce).hasSize(1);
+        assertThat(uncachedReadFiles).hasSize(1);
     }
 
     @Test
@@ -218,14 +218,14 @@ class ScatteredReadTest {
 
     private void forEachCopy(int index, ObjIntConsumer<Path> fault) throws IOException {
         for (String name : disk.list(DIRECTORY)) {
-            int at = find(disk.content(DIRECTORY.resolve(name)), payloads.get(index - 1));
+            int at = indexOf(disk.content(DIRECTORY.resolve(name)), payloads.get(index - 1));
             if (at >= 0) {
                 fault.accept(DIRECTORY.resolve(name), at);
             }
         }
     }
 
-    private static int find(byte[] file, byte[] part) {
+    private static int indexOf(byte[] file, byte[] part) {
         for (int at = 0; at <= file.length - part.length; at++) {
             if (Arrays.equals(file, at, at + part.length, part, 0, part.length)) {
                 return at;

@@ -29,7 +29,7 @@ class SegmentDumpTest {
 
     private void write() throws IOException {
         RaftConfig.StorageConfig config = TestStores.fsyncConfig(1 << 20);
-        DiskReplicaStore store = DiskReplicaStore.openStepped(disk, DIRECTORY, config, UUID::randomUUID);
+        DiskReplicaStore store = DiskReplicaStore.openWithoutThread(disk, DIRECTORY, config, UUID::randomUUID);
         ByteBuffer payload = ByteBuffer.wrap(new byte[600]);
         store.log()
                 .append(List.of(
@@ -39,12 +39,12 @@ class SegmentDumpTest {
         store.log().truncateFrom(2);
         store.log().append(List.of(LogEntry.of(2, 2, EntryType.COMMAND, payload)));
         store.log().sync();
-        store.maintain();
+        store.runMaintenance();
         store.close();
     }
 
     @Test
-    void listsEverythingInOrderOfPosition() throws IOException {
+    void listsAllItemsInFileOrder() throws IOException {
         write();
 
         List<SegmentDump.DumpItem> items = dump();

@@ -58,7 +58,7 @@ class SnapshotStoreTest {
     }
 
     private DiskReplicaStore open(Disk disk) throws IOException {
-        return DiskReplicaStore.openStepped(disk, DIRECTORY, TestStores.fsyncConfig(12 << 10), this::uuid);
+        return DiskReplicaStore.openWithoutThread(disk, DIRECTORY, TestStores.fsyncConfig(12 << 10), this::uuid);
     }
 
     /** A store with a log of several segments, the last entries of which the group gave up. */
@@ -79,9 +79,9 @@ class SnapshotStoreTest {
 
     private IncomingSnapshot receive(DiskReplicaStore store) throws IOException {
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
-        for (Optional<FileChunk> part = incoming.next(CHUNK_BYTES);
+        for (Optional<FileChunk> part = incoming.nextChunk(CHUNK_BYTES);
                 part.isPresent();
-                part = incoming.next(CHUNK_BYTES)) {
+                part = incoming.nextChunk(CHUNK_BYTES)) {
             ByteBuffer bytes = bytes(part.get());
             assertThat(incoming.write(part.get(), bytes, LogEntry.crcOf(bytes))).isTrue();
         }
@@ -168,27 +168,27 @@ class SnapshotStoreTest {
         assertThat(store.log().firstIndex()).isEqualTo(INDEX + 1);
         assertThat(store.log().lastIndex()).isEqualTo(lastIndex);
         assertThat(store.log().corruptRanges()).isEmpty();
-        RestoredRaftState restored = store.restored(INDEX);
+        RestoredRaftState restored = store.restoredState(INDEX);
         assertThat(restored.terms().get(0)).isEqualTo(new RestoredRaftState.TermStart(INDEX, TERM));
         assertThat(restored.membership().orElseThrow().index()).isEqualTo(40);
     }
 
     @Test
-    void snapshotIsResumedWhereItStopped() throws IOException {
+    void interruptedSnapshotTransferResumes() throws IOException {
         FaultyDisk disk = new FaultyDisk(random);
         DiskReplicaStore store = storeWithLog(disk);
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
-        FileChunk first = incoming.next(CHUNK_BYTES).orElseThrow();
+        FileChunk first = incoming.nextChunk(CHUNK_BYTES).orElseThrow();
         assertThat(incoming.write(first, bytes(first), LogEntry.crcOf(bytes(first))))
                 .isTrue();
 
-        FileChunk second = incoming.next(CHUNK_BYTES).orElseThrow();
+        FileChunk second = incoming.nextChunk(CHUNK_BYTES).orElseThrow();
 
         assertThat(second).isEqualTo(new FileChunk(0, CHUNK_BYTES, CHUNK_BYTES));
         // What was sent twice, or for another place, is not written.
         assertThat(incoming.write(first, bytes(first), LogEntry.crcOf(bytes(first))))
                 .isFalse();
-        assertThat(incoming.next(CHUNK_BYTES)).contains(second);
+        assertThat(incoming.nextChunk(CHUNK_BYTES)).contains(second);
         assertThat(incoming.receivedBytes()).isEqualTo(CHUNK_BYTES);
     }
 
@@ -198,7 +198,7 @@ class SnapshotStoreTest {
         FaultyDisk disk = new FaultyDisk(random);
         DiskReplicaStore store = storeWithLog(disk);
         IncomingSnapshot incoming = store.receiveSnapshot(manifest);
-        FileChunk part = incoming.next(100).orElseThrow();
+        FileChunk part = incoming.nextChunk(100).orElseThrow();
         int crc = LogEntry.crcOf(bytes(part));
         for (int bit = 0; bit < part.bytes() * 8; bit++) {
             byte[] flipped = new byte[part.bytes()];
@@ -319,13 +319,13 @@ class SnapshotStoreTest {
         store.log().append(List.of(LogEntry.of(71, 1, EntryType.CONFIG, third.encode())));
         store.log().sync();
 
-        assertThat(membershipOffered(store, 60)).isEqualTo(new IndexedMembership(1, membership(store.storeUuid())));
-        assertThat(membershipOffered(store, 61)).isEqualTo(new IndexedMembership(61, second));
-        assertThat(membershipOffered(store, 70)).isEqualTo(new IndexedMembership(61, second));
-        assertThat(membershipOffered(store, 71)).isEqualTo(new IndexedMembership(71, third));
+        assertThat(offeredMembership(store, 60)).isEqualTo(new IndexedMembership(1, membership(store.storeUuid())));
+        assertThat(offeredMembership(store, 61)).isEqualTo(new IndexedMembership(61, second));
+        assertThat(offeredMembership(store, 70)).isEqualTo(new IndexedMembership(61, second));
+        assertThat(offeredMembership(store, 71)).isEqualTo(new IndexedMembership(71, third));
     }
 
-    private static IndexedMembership membershipOffered(DiskReplicaStore store, long index) throws IOException {
+    private static IndexedMembership offeredMembership(DiskReplicaStore store, long index) throws IOException {
         store.checkpointDirectory();
         try (OutgoingSnapshot offered = store.offerSnapshot(index)) {
             return offered.manifest().config().orElseThrow();

@@ -43,7 +43,7 @@ class SpareSegmentPoolTest {
         }
     }
 
-    private static void check(DiskReplicaStore store) throws IOException {
+    private static void assertLogIntact(DiskReplicaStore store) throws IOException {
         for (long index = store.log().firstIndex(); index <= store.log().lastIndex(); index++) {
             byte[] payload = new byte[900];
             new Random(index).nextBytes(payload);
@@ -64,7 +64,7 @@ class SpareSegmentPoolTest {
         append(store, 40);
         store.log().trim(30);
         while (files(SpareSegmentPool.SUFFIX).size() > 2) {
-            store.maintain();
+            store.runMaintenance();
         }
         String active = lastSegmentFile();
         while (lastSegmentFile().equals(active)) {
@@ -80,7 +80,7 @@ class SpareSegmentPoolTest {
     }
 
     @Test
-    void newSegmentTakesOverATrimmedFileWithItsBlocks() throws IOException {
+    void newSegmentReusesATrimmedFileAndItsAllocatedBlocks() throws IOException {
         DiskReplicaStore store = openAndRecycleSegments();
         int size = disk.content(DIRECTORY.resolve(lastSegmentFile())).length;
         assertThat(size).isGreaterThan(SEGMENT_BYTES / 2);
@@ -88,7 +88,7 @@ class SpareSegmentPoolTest {
         append(store, 3);
 
         assertThat(disk.content(DIRECTORY.resolve(lastSegmentFile()))).hasSize(size);
-        check(store);
+        assertLogIntact(store);
         store.close();
     }
 
@@ -104,9 +104,9 @@ class SpareSegmentPoolTest {
             DiskReplicaStore reopened = open();
 
             assertThat(reopened.log().lastIndex()).isEqualTo(store.log().lastIndex());
-            check(reopened);
+            assertLogIntact(reopened);
             append(reopened, 2);
-            check(reopened);
+            assertLogIntact(reopened);
             reopened.close();
             disk = before;
         }
@@ -118,7 +118,7 @@ class SpareSegmentPoolTest {
     void fileIsNotRecycledWhileBeingRead() throws IOException {
         DiskReplicaStore store = open();
         append(store, 40);
-        LogVerifier reading = store.beginCheck();
+        LogVerifier reading = store.newLogVerifier();
         reading.step(1);
 
         store.log().trim(12);
@@ -129,7 +129,7 @@ class SpareSegmentPoolTest {
         while (!reading.isDone()) {
             reading.step(1 << 20);
         }
-        check(store);
+        assertLogIntact(store);
         store.close();
     }
 
@@ -139,29 +139,30 @@ class SpareSegmentPoolTest {
         disk.createDirectories(DIRECTORY);
         for (int i = 0; i < 4; i++) {
             try (Disk.DiskFile file = disk.open(DIRECTORY.resolve(i + SpareSegmentPool.SUFFIX), true)) {
-                file.write(new ByteBuffer[] {ByteBuffer.allocate(1)}, 1, SpareSegmentPool.CUT_BYTES * 5 / 2 - 1);
+                file.write(
+                        new ByteBuffer[] {ByteBuffer.allocate(1)}, 1, SpareSegmentPool.SHRINK_STEP_BYTES * 5 / 2 - 1);
             }
         }
         SpareSegmentPool spares = new SpareSegmentPool(disk, DIRECTORY, SEGMENT_BYTES);
         long before = spares.sizeBytes();
-        assertThat(before).isEqualTo(SpareSegmentPool.CUT_BYTES * 10);
-        assertThat(spares.cutSurplus(4, 0, Long.MAX_VALUE)).isFalse();
+        assertThat(before).isEqualTo(SpareSegmentPool.SHRINK_STEP_BYTES * 10);
+        assertThat(spares.shrinkSurplusFile(4, 0, Long.MAX_VALUE)).isFalse();
 
         for (int files = 3; files >= 2; files--) {
             for (int step = 0; step < 3; step++) {
-                assertThat(spares.cutSurplus(2, 0, Long.MAX_VALUE)).isTrue();
-                assertThat(before - spares.sizeBytes()).isBetween(1L, SpareSegmentPool.CUT_BYTES);
+                assertThat(spares.shrinkSurplusFile(2, 0, Long.MAX_VALUE)).isTrue();
+                assertThat(before - spares.sizeBytes()).isBetween(1L, SpareSegmentPool.SHRINK_STEP_BYTES);
                 assertThat(spareBytesOnDisk()).isEqualTo(spares.sizeBytes());
                 before = spares.sizeBytes();
             }
             assertThat(files(SpareSegmentPool.SUFFIX)).hasSize(files);
         }
-        assertThat(spares.cutSurplus(2, 0, Long.MAX_VALUE)).isFalse();
-        assertThat(spares.cutSurplus(0, 0, Long.MAX_VALUE)).isFalse();
+        assertThat(spares.shrinkSurplusFile(2, 0, Long.MAX_VALUE)).isFalse();
+        assertThat(spares.shrinkSurplusFile(0, 0, Long.MAX_VALUE)).isFalse();
 
-        assertThat(spares.cutSurplus(2, 1000, SEGMENT_BYTES)).isFalse();
-        assertThat(spares.cutSurplus(2, 1000, SEGMENT_BYTES - 1)).isTrue();
-        assertThat(spares.cutSurplus(2, SEGMENT_BYTES * 8, SEGMENT_BYTES * 2 - 1))
+        assertThat(spares.shrinkSurplusFile(2, 1000, SEGMENT_BYTES)).isFalse();
+        assertThat(spares.shrinkSurplusFile(2, 1000, SEGMENT_BYTES - 1)).isTrue();
+        assertThat(spares.shrinkSurplusFile(2, SEGMENT_BYTES * 8, SEGMENT_BYTES * 2 - 1))
                 .isTrue();
     }
 
@@ -178,9 +179,9 @@ class SpareSegmentPoolTest {
         disk.delete(DIRECTORY.resolve(files(SpareSegmentPool.SUFFIX).get(0)));
 
         append(store, 60);
-        store.maintain();
+        store.runMaintenance();
 
-        check(store);
+        assertLogIntact(store);
         store.close();
     }
 
@@ -191,13 +192,13 @@ class SpareSegmentPoolTest {
         assertThat(files(SpareSegmentPool.SUFFIX)).hasSize(1);
         long logBytes = store.log().sizeBytes();
 
-        assertThat(store.log().deleteSpares()).isTrue();
+        assertThat(store.log().deleteSpareSegments()).isTrue();
 
-        assertThat(store.log().deleteSpares()).isFalse();
+        assertThat(store.log().deleteSpareSegments()).isFalse();
         assertThat(files(SpareSegmentPool.SUFFIX)).isEmpty();
         assertThat(store.log().sizeBytes()).isEqualTo(logBytes);
         append(store, 40);
-        check(store);
+        assertLogIntact(store);
         store.close();
     }
 
@@ -245,10 +246,10 @@ class SpareSegmentPoolTest {
                 append(reopened, 30);
                 reopened.log().trim(reopened.log().lastIndex() - 12);
                 append(reopened, 30);
-                check(reopened);
+                assertLogIntact(reopened);
                 reopened.close();
                 DiskReplicaStore third = open();
-                check(third);
+                assertLogIntact(third);
                 third.close();
             }
         }
@@ -257,14 +258,14 @@ class SpareSegmentPoolTest {
     /** A file of 1 GiB that is full of records of its older life. */
     private static final class OldFile implements Disk.DiskFile {
         private static final long BYTES = 1L << 30;
-        private final byte[] old = new byte[8192];
+        private final byte[] staleRecords = new byte[8192];
         private long bytesRead;
 
         OldFile() {
-            Arrays.fill(old, (byte) 0x5A);
+            Arrays.fill(staleRecords, (byte) 0x5A);
             // A scan stops to decode wherever a record might begin.
-            for (int at = 0; at < old.length; at += 64) {
-                old[at] = (byte) 0xA7;
+            for (int at = 0; at < staleRecords.length; at += 64) {
+                staleRecords[at] = (byte) 0xA7;
             }
         }
 
@@ -277,7 +278,7 @@ class SpareSegmentPoolTest {
         public int read(ByteBuffer target, long position) {
             int count = target.remaining();
             while (target.hasRemaining()) {
-                target.put(old, 0, Math.min(old.length, target.remaining()));
+                target.put(staleRecords, 0, Math.min(staleRecords.length, target.remaining()));
             }
             bytesRead += count;
             return count;

@@ -39,7 +39,7 @@ final class StorageBench {
         RaftConfig.StorageConfig config = TestStores.fsyncConfig(segmentBytes);
         return keeper
                 ? DiskReplicaStore.open(new FileSystemDisk(), directory, config, UUID::randomUUID)
-                : DiskReplicaStore.openStepped(new FileSystemDisk(), directory, config, UUID::randomUUID);
+                : DiskReplicaStore.openWithoutThread(new FileSystemDisk(), directory, config, UUID::randomUUID);
     }
 
     private static List<LogEntry> batch(long from, int count, ByteBuffer payload, int crc) {

@@ -17,7 +17,7 @@ public final class TestStores {
 
     public static DiskReplicaStore open(
             Disk disk, Path directory, RaftConfig.StorageConfig config, RandomGenerator random) throws IOException {
-        return DiskReplicaStore.openStepped(
+        return DiskReplicaStore.openWithoutThread(
                 disk, directory, config, () -> new UUID(random.nextLong(), random.nextLong()));
     }
 }

@@ -33,7 +33,7 @@ class UnsyncedStoreTest {
     private DiskReplicaStore populatedStore() throws IOException {
         DiskReplicaStore store = open();
         store.saveHardState(STATE);
-        store.allowUnsynced(true);
+        store.allowUnsyncedAcks(true);
         store.log().append(List.of(LogEntry.of(1, 4, EntryType.COMMAND, ByteBuffer.allocate(2_000))));
         return store;
     }
@@ -44,12 +44,12 @@ class UnsyncedStoreTest {
         disk = disk.crash();
 
         try (DiskReplicaStore store = open()) {
-            assertThat(store.hardState()).isEqualTo(STATE.withUnknownEnd());
+            assertThat(store.hardState()).isEqualTo(STATE.withUnknownLogEnd());
         }
         // Said once, remembered until the log has gone on.
         disk = disk.afterProcessCrash();
         try (DiskReplicaStore store = open()) {
-            assertThat(store.hardState()).isEqualTo(STATE.withUnknownEnd());
+            assertThat(store.hardState()).isEqualTo(STATE.withUnknownLogEnd());
             store.saveHardState(new HardState(5, Optional.empty()));
         }
         disk = disk.crash();
@@ -66,7 +66,7 @@ class UnsyncedStoreTest {
     }
 
     @Test
-    void deathOfTheProcessLosesNothing() throws IOException {
+    void processCrashLosesNoEntries() throws IOException {
         populatedStore();
         disk = disk.afterProcessCrash();
 
@@ -82,7 +82,7 @@ class UnsyncedStoreTest {
         disk = disk.afterProcessCrash();
 
         try (DiskReplicaStore reopened = open()) {
-            assertThat(reopened.hardState()).isEqualTo(STATE.withUnknownEnd());
+            assertThat(reopened.hardState()).isEqualTo(STATE.withUnknownLogEnd());
         }
     }
 
@@ -96,7 +96,7 @@ class UnsyncedStoreTest {
 
     @Test
     void disablingAsyncFlushSyncsPendingWrites() throws IOException {
-        populatedStore().allowUnsynced(false);
+        populatedStore().allowUnsyncedAcks(false);
         disk = disk.crash();
 
         assertThatNothingIsLost();

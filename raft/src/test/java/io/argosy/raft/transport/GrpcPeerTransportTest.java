@@ -52,10 +52,10 @@ class GrpcPeerTransportTest {
 
     private final Map<ReplicaId, InetSocketAddress> addresses =
             new HashMap<>(Map.of(ONE, FreePort.address(), TWO, FreePort.address()));
-    private final Map<ReplicaId, Duration> clocksAhead = new HashMap<>();
-    private final RaftMember first = new RaftMember(ONE, new UUID(1, 1));
-    private final RaftMember second = new RaftMember(TWO, new UUID(2, 2));
-    private final Membership group = new Membership(new UUID(7, 7), List.of(first, second));
+    private final Map<ReplicaId, Duration> clockSkews = new HashMap<>();
+    private final RaftMember firstMember = new RaftMember(ONE, new UUID(1, 1));
+    private final RaftMember secondMember = new RaftMember(TWO, new UUID(2, 2));
+    private final Membership group = new Membership(new UUID(7, 7), List.of(firstMember, secondMember));
     private final List<PeerTransport> started = new ArrayList<>();
 
     @AfterEach
@@ -88,7 +88,7 @@ class GrpcPeerTransportTest {
                 RaftConfig.ElectionTiming.DEFAULT,
                 RaftConfig.ReplicationLimits.DEFAULT,
                 RaftConfig.StorageConfig.DEFAULT);
-        Duration ahead = Optional.ofNullable(clocksAhead.get(self.id())).orElse(Duration.ZERO);
+        Duration ahead = Optional.ofNullable(clockSkews.get(self.id())).orElse(Duration.ZERO);
         GrpcPeerTransport transport = new GrpcPeerTransport(
                 config,
                 self.storeUuid(),
@@ -126,11 +126,11 @@ class GrpcPeerTransportTest {
 
     @Test
     @Tag("R62")
-    void replicaFindsThatItsClockIsWrong() {
-        clocksAhead.put(TWO, Duration.ofDays(1));
+    void replicaDetectsItsOwnClockSkew() {
+        clockSkews.put(TWO, Duration.ofDays(1));
         RaftMember third = new RaftMember(new ReplicaId(3), UUID.randomUUID());
         addresses.put(third.id(), FreePort.address());
-        Membership three = new Membership(group.groupUuid(), List.of(first, second, third));
+        Membership three = new Membership(group.groupUuid(), List.of(firstMember, secondMember, third));
         List<GrpcPeerTransport> all = three.members().stream()
                 .map(member -> start(member, SECRET, new RecordingListener(member)))
                 .toList();
@@ -144,10 +144,10 @@ class GrpcPeerTransportTest {
 
     @Test
     void everyKindOfMessageArrivesAsItWasSent() {
-        RecordingListener atOne = new RecordingListener(first);
-        RecordingListener atTwo = new RecordingListener(second);
-        GrpcPeerTransport transport = start(first, SECRET, atOne);
-        start(second, SECRET, atTwo).joinGroup(group);
+        RecordingListener atOne = new RecordingListener(firstMember);
+        RecordingListener atTwo = new RecordingListener(secondMember);
+        GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
+        start(secondMember, SECRET, atTwo).joinGroup(group);
         transport.joinGroup(group);
         awaitOpen(atOne);
 
@@ -169,23 +169,24 @@ class GrpcPeerTransportTest {
     /** As when a replica's folder is copied, and started with other ports. */
     @Test
     void clonedPeerIsRejectedUntilTheOriginalIsGone() {
-        RecordingListener atOne = new RecordingListener(first);
-        RecordingListener atCopy = new RecordingListener(second);
-        GrpcPeerTransport one = start(first, SECRET, atOne);
-        GrpcPeerTransport two = start(second, SECRET, new RecordingListener(second));
+        RecordingListener atOne = new RecordingListener(firstMember);
+        RecordingListener atCopy = new RecordingListener(secondMember);
+        GrpcPeerTransport one = start(firstMember, SECRET, atOne);
+        GrpcPeerTransport two = start(secondMember, SECRET, new RecordingListener(secondMember));
         one.joinGroup(group);
         two.joinGroup(group);
         awaitOpen(atOne);
 
-        GrpcPeerTransport copy = start(second, SECRET, atCopy, FreePort.address());
+        GrpcPeerTransport copy = start(secondMember, SECRET, atCopy, FreePort.address());
         copy.joinGroup(group);
 
-        await().until(() -> copy.copyRejection().isPresent());
-        assertThat(copy.copyRejection().orElseThrow()).contains("two processes run with the data of replica 2");
+        await().until(() -> copy.duplicateRejection().isPresent());
+        assertThat(copy.duplicateRejection().orElseThrow()).contains("two processes run with the data of replica 2");
         assertThat(atCopy.sessions).isEmpty();
         // One stream may be rejected before the thread of the other has counted the copy.
         await().untilAsserted(() -> assertThat(one.duplicateCount()).isEqualTo(1));
-        assertThat(one.recentCopies()).containsExactly(copy.copyRejection().orElseThrow());
+        assertThat(one.recentDuplicates())
+                .containsExactly(copy.duplicateRejection().orElseThrow());
         await().until(() -> {
             two.send(ONE, new RaftMessage.TimeoutNow(1));
             return !atOne.received.isEmpty();
@@ -193,31 +194,31 @@ class GrpcPeerTransportTest {
         two.close();
         awaitOpen(atCopy);
         // The control stream may report its last rejection after the append stream has opened.
-        await().untilAsserted(() -> assertThat(copy.copyRejection()).isEmpty());
+        await().untilAsserted(() -> assertThat(copy.duplicateRejection()).isEmpty());
     }
 
     /** Which of the two is dialled first must not matter. */
     @Test
     void clonedPeerIsRejectedOnceTheOriginalReturns() {
-        RecordingListener atOne = new RecordingListener(first);
-        GrpcPeerTransport transport = start(first, SECRET, atOne);
-        RecordingListener atCopy = new RecordingListener(second);
-        GrpcPeerTransport copy = start(second, SECRET, atCopy, FreePort.address());
+        RecordingListener atOne = new RecordingListener(firstMember);
+        GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
+        RecordingListener atCopy = new RecordingListener(secondMember);
+        GrpcPeerTransport copy = start(secondMember, SECRET, atCopy, FreePort.address());
         transport.joinGroup(group);
         copy.joinGroup(group);
         awaitOpen(atCopy);
 
-        start(second, SECRET, new RecordingListener(second)).joinGroup(group);
+        start(secondMember, SECRET, new RecordingListener(secondMember)).joinGroup(group);
 
-        await().until(() -> copy.copyRejection().isPresent());
+        await().until(() -> copy.duplicateRejection().isPresent());
     }
 
     @Test
     void entriesArriveWholeAndInOrder() {
-        RecordingListener atOne = new RecordingListener(first);
-        RecordingListener atTwo = new RecordingListener(second);
-        GrpcPeerTransport transport = start(first, SECRET, atOne);
-        start(second, SECRET, atTwo).joinGroup(group);
+        RecordingListener atOne = new RecordingListener(firstMember);
+        RecordingListener atTwo = new RecordingListener(secondMember);
+        GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
+        start(secondMember, SECRET, atTwo).joinGroup(group);
         transport.joinGroup(group);
         awaitOpen(atOne);
         int appends = 300;
@@ -253,9 +254,9 @@ class GrpcPeerTransportTest {
         InetSocketAddress target = address(TWO);
         try (RecordingProxy proxy = new RecordingProxy(target)) {
             addresses.put(TWO, proxy.address());
-            RecordingListener atTwo = new RecordingListener(second);
-            GrpcPeerTransport transport = start(first, SECRET, new RecordingListener(first));
-            start(second, SECRET, atTwo, target).joinGroup(group);
+            RecordingListener atTwo = new RecordingListener(secondMember);
+            GrpcPeerTransport transport = start(firstMember, SECRET, new RecordingListener(firstMember));
+            start(secondMember, SECRET, atTwo, target).joinGroup(group);
             transport.joinGroup(group);
 
             await().until(() -> {
@@ -288,10 +289,10 @@ class GrpcPeerTransportTest {
 
     @Test
     void peerWithAWrongSecretIsRejected() {
-        RecordingListener atOne = new RecordingListener(first);
-        RecordingListener atTwo = new RecordingListener(second);
-        GrpcPeerTransport one = start(first, SECRET, atOne);
-        GrpcPeerTransport two = start(second, secret("not the same secret"), atTwo);
+        RecordingListener atOne = new RecordingListener(firstMember);
+        RecordingListener atTwo = new RecordingListener(secondMember);
+        GrpcPeerTransport one = start(firstMember, SECRET, atOne);
+        GrpcPeerTransport two = start(secondMember, secret("not the same secret"), atTwo);
         one.joinGroup(group);
         two.joinGroup(group);
 
@@ -305,22 +306,22 @@ class GrpcPeerTransportTest {
     }
 
     @Test
-    void storeIsDescribedAndAdopted() {
-        RecordingListener atTwo = new RecordingListener(second);
-        GrpcPeerTransport one = start(first, SECRET, new RecordingListener(first));
-        start(second, SECRET, atTwo);
+    void describeStoreAndAdoptGroupRequestsReachThePeer() {
+        RecordingListener atTwo = new RecordingListener(secondMember);
+        GrpcPeerTransport one = start(firstMember, SECRET, new RecordingListener(firstMember));
+        start(secondMember, SECRET, atTwo);
 
         StoreDescription before = one.describeStore(TWO).join();
         one.adoptGroup(TWO, "g1", group).join();
 
-        assertThat(before).isEqualTo(new StoreDescription(second, Optional.empty()));
-        assertThat(one.describeStore(TWO).join()).isEqualTo(new StoreDescription(second, Optional.of(group)));
+        assertThat(before).isEqualTo(new StoreDescription(secondMember, Optional.empty()));
+        assertThat(one.describeStore(TWO).join()).isEqualTo(new StoreDescription(secondMember, Optional.of(group)));
         assertThatThrownBy(() -> one.adoptGroup(TWO, "other", group).join())
                 .hasMessageContaining("FAILED_PRECONDITION: not other");
     }
 
     /** Opens a stream by hand, says one thing more, and tells how it ended. */
-    private Status end(StreamOpen open, RaftFrame... more) {
+    private Status streamCloseStatus(StreamOpen open, RaftFrame... more) {
         PeerProver prover = new PeerProver(SECRET, "test", new SecureRandom(), Duration.ofSeconds(60));
         ManagedChannel channel = prover.connect(address(ONE), 1 << 20);
         try {
@@ -355,42 +356,47 @@ class GrpcPeerTransportTest {
                 .setVersion(1)
                 .setGroupUuid(RaftFrameCodec.encode(group.groupUuid()))
                 .setFromId(2)
-                .setFromStoreUuid(RaftFrameCodec.encode(second.storeUuid()))
+                .setFromStoreUuid(RaftFrameCodec.encode(secondMember.storeUuid()))
                 .setToId(1)
                 .setSession(1);
     }
 
     @Test
     void mismatchedStreamHandshakeIsRejectedWithTheReason() {
-        RecordingListener atOne = new RecordingListener(first);
-        GrpcPeerTransport one = start(first, SECRET, atOne);
-        assertThat(end(streamOpen().build()).toString()).contains("FAILED_PRECONDITION", "belongs to no group yet");
+        RecordingListener atOne = new RecordingListener(firstMember);
+        GrpcPeerTransport one = start(firstMember, SECRET, atOne);
+        assertThat(streamCloseStatus(streamOpen().build()).toString())
+                .contains("FAILED_PRECONDITION", "belongs to no group yet");
         one.joinGroup(group);
         UUID other = new UUID(8, 8);
 
-        assertThat(end(streamOpen().setGroupUuid(RaftFrameCodec.encode(other)).build())
+        assertThat(streamCloseStatus(streamOpen()
+                                .setGroupUuid(RaftFrameCodec.encode(other))
+                                .build())
                         .toString())
                 .contains(
                         "PERMISSION_DENIED", other.toString(), group.groupUuid().toString());
-        assertThat(end(streamOpen()
+        assertThat(streamCloseStatus(streamOpen()
                                 .setFromStoreUuid(RaftFrameCodec.encode(other))
                                 .build())
                         .toString())
                 .contains(
                         "PERMISSION_DENIED",
                         other.toString(),
-                        second.storeUuid().toString());
-        assertThat(end(streamOpen().setVersion(2).build()).toString())
+                        secondMember.storeUuid().toString());
+        assertThat(streamCloseStatus(streamOpen().setVersion(2).build()).toString())
                 .contains("FAILED_PRECONDITION", "version 1, not 2");
-        assertThat(end(streamOpen().setToId(3).build()).toString()).contains("FAILED_PRECONDITION", "as replica 3");
-        assertThat(end(streamOpen().setFromId(0).build()).toString()).contains("FAILED_PRECONDITION");
+        assertThat(streamCloseStatus(streamOpen().setToId(3).build()).toString())
+                .contains("FAILED_PRECONDITION", "as replica 3");
+        assertThat(streamCloseStatus(streamOpen().setFromId(0).build()).toString())
+                .contains("FAILED_PRECONDITION");
         assertThat(atOne.received).isEmpty();
     }
 
     @Test
     void corruptEntryClosesTheStreamAndIsNotDelivered() {
-        RecordingListener atOne = new RecordingListener(first);
-        start(first, SECRET, atOne).joinGroup(group);
+        RecordingListener atOne = new RecordingListener(firstMember);
+        start(firstMember, SECRET, atOne).joinGroup(group);
         RaftFrame good = RaftFrameCodec.encode(
                 new RaftMessage.AppendRequest(3, 0, 0, 0, 1, List.of(entry(1, "payload")), false));
         byte[] entries = good.getAppendRequest().getEntries().toByteArray();
@@ -400,7 +406,7 @@ class GrpcPeerTransportTest {
                         .setEntries(com.google.protobuf.ByteString.copyFrom(entries)))
                 .build();
 
-        Status status = end(streamOpen().build(), good, damaged);
+        Status status = streamCloseStatus(streamOpen().build(), good, damaged);
 
         assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         assertThat(status.getDescription()).contains("corrupt");
@@ -409,9 +415,9 @@ class GrpcPeerTransportTest {
 
     @Test
     void deadPeerIsReportedLostAndReconnectsWithANewSession() {
-        RecordingListener atOne = new RecordingListener(first);
-        GrpcPeerTransport one = start(first, SECRET, atOne);
-        GrpcPeerTransport two = start(second, SECRET, new RecordingListener(second));
+        RecordingListener atOne = new RecordingListener(firstMember);
+        GrpcPeerTransport one = start(firstMember, SECRET, atOne);
+        GrpcPeerTransport two = start(secondMember, SECRET, new RecordingListener(secondMember));
         two.joinGroup(group);
         one.joinGroup(group);
         awaitOpen(atOne);
@@ -420,8 +426,8 @@ class GrpcPeerTransportTest {
 
         // Different streams report the two events, in either order.
         await().until(() -> atOne.lostPeers.contains(TWO) && atOne.unreachablePeers.contains(TWO));
-        RecordingListener again = new RecordingListener(second);
-        start(second, SECRET, again).joinGroup(group);
+        RecordingListener again = new RecordingListener(secondMember);
+        start(secondMember, SECRET, again).joinGroup(group);
         await().until(() -> atOne.sessions.size() == 2);
         assertThat(atOne.sessions.get(1)).isGreaterThan(atOne.sessions.get(0));
         // Perhaps twice: one stream may be refused after the other has opened.
@@ -431,12 +437,12 @@ class GrpcPeerTransportTest {
     }
 
     @Test
-    void peerThatWasNeverThereIsNotReportedAsLost() {
-        RecordingListener atOne = new RecordingListener(first);
-        GrpcPeerTransport transport = start(first, SECRET, atOne);
+    void peerThatNeverConnectedIsNotReportedAsLost() {
+        RecordingListener atOne = new RecordingListener(firstMember);
+        GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
         transport.joinGroup(group);
-        RecordingListener atTwo = new RecordingListener(second);
-        start(second, SECRET, atTwo).joinGroup(group);
+        RecordingListener atTwo = new RecordingListener(secondMember);
+        start(secondMember, SECRET, atTwo).joinGroup(group);
 
         awaitOpen(atOne);
 

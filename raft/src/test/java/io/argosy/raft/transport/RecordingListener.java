@@ -13,9 +13,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** Remembers what the transport says. */
 final class RecordingListener implements PeerListener {
 
-    record From(ReplicaId replica, RaftMessage message) {}
+    record ReceivedMessage(ReplicaId replica, RaftMessage message) {}
 
-    final List<From> received = new CopyOnWriteArrayList<>();
+    final List<ReceivedMessage> received = new CopyOnWriteArrayList<>();
     final List<Long> sessions = new CopyOnWriteArrayList<>();
     final List<ReplicaId> unreachablePeers = new CopyOnWriteArrayList<>();
     final List<ReplicaId> lostPeers = new CopyOnWriteArrayList<>();
@@ -27,28 +27,29 @@ final class RecordingListener implements PeerListener {
     }
 
     @Override
-    public CompletableFuture<BulkTransferMessages.Response> bulk(ReplicaId from, BulkTransferMessages.Request request) {
+    public CompletableFuture<BulkTransferMessages.Response> onBulkRequest(
+            ReplicaId from, BulkTransferMessages.Request request) {
         return CompletableFuture.completedFuture(
                 new BulkTransferMessages.Rejected(BulkTransferMessages.Reason.LATER, from + " asked " + request));
     }
 
     @Override
-    public void received(ReplicaId from, RaftMessage message) {
-        received.add(new From(from, message));
+    public void onMessage(ReplicaId from, RaftMessage message) {
+        received.add(new ReceivedMessage(from, message));
     }
 
     @Override
-    public void peerReset(ReplicaId peer, long session) {
+    public void onPeerReset(ReplicaId peer, long session) {
         sessions.add(session);
     }
 
     @Override
-    public void peerUnreachable(ReplicaId peer) {
+    public void onPeerUnreachable(ReplicaId peer) {
         unreachablePeers.add(peer);
     }
 
     @Override
-    public void peerLost(ReplicaId peer) {
+    public void onPeerLost(ReplicaId peer) {
         lostPeers.add(peer);
     }
 
@@ -67,6 +68,6 @@ final class RecordingListener implements PeerListener {
     }
 
     List<RaftMessage> messages() {
-        return received.stream().map(From::message).toList();
+        return received.stream().map(ReceivedMessage::message).toList();
     }
 }

@@ -37,11 +37,11 @@ final class RecordingProxy implements AutoCloseable {
         return recordedBytes.toString(StandardCharsets.ISO_8859_1).contains(text);
     }
 
-    private interface Work {
+    private interface IoTask {
         void run() throws IOException;
     }
 
-    private static void run(Work work) {
+    private static void run(IoTask work) {
         Thread thread = new Thread(() -> {
             try {
                 work.run();

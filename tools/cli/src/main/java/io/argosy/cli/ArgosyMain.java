@@ -184,8 +184,8 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
         called.ifPresentOrElse(
                 type -> line.addSubcommand(selectedCommand(type, rest)), () -> COMMANDS.forEach(line::addSubcommand));
         line.getCommandSpec().preprocessor(new GlobalOptionReorderer());
-        Optional.ofNullable(line.getSubcommands().get("help")).ifPresent(ArgosyMain::describeHelp);
-        CompletionCommand.withSubcommands(line).forEach(command -> addFormerOptions(command.getCommandSpec()));
+        Optional.ofNullable(line.getSubcommands().get("help")).ifPresent(ArgosyMain::customizeHelpCommand);
+        CompletionCommand.withSubcommands(line).forEach(command -> addLegacyOptions(command.getCommandSpec()));
         CommandHelp.install(line);
         CliExceptionHandler failures = new CliExceptionHandler();
         return line.registerConverter(Duration.class, new DurationConverter())
@@ -206,7 +206,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
                 .toArray(String[]::new);
     }
 
-    private static void addFormerOptions(CommandSpec command) {
+    private static void addLegacyOptions(CommandSpec command) {
         FORMER_OPTION_NAMES.forEach(
                 (name, former) -> Optional.ofNullable(command.optionsMap().get(name))
                         .ifPresent(option -> command.addOption(
@@ -214,7 +214,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
     }
 
     /** Rewrites the help text of picocli's built-in help command in the style of the other commands. */
-    private static void describeHelp(CommandLine help) {
+    private static void customizeHelpCommand(CommandLine help) {
         help.getCommandSpec()
                 .usageMessage()
                 .header(new String[0])

@@ -20,7 +20,7 @@ import java.util.Optional;
  */
 final class ArgumentCharsetRecovery {
 
-    private static final char REPLACEMENT = '\uFFFD';
+    private static final char REPLACEMENT_CHAR = '\uFFFD';
     private static final Path CMDLINE_FILE = Path.of("/proc/self/cmdline");
 
     private ArgumentCharsetRecovery() {}
@@ -35,7 +35,7 @@ final class ArgumentCharsetRecovery {
     static String[] of(String[] args, Optional<Charset> locale) {
         boolean whole = true;
         for (String arg : args) {
-            whole &= arg.indexOf(REPLACEMENT) < 0;
+            whole &= arg.indexOf(REPLACEMENT_CHAR) < 0;
         }
         if (whole) {
             return args;
@@ -85,7 +85,7 @@ final class ArgumentCharsetRecovery {
 
     private static int firstUndecodable(String[] args) {
         int at = 0;
-        while (args[at].indexOf(REPLACEMENT) < 0) {
+        while (args[at].indexOf(REPLACEMENT_CHAR) < 0) {
             at++;
         }
         return at;

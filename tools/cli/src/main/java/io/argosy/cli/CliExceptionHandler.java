@@ -43,7 +43,7 @@ final class CliExceptionHandler implements IExecutionExceptionHandler, IParamete
                 .lines()
                 .map(ControlCharEscaper::escape)
                 .forEach(err::println);
-        if (known.isMissing()) {
+        if (known.isNotFound()) {
             TypoSuggestions.forMissingName(command.getCommandSpec()).ifPresent(suggestion -> suggest(suggestion, err));
         }
         return known.exitCode();

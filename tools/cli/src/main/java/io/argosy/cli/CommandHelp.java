@@ -83,11 +83,11 @@ final class CommandHelp {
         }
         command.options().stream()
                 .filter(option -> option.required() && option.group() == null)
-                .forEach(option -> words.add(withValue(option)));
+                .forEach(option -> words.add(optionSynopsis(option)));
         for (ArgGroupSpec group : command.argGroups()) {
             if (group.multiplicity().min() > 0) {
                 words.add(group.options().stream()
-                        .map(CommandHelp::withValue)
+                        .map(CommandHelp::optionSynopsis)
                         .collect(Collectors.joining(" | ", "(", ")")));
             }
         }
@@ -95,7 +95,7 @@ final class CommandHelp {
         return String.join(" ", words);
     }
 
-    private static String withValue(OptionSpec option) {
+    private static String optionSynopsis(OptionSpec option) {
         return option.longestName() + (option.arity().max() == 0 ? "" : " " + option.paramLabel());
     }
 

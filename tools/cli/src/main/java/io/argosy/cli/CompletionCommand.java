@@ -34,7 +34,7 @@ final class CompletionCommand implements Runnable {
      * A placeholder for the argument being completed. After parsing, it shows which option or parameter the cursor is
      * on. It is a NUL character, which no real shell argument can contain.
      */
-    private static final String CURSOR = "\0";
+    private static final String CURSOR_MARKER = "\0";
 
     /**
      * The shell function that completes topic, consumer group and profile names. It splits COMP_LINE itself, because
@@ -96,14 +96,14 @@ final class CompletionCommand implements Runnable {
     }
 
     private List<String> candidates() {
-        String[] typed = Stream.concat(words.stream(), Stream.of(CURSOR)).toArray(String[]::new);
+        String[] typed = Stream.concat(words.stream(), Stream.of(CURSOR_MARKER)).toArray(String[]::new);
         CommandLine root = ArgosyMain.commandLineFor(typed, RootCommandOptions.environmentOf(spec));
         // Tolerate parse errors, because the user is still typing the command line.
         withSubcommands(root)
                 .forEach(command -> command.getCommandSpec().parser().collectErrors(true));
         for (CommandLine command : root.parseArgs(typed).asCommandLineList()) {
             for (ArgSpec arg : command.getCommandSpec().args()) {
-                if (arg.originalStringValues().contains(CURSOR)) {
+                if (arg.originalStringValues().contains(CURSOR_MARKER)) {
                     return ResourceNameKind.of(arg)
                             .map(kind -> kind.names(command.getCommandSpec()))
                             .orElse(List.of());

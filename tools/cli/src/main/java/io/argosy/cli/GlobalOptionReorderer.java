@@ -30,7 +30,7 @@ final class GlobalOptionReorderer implements IParameterPreprocessor {
     }
 
     /** Returns the global options, which every command that contacts a cluster accepts. */
-    static List<OptionSpec> all() {
+    static List<OptionSpec> globalOptions() {
         return OptionSpecHolder.SPEC.options().stream()
                 .filter(option -> !option.usageHelp() && !option.versionHelp())
                 .toList();
@@ -54,7 +54,7 @@ final class GlobalOptionReorderer implements IParameterPreprocessor {
             return Optional.empty();
         }
         String name = word.startsWith("--") ? word.split("=", 2)[0] : word.substring(0, 2);
-        return all().stream()
+        return globalOptions().stream()
                 .filter(option -> List.of(option.names()).contains(name))
                 .findFirst();
     }

@@ -78,18 +78,18 @@ final class AdminClientTest {
                         case FAR -> Math.min(time.toNanos(), TIMEOUT.toNanos() / 3);
                     });
             if (state == State.FROZEN || state == State.FAR) {
-                throw explain(address, Status.UNAVAILABLE);
+                throw toCommandFailure(address, Status.UNAVAILABLE);
             }
             return ManagedChannelBuilder.forTarget(address).usePlaintext().build();
         }
 
         @Override
-        public AdminBlockingStub prepare(AdminBlockingStub stub) {
+        public AdminBlockingStub withCredentials(AdminBlockingStub stub) {
             return stub;
         }
 
         @Override
-        public CommandFailure explain(String address, Status status) {
+        public CommandFailure toCommandFailure(String address, Status status) {
             return CommandFailure.noResponse(address + " is silent");
         }
 
@@ -117,7 +117,7 @@ final class AdminClientTest {
     }
 
     @Test
-    void olderLeaderIsRecognizedWithoutTheErrorText() {
+    void leaderOnAnOlderVersionIsDetectedWithoutParsingTheErrorText() {
         var response = DescribeReplicaResponse.newBuilder();
         response.getStatusBuilder()
                 .setCode(AdminCode.ADMIN_CODE_FAILED_PRECONDITION)
@@ -166,7 +166,7 @@ final class AdminClientTest {
     }
 
     @Test
-    void frozenLeaderDelaysOnlyOnceAndLeavesTimeForOtherReplicas() {
+    void frozenLeaderDelaysARequestOnlyOnceAndLeavesTimeForOtherReplicas() {
         try (AdminClient admin = admin(State.FROZEN, State.FROZEN, State.WELL)) {
             for (int i = 0; i < 5; i++) {
                 assertThat(admin.request(group, this::call)).isNotNull();

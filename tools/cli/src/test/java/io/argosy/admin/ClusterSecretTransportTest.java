@@ -41,14 +41,15 @@ final class ClusterSecretTransportTest {
         ClusterSecretTransport transport = new ClusterSecretTransport(
                 ClusterSecret.load(StandaloneNameServer.secret(directory)), Optional.empty(), Duration.ofSeconds(1));
 
-        CommandFailure older = transport.explain("b:1", Status.UNIMPLEMENTED);
+        CommandFailure older = transport.toCommandFailure("b:1", Status.UNIMPLEMENTED);
 
         assertThat(older.isUnsupported()).isTrue();
         assertThat(older.isRetryable()).isFalse();
         assertThat(older)
                 .hasMessage("the broker at b:1 runs an older version that does not support this command; upgrade it");
-        assertThat(transport.explain("b:1", Status.UNAVAILABLE).isUnsupported()).isFalse();
-        assertThat(transport.explain("b:1", Status.DEADLINE_EXCEEDED).isUnsupported())
+        assertThat(transport.toCommandFailure("b:1", Status.UNAVAILABLE).isUnsupported())
+                .isFalse();
+        assertThat(transport.toCommandFailure("b:1", Status.DEADLINE_EXCEEDED).isUnsupported())
                 .isFalse();
     }
 
@@ -58,7 +59,7 @@ final class ClusterSecretTransportTest {
         Path wrong = Files.writeString(directory.resolve("wrong.secret"), "f".repeat(64));
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(ClusterSecret.load(right), new SecureRandom(), System::nanoTime).secure(builder);
+        new PeerAuthenticator(ClusterSecret.load(right), new SecureRandom(), System::nanoTime).secureListener(builder);
         Server server = builder.build().start();
         try {
             connect(server, right);
@@ -91,7 +92,7 @@ final class ClusterSecretTransportTest {
                 Files.writeString(directory.resolve("authority.pem"), PemCodec.of(authority.certificate()))));
         NettyServerBuilder builder = PeerEndpoints.listener(new InetSocketAddress("127.0.0.2", 0), 1 << 20);
         new PeerAuthenticator(PeerCredentials.of(secret, files, TlsUse.REQUIRED, random), random, System::nanoTime)
-                .secure(builder);
+                .secureListener(builder);
         Server server = builder.build().start();
         try {
             assertThatThrownBy(() -> new ClusterSecretTransport(secret, files, TestClusters.TIMEOUT)

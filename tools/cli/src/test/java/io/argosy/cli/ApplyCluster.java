@@ -23,7 +23,7 @@ abstract class ApplyCluster extends GrowingCluster {
     static final String KEY_FILE = "user.secret";
 
     @Override
-    final BrokerConfig.Raft raft() {
+    final BrokerConfig.Raft raftConfig() {
         return new BrokerConfig.Raft(
                 RaftConfig.ElectionTiming.relaxed(1),
                 RaftConfig.ReplicationLimits.DEFAULT,

@@ -55,13 +55,13 @@ final class ApplyModel {
         return state;
     }
 
-    ObjectNode after(JsonNode file, String user, boolean prune) {
+    ObjectNode expectedState(JsonNode file, String user, boolean prune) {
         ObjectNode after = state.deepCopy();
         for (String section : names(file).toList()) {
             JsonNode listed = file.path(section);
             names(listed).forEach(name -> resource(after, section, name).setAll((ObjectNode) listed.path(name)));
             names(state.path(section))
-                    .filter(name -> prune && !listed.has(name) && manages(user, name))
+                    .filter(name -> prune && !listed.has(name) && mayManage(user, name))
                     .forEach(name -> {
                         if (section.equals("users")) {
                             resource(after, section, name).put("disabled", true);
@@ -74,7 +74,7 @@ final class ApplyModel {
     }
 
     /** Returns the state after the changes that the command has shown, each of which must change something. */
-    ObjectNode replay(JsonNode changes) {
+    ObjectNode replayChanges(JsonNode changes) {
         ObjectNode after = state.deepCopy();
         for (JsonNode change : changes) {
             String section = change.path("resource").asText() + "s";
@@ -97,8 +97,8 @@ final class ApplyModel {
         return after;
     }
 
-    void moveTo(ObjectNode after) {
-        deletedTopicsOfTenant.addAll(deletedOfTenant(after));
+    void setState(ObjectNode after) {
+        deletedTopicsOfTenant.addAll(deletedTenantTopics(after));
         state = after;
     }
 
@@ -109,13 +109,13 @@ final class ApplyModel {
         JsonNode topics = after.path("topics");
         for (String host : List.of("g1", "g2")) {
             long ownTopics = names(topics)
-                    .filter(name -> manages(user, name) && queues(topics.path(name), host) > 0)
+                    .filter(name -> mayManage(user, name) && queues(topics.path(name), host) > 0)
                     .count();
             int queuesOfTenant = Stream.of(
                             deletedTopicsOfTenant,
-                            deletedOfTenant(after),
+                            deletedTenantTopics(after),
                             names(topics)
-                                    .filter(name -> manages(tenant, name))
+                                    .filter(name -> mayManage(tenant, name))
                                     .map(topics::path)
                                     .toList())
                     .flatMap(List::stream)
@@ -136,7 +136,7 @@ final class ApplyModel {
                 boolean raises = reserve(to, host) > reserve(from, host);
                 int namespaceLimit = limitOf.applyAsInt(namespace(name));
                 Map.of(
-                                "permission", !to.equals(from) && !manages(user, name),
+                                "permission", !to.equals(from) && !mayManage(user, name),
                                 "fewer queues", queues(to, host) < queues(from, host),
                                 "fifo",
                                         to.path("type").asText().equals("fifo")
@@ -151,8 +151,9 @@ final class ApplyModel {
                         .forEach((rule, isBroken) -> broken.merge(rule, isBroken, Boolean::logicalOr));
             }
         }
-        List<String> groups =
-                names(after.path("groups")).filter(name -> manages(user, name)).toList();
+        List<String> groups = names(after.path("groups"))
+                .filter(name -> mayManage(user, name))
+                .toList();
         broken.put(
                 "group quota",
                 !groups.stream().allMatch(state.path("groups")::has) && groups.size() > limit(quotas.path("groups")));
@@ -160,14 +161,14 @@ final class ApplyModel {
         return broken.keySet();
     }
 
-    private List<JsonNode> deletedOfTenant(JsonNode after) {
+    private List<JsonNode> deletedTenantTopics(JsonNode after) {
         return names(state.path("topics"))
-                .filter(name -> manages(tenant, name) && !after.path("topics").has(name))
+                .filter(name -> mayManage(tenant, name) && !after.path("topics").has(name))
                 .map(state.path("topics")::path)
                 .toList();
     }
 
-    boolean manages(String user, String name) {
+    boolean mayManage(String user, String name) {
         return !user.equals(tenant) || namespace(name).equals(tenant);
     }
 

@@ -20,7 +20,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     private static final String PRUNE = "--prune --yes";
 
     /** Creates a namespace, and a user of the same name that manages it and may see the topic {@code shared}. */
-    private void createTeam(String name, String quotas) throws IOException {
+    private void createTenant(String name, String quotas) throws IOException {
         apply(0, OPERATOR, """
                 namespaces: {TEAM: {reserve: 1MiB}}
                 topics: [shared]
@@ -31,8 +31,8 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     }
 
     @Test
-    void teamAtItsLimitsCanAlterAndReplaceItsResourcesButNotAddAny() throws IOException {
-        createTeam("full", "topics: 1, groups: 1");
+    void tenantAtItsQuotaCanAlterAndReplaceResourcesButNotAddAny() throws IOException {
+        createTenant("full", "topics: 1, groups: 1");
         String file =
                 "{topics: {full%a: {broker-group: g1, reserve: 1MiB, retention: 4d}}, groups: {full%a: {attempts: 14}}}";
         apply(0, "full", file, "");
@@ -50,7 +50,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     @Test
     @LongRun
     void twoTopicsLowerTheirReservesAndSpreadIntoEachOthersBrokerGroup() throws IOException {
-        createTeam("swap", "");
+        createTenant("swap", "");
         apply(
                 0,
                 "swap",
@@ -64,8 +64,8 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     }
 
     @Test
-    void pruneKeepsTopicsThatGetMessagesOrHaveDelayedOnes() throws IOException {
-        createTeam("live", "");
+    void pruneKeepsTopicsWithIncomingOrDelayedMessages() throws IOException {
+        createTenant("live", "");
         apply(0, "live", "topics: {live%sent: {queues: 300}, live%delayed: {}, live%idle: {}}", "");
         runAs("root", "produce live%delayed -m later --after 1h");
         Runnable send = () -> runAs("root", "produce live%sent -m now --queue 299");
@@ -81,8 +81,8 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
 
     @Test
     @LongRun
-    void pruneKeepsATopicThatAnotherTeamReadsWithoutNamingThatTeam() throws IOException {
-        createTeam("read", "");
+    void pruneKeepsATopicReadByAnotherTenantWithoutRevealingThatTenant() throws IOException {
+        createTenant("read", "");
         apply(0, "read", "topics: [read%events]", "");
         try (ArgosyClient client = TestClusters.clientBuilder(endpoint())
                         .accessKey("root", Files.readString(directory.resolve(KEY_FILE)))
@@ -102,15 +102,15 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
 
     @Test
     @LongRun
-    void errorsAndWarningsNameTheNextStepForATeam() throws IOException {
-        createTeam("hint", "queues: 2");
+    void errorsAndWarningsGiveTenantsActionableAdvice() throws IOException {
+        createTenant("hint", "queues: 2");
         runAs(OPERATOR, "acl grant hint publish topic:hint%*");
         runAs(OPERATOR, "acl grant hint subscribe topic:hint%*");
 
-        assertThat(rejected("export")).contains("--sections topics,groups");
-        assertThat(rejected("consume copy --until-end --namespace hint")).contains("topic create hint%copy");
-        assertThat(rejected("produce copy -m x --namespace hintt")).contains("there is no namespace hintt");
-        assertThat(rejected("produce copy -m x --namespace hint"))
+        assertThat(runRejected("export")).contains("--sections topics,groups");
+        assertThat(runRejected("consume copy --until-end --namespace hint")).contains("topic create hint%copy");
+        assertThat(runRejected("produce copy -m x --namespace hintt")).contains("there is no namespace hintt");
+        assertThat(runRejected("produce copy -m x --namespace hint"))
                 .contains("counts deleted topics", "topic delete --deleted")
                 .containsOnlyOnce("FORBIDDEN")
                 .doesNotContain("permission");
@@ -124,12 +124,12 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
         }
     }
 
-    private String rejected(String line) {
+    private String runRejected(String line) {
         return assertExitCode(CliExitCodes.REJECTED, Run.of(args("hint", line))).err();
     }
 
     @Test
-    void auditLogRecordsWhatTheUserDid() throws IOException {
+    void auditLogRecordsTheUsersChanges() throws IOException {
         apply(0, OPERATOR, "users: {audited: {permissions: [manage topic:audited]}}", "");
         runAs(OPERATOR, "user secret audited --secret-from " + directory.resolve(KEY_FILE));
         apply(0, "audited", "topics: [audited]", "");
@@ -140,8 +140,8 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
     }
 
     @Test
-    void creatingOverADeletedResourceNamesTheCommandThatRestoresIt() throws IOException {
-        createTeam("undo", "");
+    void recreatingADeletedResourceSuggestsTheUndeleteCommand() throws IOException {
+        createTenant("undo", "");
         String file = "{topics: {undo%t: {retention: 7d, broker-group: g1}}, groups: [undo%g]}";
         String topic = "topic undelete --replace undo%t";
         String group = "group undelete --replace undo%g";
@@ -166,7 +166,7 @@ final class ApplyOnSharedClusterTest extends ApplyCluster {
 
     @Test
     @LongRun
-    void resourcesThatAppearDuringTheRunGetTheirSettings() throws IOException {
+    void resourcesCreatedConcurrentlyWithApplyGetTheirSettings() throws IOException {
         String file = "{topics: {first: {}, raced: {retention: 7d}}, groups: {raced: {attempts: 20}}}";
         Runnable application = () -> List.of("topic", "group").forEach(kind -> runAs("root", kind + " create raced"));
 

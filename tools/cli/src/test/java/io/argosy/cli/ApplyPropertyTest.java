@@ -55,7 +55,7 @@ final class ApplyPropertyTest extends ApplyCluster {
 
     private void verify(ApplyModel model, JsonNode file, String user, boolean prune) throws IOException {
         String options = prune ? "-o json --prune --yes" : "-o json";
-        ObjectNode expected = model.after(file, user, prune);
+        ObjectNode expected = model.expectedState(file, user, prune);
         Set<String> violations = model.violations(expected, user);
 
         Run dryRun = Run.of(applyArgs(user, file.toString(), options + " --dry-run"));
@@ -69,7 +69,7 @@ final class ApplyPropertyTest extends ApplyCluster {
             return;
         }
         JsonNode shown = dryRun.json().path("changes");
-        assertThat(model.replay(shown)).isEqualTo(expected);
+        assertThat(model.replayChanges(shown)).isEqualTo(expected);
         shown.forEach(change -> ((ObjectNode) change).put("applied", true));
         assertThat(run.json().path("changes")).isEqualTo(shown);
         assertThat(export()).isEqualTo(expected);
@@ -77,7 +77,7 @@ final class ApplyPropertyTest extends ApplyCluster {
         assertThat(apply(0, user, file.toString(), options).json().get("changes"))
                 .isEmpty();
         assertThat(export()).isEqualTo(expected);
-        model.moveTo(expected);
+        model.setState(expected);
     }
 
     /** Uses few names and small limits, so that many files are close to a limit. */
@@ -88,12 +88,12 @@ final class ApplyPropertyTest extends ApplyCluster {
             ObjectNode topics = file.putObject("topics");
             ObjectNode groups = file.putObject("groups");
             for (String name : List.of(tenant + "%a", tenant + "%b", tenant + "%c", "bank%a", "plain")) {
-                if (model.manages(user, name)
+                if (model.mayManage(user, name)
                         ? random.nextInt(5) < 3
                         : name.equals("bank%a") && random.nextInt(20) == 0) {
                     topic(topics.putObject(name), model.state().path("topics").path(name));
                 }
-                if (model.manages(user, name) && random.nextInt(3) == 0) {
+                if (model.mayManage(user, name) && random.nextInt(3) == 0) {
                     ObjectNode group = groups.putObject(name);
                     setRandomly(group, "attempts", "'default', 20");
                     setRandomly(group, "delays", "'default', ['5s', '1m']");

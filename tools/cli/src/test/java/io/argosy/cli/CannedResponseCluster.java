@@ -61,7 +61,8 @@ final class CannedResponseCluster implements AutoCloseable {
         secretFile = StandaloneNameServer.secret(directory);
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         NettyServerBuilder guarded = PeerEndpoints.listener(anyPort, 4 << 20);
-        new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime).secure(guarded);
+        new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime)
+                .secureListener(guarded);
         adminServer = guarded.addService(adminService()).build().start();
         clients = NettyServerBuilder.forAddress(anyPort)
                 .addService(new Description())
@@ -142,7 +143,7 @@ final class CannedResponseCluster implements AutoCloseable {
     private Message withAllFieldsSet(Message empty) {
         Message.Builder builder = empty.newBuilderForType();
         for (FieldDescriptor field : empty.getDescriptorForType().getFields()) {
-            if (isLeftOut(field)) {
+            if (isOmitted(field)) {
                 continue;
             }
             if (field.isMapField()) {
@@ -158,7 +159,7 @@ final class CannedResponseCluster implements AutoCloseable {
         return builder.build();
     }
 
-    private boolean isLeftOut(FieldDescriptor field) {
+    private boolean isOmitted(FieldDescriptor field) {
         boolean absent = field.hasPresence() && field.getJavaType() != FieldDescriptor.JavaType.MESSAGE && variant == 1;
         boolean words = field.getName().equals("lacks") && variant != 2;
         return absent || words || OMITTED_FIELDS.contains(field.getName());

@@ -19,7 +19,7 @@ final class ChangingGroupsTest extends GrowingCluster {
         json("topic create kept --groups 2");
         json("group create patient");
         json("topic create of-g1 --broker-group g1");
-        done("g1", "produce", "of-g1", "-m", "x", "-k", "order-7");
+        runOk("g1", "produce", "of-g1", "-m", "x", "-k", "order-7");
         json("topic create lonely --broker-group g2 --retention 5h");
         kill("g2", "g1");
 
@@ -121,16 +121,16 @@ final class ChangingGroupsTest extends GrowingCluster {
     /** Each judges alone, so a message reaches neither without a user. */
     @Test
     @Order(3)
-    void usersAreSharedAndAnotherBrokerGroupCanTakeThemOver() throws Exception {
-        done("g2", "user", "create", "root", "--superuser", "--secret-from", secret.toString());
+    void usersAreClusterWideAndTheirOwnershipCanMoveToAnotherBrokerGroup() throws Exception {
+        runOk("g2", "user", "create", "root", "--superuser", "--secret-from", secret.toString());
         json("topic create here --broker-group g1");
         json("topic create there --broker-group g2");
 
-        assertThat(done("g2", "cluster", "access", "on", "--yes").err()).isEmpty();
+        assertThat(runOk("g2", "cluster", "access", "on", "--yes").err()).isEmpty();
 
         for (String topic : List.of("here", "there")) {
             assertThat(run("produce " + topic + " -m a").err()).contains("it sends no access key");
-            done("g1", "produce", topic, "-m", "a", "--user", "root", "--user-secret-file", secret.toString());
+            runOk("g1", "produce", topic, "-m", "a", "--user", "root", "--user-secret-file", secret.toString());
         }
 
         // Nor does a new group let strangers in until it has copied that.

@@ -263,7 +263,7 @@ final class CliContractTest {
     }
 
     @Test
-    void onlyTheCommandThatIsCalledIsBuilt() {
+    void onlyTheInvokedCommandIsInstantiated() {
         for (String line : List.of("topic list", "-e a:1 --profile=p --user u topic list")) {
             CommandLine built = ArgosyMain.commandLineFor(line.split(" ", -1));
 
@@ -314,7 +314,7 @@ final class CliContractTest {
     }
 
     @Test
-    void badPropertyIsExplainedOnce() {
+    void invalidPropertyIsReportedOnce() {
         Run run = Run.of("produce", "t", "-m", "a", "--property", "novalue");
 
         assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);
@@ -322,7 +322,7 @@ final class CliContractTest {
     }
 
     @Test
-    void adminCommandsWithoutTheSecretSayHowToGiveIt() {
+    void adminCommandsWithoutASecretExplainHowToSupplyIt() {
         Run.of("topic", "list").assertFailed(CliExitCodes.USAGE, "--secret-file");
     }
 
@@ -334,7 +334,7 @@ final class CliContractTest {
     }
 
     @Test
-    void deletingATopicNeedsYes() {
+    void topicDeletionRequiresTheYesOption() {
         Run.of("topic", "delete", "t").assertFailed(CliExitCodes.USAGE, "--yes");
     }
 

@@ -21,10 +21,10 @@ final class CliReference {
 
     private static final int MIN_SHARED_OPTIONS = 10;
 
-    private static final String GENERATED =
+    private static final String GENERATED_NOTICE =
             "<!-- Generated from the help texts by CliReferenceTest. Do not edit: see README.md#update-this-reference. -->";
 
-    private static final String INDEX = """
+    private static final String INDEX_PAGE = """
             # CLI reference
 
             This reference describes every `argosy` command. `argosy COMMAND --help` prints the same information.
@@ -86,24 +86,25 @@ final class CliReference {
     static Map<String, String> pages(CommandSpec root) {
         Map<String, String> pages = new TreeMap<>();
         for (CommandSpec command : subcommands(root)) {
-            pages.put(command.name() + ".md", GENERATED + "\n\n" + page(command));
+            pages.put(command.name() + ".md", GENERATED_NOTICE + "\n\n" + page(command));
         }
         String exitCodes = root.usageMessage().exitCodeList().entrySet().stream()
                 .map(code -> row(code.getKey(), code.getValue()))
                 .collect(Collectors.joining());
         String options = table(
                 "Option",
-                GlobalOptionReorderer.all().stream()
+                GlobalOptionReorderer.globalOptions().stream()
                         .sorted(Comparator.comparing(Section::of))
                         .toList());
-        pages.put("README.md", GENERATED + "\n\n" + INDEX.formatted(commandTable(root), options, exitCodes));
+        pages.put(
+                "README.md", GENERATED_NOTICE + "\n\n" + INDEX_PAGE.formatted(commandTable(root), options, exitCodes));
         return pages;
     }
 
     private static String page(CommandSpec command) {
         List<OptionSpec> shared = sharedOptions(command);
-        List<String> blocks = new ArrayList<>(blocks("#", command, List.of()));
-        subcommands(command).forEach(subcommand -> blocks.addAll(blocks("##", subcommand, shared)));
+        List<String> blocks = new ArrayList<>(markdownBlocks("#", command, List.of()));
+        subcommands(command).forEach(subcommand -> blocks.addAll(markdownBlocks("##", subcommand, shared)));
         if (!shared.isEmpty()) {
             blocks.add("## Shared options\n\n" + table("Option", shared));
         }
@@ -114,7 +115,7 @@ final class CliReference {
     /** Returns the options that most subcommands have, if there are enough of them for a table of their own. */
     private static List<OptionSpec> sharedOptions(CommandSpec parent) {
         List<CommandSpec> commands = subcommands(parent);
-        List<String> global = rows(GlobalOptionReorderer.all());
+        List<String> global = rows(GlobalOptionReorderer.globalOptions());
         Map<String, List<OptionSpec>> byRow = commands.stream()
                 .flatMap(command -> options(command).stream())
                 .filter(option -> !global.contains(row(option)))
@@ -143,7 +144,7 @@ final class CliReference {
         return options.stream().map(CliReference::row).toList();
     }
 
-    private static List<String> blocks(String level, CommandSpec command, List<OptionSpec> shared) {
+    private static List<String> markdownBlocks(String level, CommandSpec command, List<OptionSpec> shared) {
         List<String> blocks = new ArrayList<>();
         blocks.add(level + " " + command.qualifiedName() + "\n");
         blocks.add(String.join("\n\n", description(command)) + "\n");
@@ -154,7 +155,7 @@ final class CliReference {
         blocks.add("Usage: `" + CommandHelp.synopsis(command) + "`\n");
         blocks.add(table("Argument", CommandHelp.arguments(command)));
         List<OptionSpec> options = new ArrayList<>(options(command));
-        boolean hasAllGlobal = removeSubset(options, GlobalOptionReorderer.all());
+        boolean hasAllGlobal = removeSubset(options, GlobalOptionReorderer.globalOptions());
         boolean hasAllShared = removeSubset(options, shared);
         blocks.add(table("Option", options));
         if (hasAllShared) {

@@ -86,16 +86,17 @@ final class ClientAdminApiTest {
                     directory.resolve(group),
                     secret,
                     List.of(namesrv.registrationAddress()));
-            Broker broker = Broker.start(config.withGroup(group).withRaft(TestClusters.raft(1)), (exitCode, cause) -> {
-                throw new AssertionError(group + " failed", cause);
-            });
+            Broker broker =
+                    Broker.start(config.withGroup(group).withRaft(TestClusters.raftConfig(1)), (exitCode, cause) -> {
+                        throw new AssertionError(group + " failed", cause);
+                    });
             brokers.put(group, broker);
             broker.node().bootstrap().join();
         }
         TestClusters.awaitReady(brokers.values(), namesrv);
         client = clientAs("root");
         admin = client.admin().withTimeout(TestClusters.TIMEOUT);
-        await().untilAsserted(() -> done("user", "create", "root", "--superuser", "--secret-from", secret.toString()));
+        await().untilAsserted(() -> runOk("user", "create", "root", "--superuser", "--secret-from", secret.toString()));
         await().ignoreExceptions().until(() -> admin.topics().isEmpty());
     }
 
@@ -115,7 +116,7 @@ final class ClientAdminApiTest {
         return anonymousClient().accessKey(user, Files.readString(secret)).build();
     }
 
-    private static void done(String... command) {
+    private static void runOk(String... command) {
         Run.withOptions(command, "-e", ports.namesrvAt(0).toString(), "--secret-file", secret.toString())
                 .assertSucceeded();
     }
@@ -154,7 +155,7 @@ final class ClientAdminApiTest {
     }
 
     /** The client has the new route when the change returns, unless that may have given up waiting for it. */
-    private static void routedAfter(String topic, int queues, Runnable change) {
+    private static void assertRouteAfter(String topic, int queues, Runnable change) {
         long startNanos = System.nanoTime();
         change.run();
         if (System.nanoTime() - startNanos < ROUTE_TIMEOUT.toNanos()) {
@@ -175,7 +176,7 @@ final class ClientAdminApiTest {
         TopicOptions options =
                 new TopicOptions().queues(3).type(TopicOptions.Type.FIFO).retention(Duration.ofHours(5));
 
-        routedAfter(
+        assertRouteAfter(
                 "steps",
                 3,
                 () -> assertThat(admin.createTopic("steps", options)).isTrue());
@@ -196,7 +197,7 @@ final class ClientAdminApiTest {
 
         TopicOptions altered =
                 new TopicOptions().queues(5).permission(Permission.READ).whenFull(WhenFull.REFUSE);
-        routedAfter("steps", 5, () -> admin.alterTopic("steps", altered));
+        assertRouteAfter("steps", 5, () -> admin.alterTopic("steps", altered));
 
         assertThat(admin.topics())
                 .contains(new TopicDescription(
@@ -371,10 +372,10 @@ final class ClientAdminApiTest {
     }
 
     @Test
-    void userCanSeeAndDoWhatItsPermissionsAllow() throws Exception {
+    void userAccessIsLimitedToItsPermissions() throws Exception {
         admin.createTopic("not-yours");
-        done("user", "create", "clerk", "--secret-from", secret.toString());
-        done("acl", "grant", "clerk", "manage", "topic:clerk-*");
+        runOk("user", "create", "clerk", "--secret-from", secret.toString());
+        runOk("acl", "grant", "clerk", "manage", "topic:clerk-*");
 
         try (ArgosyClient clerk = clientAs("clerk");
                 ArgosyClient anonymous = anonymousClient().build()) {

@@ -26,8 +26,8 @@ final class ClusterNamesTest {
     @BeforeAll
     void start() {
         cluster = TestClusters.start(directory, DevPorts::alone);
-        succeed("topic create orders --queues 1");
-        succeed("group create warehouse");
+        runOk("topic create orders --queues 1");
+        runOk("group create warehouse");
     }
 
     @AfterAll
@@ -49,7 +49,7 @@ final class ClusterNamesTest {
     }
 
     @Test
-    void eachArgumentIsCompletedWithItsKindOfName() {
+    void shellCompletionOffersNamesOfTheArgumentsResourceType() {
         await().untilAsserted(() ->
                 assertThat(completions("produce")).contains("orders").doesNotContain("warehouse"));
         await().untilAsserted(() ->
@@ -63,11 +63,11 @@ final class ClusterNamesTest {
 
     @Test
     void internalGroupOfARedriveAppearsOnlyInMachineReadableOutput() {
-        succeed("produce orders -m first");
-        succeed("consume orders -g billing --count 1");
-        succeed("produce orders -m second");
-        succeed("dlq move billing orders 0 1");
-        succeed("dlq redrive billing");
+        runOk("produce orders -m first");
+        runOk("consume orders -g billing --count 1");
+        runOk("produce orders -m second");
+        runOk("dlq move billing orders 0 1");
+        runOk("dlq redrive billing");
 
         assertThat(run("group list -o json").out()).contains("%REDRIVE%billing");
         assertThat(run("group list").out()).contains("billing").doesNotContain("%REDRIVE%");
@@ -75,7 +75,7 @@ final class ClusterNamesTest {
                 assertThat(completions("group", "describe")).contains("billing").doesNotContain("%REDRIVE%billing"));
     }
 
-    private void succeed(String line) {
+    private void runOk(String line) {
         run(line).assertSucceeded();
     }
 

@@ -136,7 +136,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
 
         private Group(ClusterSecret secret) throws IOException {
             NettyServerBuilder builder = PeerEndpoints.listener(anyPort(), 4 << 20);
-            new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).secure(builder);
+            new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).secureListener(builder);
             server = builder.addService(this).build().start();
             port = server.getPort();
         }
@@ -158,7 +158,7 @@ public final class ClusterSettingsGroups implements AutoCloseable {
             }
         }
 
-        public String home() {
+        public String homeGroupName() {
             synchronized (groups) {
                 return table.map(table -> table.getStamp().getHome()).orElse("");
             }

@@ -46,7 +46,7 @@ final class CommandHelpTest {
     }
 
     @Test
-    void everydayOptionsComeFirstAndTheOthersHaveTheirOwnSections() {
+    void commonOptionsAreListedFirstAndOthersInSeparateSections() {
         assertThat(Run.of("produce", "--help").out())
                 .containsSubsequence(
                         "Usage: argosy produce TOPIC (--message ",

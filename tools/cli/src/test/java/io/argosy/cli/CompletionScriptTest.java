@@ -36,7 +36,7 @@ final class CompletionScriptTest {
     }
 
     @Test
-    void namesComeFromTheCliAndAreQuoted() throws Exception {
+    void completedResourceNamesComeFromTheCliAndAreQuoted() throws Exception {
         assertThat(complete("argosy topic describe -e a:1 --secret-file 'my file' or"))
                 .containsExactly("orders", "orders\\|eu");
         assertThat(directory.resolve("arguments"))
@@ -44,7 +44,7 @@ final class CompletionScriptTest {
     }
 
     @Test
-    void commandsOptionsAndFilesAreNotNames() throws Exception {
+    void commandsOptionsAndFilesAreNotCompletedAsResourceNames() throws Exception {
         assertThat(complete("argosy topic cr")).containsExactly("create");
         assertThat(complete("argosy broker --c")).containsExactlyInAnyOrder("--config", "--check");
         assertThat(complete("argosy produce orders --file or")).isEmpty();

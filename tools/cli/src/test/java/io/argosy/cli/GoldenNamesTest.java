@@ -54,7 +54,7 @@ final class GoldenNamesTest {
         runAdminCommands(fields);
         changeUsers(fields);
         sendAndReceive(fields);
-        makeFiles(fields);
+        runFileCommands(fields);
 
         assertNoneIsGone("fields.txt", fields);
     }
@@ -184,7 +184,7 @@ final class GoldenNamesTest {
         add(Run.of("log", "dump", directory.resolve("data").toString(), "-o", "jsonl"), fields);
     }
 
-    private void makeFiles(SortedSet<String> fields) throws IOException {
+    private void runFileCommands(SortedSet<String> fields) throws IOException {
         add(Run.of("cluster", "secret", "--new", directory.resolve("new").toString(), "-o", "jsonl"), fields);
         add(Run.of("tls", "init", "--hosts=a", "--out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
         add(Run.of("tls", "client", "shop", "--out", directory.resolve("tls").toString(), "-o", "jsonl"), fields);
@@ -231,7 +231,7 @@ final class GoldenNamesTest {
         "audit list, --kind=rights, --kind=permissions, PERMISSIONS",
         "audit list, --kind=refusals, --kind=rejections, REJECTIONS"
     })
-    void formerOptionIsHiddenAndSetsTheCurrentOption(String command, String former, String current, String value) {
+    void legacyOptionIsAHiddenAliasOfItsReplacement(String command, String former, String current, String value) {
         for (String option : List.of(former, current)) {
             String[] words = (command + " " + option).split(" ", -1);
             CommandLine parsed = ArgosyMain.commandLineFor(words)

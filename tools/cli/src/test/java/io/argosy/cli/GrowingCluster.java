@@ -63,7 +63,7 @@ abstract class GrowingCluster {
                         directory.resolve(group),
                         secret,
                         List.of(namesrv.registrationAddress()))
-                .withRaft(raft());
+                .withRaft(raftConfig());
         Broker broker = Broker.start(config.withGroup(group), (exitCode, cause) -> {
             throw new AssertionError(group + " failed", cause);
         });
@@ -73,8 +73,8 @@ abstract class GrowingCluster {
         }
     }
 
-    BrokerConfig.Raft raft() {
-        return TestClusters.raft(1);
+    BrokerConfig.Raft raftConfig() {
+        return TestClusters.raftConfig(1);
     }
 
     /** Until each group knows the leaders of all. */
@@ -116,7 +116,7 @@ abstract class GrowingCluster {
         return Run.withOptions(command, "-e", requireNonNull(endpoints.get(group)), "--secret-file", secret.toString());
     }
 
-    final Run done(String group, String... command) {
+    final Run runOk(String group, String... command) {
         return run(group, command).assertSucceeded();
     }
 
@@ -126,7 +126,7 @@ abstract class GrowingCluster {
     }
 
     final JsonNode json(String line) throws IOException {
-        return done("g1", (line + " -o json").split(" ", -1)).json();
+        return runOk("g1", (line + " -o json").split(" ", -1)).json();
     }
 
     final String text(String line, String field) throws IOException {

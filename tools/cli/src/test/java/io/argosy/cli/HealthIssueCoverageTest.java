@@ -56,7 +56,7 @@ final class HealthIssueCoverageTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Path ALERTS = Path.of("../../packaging/monitoring/alerts.yaml");
-    private static final String[] ALL = {"shop", "full", "ill", "lost", "split"};
+    private static final String[] ALL_GROUPS = {"shop", "full", "ill", "lost", "split"};
 
     /**
      * The subject of each kind of health issue in the {@link UnhealthyCluster}. The issue that no broker is running is
@@ -126,7 +126,7 @@ final class HealthIssueCoverageTest {
     private static final Set<String> RATE_BASED_KINDS = Set.of("GROWS", "STANDS", "STAYS", "SHRINKS");
 
     /** Why a kind has no alert. */
-    private static final Map<HealthIssueKind, String> WITHOUT_ALERT = Map.of(
+    private static final Map<HealthIssueKind, String> NO_ALERT_REASONS = Map.of(
             HealthIssueKind.NOT_KNOWN, "it is of the one who asks",
             HealthIssueKind.UNPROTECTED, "it is a choice",
             HealthIssueKind.FIFO_TOPIC_SPLIT, "no single server has a metric for it",
@@ -196,7 +196,7 @@ final class HealthIssueCoverageTest {
 
     @Test
     void clusterStatusReportsExactlyTheExpectedIssues() throws IOException {
-        cluster.exposeGroups(ALL);
+        cluster.exposeGroups(ALL_GROUPS);
 
         Run status = run("cluster", "status", "-o", "json");
 
@@ -290,7 +290,7 @@ final class HealthIssueCoverageTest {
 
     @Test
     void consoleOverviewListsEveryIssueAndTheMenuCountsThem() throws Exception {
-        cluster.exposeGroups(ALL);
+        cluster.exposeGroups(ALL_GROUPS);
 
         ParseResult parsed = ArgosyMain.commandLineFor(new String[] {"console"})
                 .parseArgs(Stream.concat(Stream.of("console"), cluster.options().stream())
@@ -363,7 +363,7 @@ final class HealthIssueCoverageTest {
     @Test
     void everyIssueHasAChineseTextWithItsNumbersAndCommands(@TempDir Path scripts) throws Exception {
         List<JsonNode> issues = new ArrayList<>();
-        for (String[] scene : List.of(ALL, new String[0])) {
+        for (String[] scene : List.of(ALL_GROUPS, new String[0])) {
             cluster.exposeGroups(scene);
             run("cluster", "status", "-o", "json").json().get("troubles").forEach(issues::add);
         }
@@ -396,11 +396,11 @@ final class HealthIssueCoverageTest {
     }
 
     @Test
-    void eachKindHasAnAlertAndEachAlertAKind() {
+    void everyIssueKindHasAnAlertAndViceVersa() {
         // A standby registers with no name server, so 'cluster status' cannot have an issue for it.
         Set<String> named = new TreeSet<>(Set.of("ArgosyStandbyLags"));
         for (HealthIssueKind kind : HealthIssueKind.values()) {
-            assertThat(kind.alerts().isEmpty()).as(kind.name()).isEqualTo(WITHOUT_ALERT.containsKey(kind));
+            assertThat(kind.alerts().isEmpty()).as(kind.name()).isEqualTo(NO_ALERT_REASONS.containsKey(kind));
             named.addAll(kind.alerts());
         }
 

@@ -36,7 +36,7 @@ final class HealthIssueTexts {
     /** Sentences that are English, lack a figure, or lack a command that the English ones have. */
     static List<String> translationErrors(List<JsonNode> issues, Path directory)
             throws IOException, InterruptedException {
-        JsonNode shown = inChinese(issues, directory);
+        JsonNode shown = renderInChinese(issues, directory);
         List<String> faults = new ArrayList<>();
         for (int i = 0; i < issues.size(); i++) {
             JsonNode issue = issues.get(i);
@@ -56,7 +56,8 @@ final class HealthIssueTexts {
         return faults;
     }
 
-    private static JsonNode inChinese(List<JsonNode> issues, Path directory) throws IOException, InterruptedException {
+    private static JsonNode renderInChinese(List<JsonNode> issues, Path directory)
+            throws IOException, InterruptedException {
         assumeTrue(
                 Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                         .anyMatch(each -> Files.isExecutable(Path.of(each, "node"))),

@@ -62,7 +62,7 @@ final class NoBrokersTest {
     }
 
     @Test
-    void everyCommandSaysThatNoBrokerGroupIsThere() {
+    void everyCommandReportsThatNoBrokerGroupIsRegistered() {
         for (String command : COMMANDS) {
             Run run = run(command);
 

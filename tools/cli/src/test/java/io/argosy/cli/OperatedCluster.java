@@ -30,7 +30,7 @@ public final class OperatedCluster implements AutoCloseable {
     }
 
     /** The same, and it must succeed. */
-    public Run done(String... words) {
+    public Run runOk(String... words) {
         return run(words).assertSucceeded();
     }
 

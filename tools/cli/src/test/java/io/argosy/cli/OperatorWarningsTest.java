@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class OperatorWarningsTest extends GrowingCluster {
 
     @Test
-    void repeatingAReplaceDoesNotDeleteTheRestoredTopicOrGroup() throws IOException {
+    void repeatedUndeleteWithReplaceKeepsTheRestoredTopicOrGroup() throws IOException {
         for (String replacedIn : List.of("g1", "g2")) {
             String name = "sales-" + replacedIn;
             json("topic create " + name + " --broker-group g1");
@@ -39,13 +39,13 @@ final class OperatorWarningsTest extends GrowingCluster {
         assertThat(run("topic delete steps").err()).contains("pause the topic's consumer groups");
         assertFails(CliExitCodes.OK, "topic delete steps --yes", "pause the topic's consumer groups");
         json("topic create steps --type fifo --broker-group g1");
-        done("g1", "produce", "steps", "-m", "placed", "--message-group", "order-42");
+        runOk("g1", "produce", "steps", "-m", "placed", "--message-group", "order-42");
 
         assertFails(CliExitCodes.OK, "topic undelete steps --replace", "out of order");
     }
 
     @Test
-    void seekAndAStartingPositionSayThatBroadcastConsumersIgnoreThem() throws IOException {
+    void seekAndStartPositionWarnThatBroadcastConsumersIgnoreThem() throws IOException {
         json("topic create prices --broker-group g1");
 
         assertFails(CliExitCodes.OK, "group create caches --from latest", "setConsumeFromWhere");
@@ -53,14 +53,14 @@ final class OperatorWarningsTest extends GrowingCluster {
     }
 
     @Test
-    void settingsWarnIfAllAttemptsEndBeforeTheBackoffBegins() {
+    void groupSettingsWarnIfAttemptsAreExhaustedBeforeBackoffStarts() {
         assertFails(
                 CliExitCodes.OK,
                 "group create payers --attempts 3 --delays 1s,10s,1m --if-all-fail wait",
                 "within 11s");
-        assertThat(done("g1", "group", "alter", "payers", "--attempts", "4").err())
+        assertThat(runOk("g1", "group", "alter", "payers", "--attempts", "4").err())
                 .doesNotContain("warning");
-        assertThat(done("g1", "group", "alter", "payers", "--attempts", "2", "--if-all-fail", "continue")
+        assertThat(runOk("g1", "group", "alter", "payers", "--attempts", "2", "--if-all-fail", "continue")
                         .err())
                 .doesNotContain("warning");
     }

@@ -86,10 +86,10 @@ final class RedriveCommandTest extends GrowingCluster {
 
     @Test
     @Order(1)
-    void redriveNamesTheOtherGroupsOrReachesOnlyItsOwn() throws Exception {
+    void redriveWarnsAboutOtherConsumerGroupsUnlessLimitedToOneGroup() throws Exception {
         json("topic create orders --queues 1 --broker-group g1");
-        done("g1", "produce", "orders", "-m", "body");
-        done("g1", "produce", "orders", "-m", "body");
+        runOk("g1", "produce", "orders", "-m", "body");
+        runOk("g1", "produce", "orders", "-m", "body");
         for (String group : List.of("billing", "mail")) {
             json("group create " + group);
             json("group seek " + group + " orders --to-earliest");
@@ -129,7 +129,7 @@ final class RedriveCommandTest extends GrowingCluster {
         await().untilAsserted(() ->
                 assertThat(run("raft features --broker-group g3").out()).contains("g3 is at feature level 11"));
         await().untilAsserted(() -> json("topic create parcels --queues 1 --broker-group g3 --if-not-exists"));
-        done("g3", "produce", "parcels", "-m", "body");
+        runOk("g3", "produce", "parcels", "-m", "body");
         json("group create packing");
         json("group seek packing parcels --to-earliest --broker-group g3");
         json("dlq move packing parcels 0 0 --broker-group g3");

@@ -69,7 +69,7 @@ final class RekeyTest {
     }
 
     @Test
-    void serversThatDoNotKnowTheNewSecretAreReportedAndNothingIsChanged() throws IOException {
+    void rekeyChangesNothingAndListsServersThatLackTheNewSecret() throws IOException {
         ClusterSettings unchanged = settings();
         Files.writeString(groups.secretFile, before + "\n---\n" + NEW_SECRET + "\n");
 
@@ -81,7 +81,7 @@ final class RekeyTest {
     }
 
     @Test
-    void newSecretMustBeInTheFile() {
+    void rekeyRequiresTheNewSecretInTheSecretFile() {
         assertThat(groups.run("cluster", "rekey", "--end").err())
                 .contains("Add a line with --- and a line with the new secret");
     }

@@ -56,7 +56,7 @@ public record Run(int code, String out, String err) {
                 .setExecutionStrategy(parsed -> {
                     parsed.asCommandLineList()
                             .forEach(command -> ClusterConnectionOptions.of(command.getCommandSpec())
-                                    .ifPresent(options -> options.timeoutUnlessGiven(TestClusters.TIMEOUT)));
+                                    .ifPresent(options -> options.setDefaultTimeout(TestClusters.TIMEOUT)));
                     return new CommandLine.RunLast().execute(parsed);
                 })
                 .execute(args);

@@ -66,9 +66,9 @@ final class SharedAddressTest {
     private static final String SECRET = "a-secret-of-all-users";
     private static final int MESSAGES = 200;
 
-    private static final int HEARTBEAT = 34;
-    private static final int MEMBER_LIST = 38;
-    private static final int ROUTE = 105;
+    private static final int HEARTBEAT_CODE = 34;
+    private static final int MEMBER_LIST_CODE = 38;
+    private static final int GET_ROUTE_CODE = 105;
 
     @TempDir
     private static Path directory;
@@ -94,9 +94,9 @@ final class SharedAddressTest {
         await().ignoreExceptionsInstanceOf(CompletionException.class)
                 .until(() -> broker(1).node().bootstrap().join() != null);
         TestClusters.awaitReady(brokers.values(), namesrv);
-        balancer.pointAt(broker(leader() % 3 + 1).clientAddress().port());
-        withSecret("user", "create", "root", "--superuser", "--secret-from", userSecretFile.toString());
-        withSecret("user", "create", "guest", "--secret-from", userSecretFile.toString());
+        balancer.setTargetPort(broker(leader() % 3 + 1).clientAddress().port());
+        runWithSecret("user", "create", "root", "--superuser", "--secret-from", userSecretFile.toString());
+        runWithSecret("user", "create", "guest", "--secret-from", userSecretFile.toString());
     }
 
     private Broker startBroker(int id, SortedMap<Integer, ReplicaAddresses> internal) {
@@ -113,7 +113,7 @@ final class SharedAddressTest {
         ReplicaAddresses own = requireNonNull(internal.get(id));
         return Broker.start(
                 config.withListen(new BrokerConfig.Listen(own.client(), own.peer(), own.admin(), ops))
-                        .withRaft(TestClusters.raft(3)),
+                        .withRaft(TestClusters.raftConfig(3)),
                 FatalErrorHandler.HALT);
     }
 
@@ -136,12 +136,12 @@ final class SharedAddressTest {
                 .orElseThrow();
     }
 
-    private void withSecret(String... words) {
+    private void runWithSecret(String... words) {
         Run.withOptions(words, "--endpoints=" + namesrv.clientAddress(), "--secret-file=" + secretFile)
                 .assertSucceeded();
     }
 
-    private Run throughBalancer(String... words) {
+    private Run runViaBalancer(String... words) {
         return Run.withOptions(
                 words, "--endpoints=" + sharedAddress, "--user=root", "--user-secret-file=" + userSecretFile);
     }
@@ -158,7 +158,8 @@ final class SharedAddressTest {
         for (HostPort server : List.of(sharedAddress, namesrv.clientAddress())) {
             try (RemotingSocket socket = new RemotingSocket(server.toString());
                     ArgosyClient client = TestClusters.client(server.toString())) {
-                String route = socket.call(ROUTE, Map.of("topic", "new"), "").text();
+                String route =
+                        socket.call(GET_ROUTE_CODE, Map.of("topic", "new"), "").text();
 
                 assertThat(Pattern.compile("[\\d.]+:\\d+")
                                 .matcher(route)
@@ -178,27 +179,27 @@ final class SharedAddressTest {
         Map<String, String> group = Map.of("consumerGroup", "remoting");
         try (RemotingSocket other = consumer("other");
                 RemotingSocket reconnected = new RemotingSocket(sharedAddress.toString())) {
-            assertThat(other.call(MEMBER_LIST, group, "").text()).contains("other");
+            assertThat(other.call(MEMBER_LIST_CODE, group, "").text()).contains("other");
 
-            assertThat(reconnected.call(MEMBER_LIST, group, "").remark()).contains("has not sent a heartbeat");
+            assertThat(reconnected.call(MEMBER_LIST_CODE, group, "").remark()).contains("has not sent a heartbeat");
         }
     }
 
     private RemotingSocket consumer(String id) throws IOException {
         RemotingSocket socket = new RemotingSocket(sharedAddress.toString());
         String heartbeat = "{\"clientID\":\"" + id + "\",\"consumerDataSet\":[{\"groupName\":\"remoting\"}]}";
-        assertThat(socket.call(HEARTBEAT, Map.of(), heartbeat).code()).isZero();
+        assertThat(socket.call(HEARTBEAT_CODE, Map.of(), heartbeat).code()).isZero();
         return socket;
     }
 
     @Test
     @Order(3)
     void cliReportsEachReplicaAndSendsMessages() throws IOException {
-        assertThat(throughBalancer("cluster", "status", "-o", "json").json().findValuesAsText("role"))
+        assertThat(runViaBalancer("cluster", "status", "-o", "json").json().findValuesAsText("role"))
                 .map(String::toLowerCase)
                 .containsExactlyInAnyOrder("leader", "follower", "follower");
-        assertThat(throughBalancer("produce", "cli", "-m", "hello").code()).isZero();
-        assertThat(throughBalancer("consume", "cli", "--group", "cli", "--count", "1")
+        assertThat(runViaBalancer("produce", "cli", "-m", "hello").code()).isZero();
+        assertThat(runViaBalancer("consume", "cli", "--group", "cli", "--count", "1")
                         .out())
                 .contains("hello");
     }
@@ -206,8 +207,8 @@ final class SharedAddressTest {
     @Test
     @Order(4)
     void leaderChecksThePermissionsOfAForwardedProducer() {
-        withSecret("acl", "grant", "guest", "subscribe", "topic:cli");
-        withSecret("cluster", "access", "on", "--yes");
+        runWithSecret("acl", "grant", "guest", "subscribe", "topic:cli");
+        runWithSecret("cluster", "access", "on", "--yes");
         try (ArgosyClient client = client("guest");
                 Producer producer = client.producer().build()) {
             assertThatThrownBy(() -> producer.send(Message.of("cli", new byte[1])))
@@ -263,7 +264,7 @@ final class SharedAddressTest {
         int stopped = 1 + 2 + 3 - brokers.firstKey() - brokers.lastKey();
         Path out = directory.resolve("bundle.zip");
 
-        Run run = throughBalancer("support-bundle", "--out", out.toString());
+        Run run = runViaBalancer("support-bundle", "--out", out.toString());
 
         assertThat(run.code()).as(run.err()).isEqualTo(CliExitCodes.PARTIAL);
         Map<String, String> files = Bundles.unpack(Files.readAllBytes(out));

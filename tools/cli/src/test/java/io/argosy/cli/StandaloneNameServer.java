@@ -25,7 +25,7 @@ public final class StandaloneNameServer {
                 ports.namesrvAt(2),
                 secret,
                 defaults.scanInterval(),
-                defaults.expiry(),
+                defaults.routeExpiry(),
                 defaults.tls(),
                 true));
     }

@@ -30,7 +30,7 @@ final class TcpBalancer implements AutoCloseable {
     }
 
     /** Sends new connections to the given port. */
-    void pointAt(int port) {
+    void setTargetPort(int port) {
         targetPort = port;
     }
 

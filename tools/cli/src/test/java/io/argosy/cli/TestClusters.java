@@ -36,11 +36,11 @@ public final class TestClusters {
 
     /** @param shape selects the replicas and broker groups */
     public static DevCluster start(Path directory, UnaryOperator<DevPorts> shape) {
-        return ready(DevCluster.startOnFreePorts(directory, shape, FatalErrorHandler.HALT));
+        return awaitReadyOrClose(DevCluster.startOnFreePorts(directory, shape, FatalErrorHandler.HALT));
     }
 
     /** Returns the cluster when it is ready, and closes it if it never is. */
-    public static DevCluster ready(DevCluster cluster) {
+    public static DevCluster awaitReadyOrClose(DevCluster cluster) {
         try {
             return cluster.awaitReady();
         } catch (RuntimeException e) {
@@ -66,7 +66,7 @@ public final class TestClusters {
     }
 
     /** Returns relaxed elections and small log segments, for a broker that a test starts itself. */
-    public static BrokerConfig.Raft raft(int replicas) {
+    public static BrokerConfig.Raft raftConfig(int replicas) {
         return new BrokerConfig.Raft(
                 RaftConfig.ElectionTiming.relaxed(replicas),
                 RaftConfig.ReplicationLimits.DEFAULT,

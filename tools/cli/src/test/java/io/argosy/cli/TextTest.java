@@ -48,14 +48,14 @@ final class TextTest {
     void controlCharactersAreEscapedOnlyOnATerminal() {
         String text = "\u001b[31mred\u0007 and \u009b5n\tof\nGrüße";
 
-        assertThat(printed(text, Destination.TERMINAL)).isEqualTo("\\u001b[31mred\\u0007 and \\u009b5n\tof\nGrüße");
-        assertThat(printed(text, Destination.PIPE)).isEqualTo(text);
-        assertThat(printed(text, Destination.FILE)).isEqualTo(text);
+        assertThat(printedText(text, Destination.TERMINAL)).isEqualTo("\\u001b[31mred\\u0007 and \\u009b5n\tof\nGrüße");
+        assertThat(printedText(text, Destination.PIPE)).isEqualTo(text);
+        assertThat(printedText(text, Destination.FILE)).isEqualTo(text);
         assertThat(ControlCharEscaper.escape("two\nlines\tof\r\u001b")).isEqualTo("two\\nlines\\tof\\r\\u001b");
     }
 
     @Test
-    void outputRemembersWhyItCouldNotBeWritten() {
+    void outputRecordsTheCauseOfAWriteFailure() {
         StandardOutput full = new StandardOutput(
                 new OutputStream() {
                     @Override
@@ -71,7 +71,7 @@ final class TextTest {
         assertThat(full.failure()).isEqualTo("No space left on device");
     }
 
-    private static String printed(String text, Destination kind) {
+    private static String printedText(String text, Destination kind) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintWriter writer = StandardOutput.escapedOnTerminal(new StandardOutput(bytes, kind));
         writer.print(text);

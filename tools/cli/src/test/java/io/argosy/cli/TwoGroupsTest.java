@@ -37,12 +37,12 @@ final class TwoGroupsTest extends GrowingCluster {
     private void awaitRoutes(String topic) {
         for (String group : brokers.keySet()) {
             await().ignoreExceptionsInstanceOf(ArgosyException.class)
-                    .untilAsserted(() -> assertThat(queuesKnownAt(group, topic)).isEqualTo(sumQueueField(topic, "")));
+                    .untilAsserted(() -> assertThat(queueCountsAt(group, topic)).isEqualTo(sumQueueField(topic, "")));
         }
     }
 
     /** Their number in each broker group. Asks with a new client: a client remembers what it was told. */
-    private Map<String, Long> queuesKnownAt(String group, String topic) {
+    private Map<String, Long> queueCountsAt(String group, String topic) {
         Map<String, Long> counts = new TreeMap<>();
         try (ArgosyClient client = client(group)) {
             client.queues(topic).forEach(queue -> counts.merge(queue.group(), 1L, Long::sum));
@@ -54,7 +54,7 @@ final class TwoGroupsTest extends GrowingCluster {
     private void produceToAllBrokerGroups(String topic) {
         awaitRoutes(topic);
         await().until(() -> {
-            done("g1", "produce", topic, "--count", "20");
+            runOk("g1", "produce", topic, "--count", "20");
             return !sumQueueField(topic, "messages").containsValue(0L);
         });
     }
@@ -85,12 +85,12 @@ final class TwoGroupsTest extends GrowingCluster {
     void messageReachesTheBrokerGroupOfItsTopicThroughAnyServer() throws IOException {
         json("topic create orders --broker-group g2");
         awaitRoutes("orders");
-        done("g1", "produce", "orders", "-m", "an order");
+        runOk("g1", "produce", "orders", "-m", "an order");
         assertThat(sumQueueField("orders", "messages")).isEqualTo(Map.of("g2", 1L));
 
         // Nor do two groups create the same unknown topic.
-        done("g2", "produce", "fresh", "-m", "a message");
-        done("g1", "produce", "fresh", "-m", "another one");
+        runOk("g2", "produce", "fresh", "-m", "a message");
+        runOk("g1", "produce", "fresh", "-m", "another one");
         assertThat(sumQueueField("fresh", "messages").values()).containsExactly(2L);
     }
 
@@ -123,10 +123,10 @@ final class TwoGroupsTest extends GrowingCluster {
         for (String group : List.of("g1", "g2")) {
             json("topic create of-" + group + " --broker-group " + group);
             awaitRoutes("of-" + group);
-            done("g1", "produce", "of-" + group, "-m", "x", "-k", "order-7");
+            runOk("g1", "produce", "of-" + group, "-m", "x", "-k", "order-7");
         }
         assertThat(run("message query --key order-7").out()).contains("of-g1", "of-g2");
-        done("g1", "produce", "of-g2", "-m", "later", "--after", "1h");
+        runOk("g1", "produce", "of-g2", "-m", "later", "--after", "1h");
         json("timer recall " + json("timer list").at("/items/0/recallHandle").asText());
 
         json("topic create short-lived --groups 2");
@@ -157,14 +157,14 @@ final class TwoGroupsTest extends GrowingCluster {
         CompletableFuture<Void> load =
                 CompletableFuture.runAsync(() -> sendUntil(stop, acknowledged), Background.THREADS);
         try {
-            awaitMore(acknowledged);
+            awaitMoreAcks(acknowledged);
             assertThat(run("topic delete sales --yes").out()).contains("'argosy topic undelete sales' restores it");
             await().until(() -> run("topic describe sales").code() == 0 && messages("sales") > 0);
 
             assertFails(CliExitCodes.REJECTED, "topic undelete sales", "the name is taken");
             assertThat(run("topic undelete sales --replace").out())
                     .contains("the offsets of accounts", "argosy topic undelete --as=sales-new sales");
-            awaitMore(acknowledged);
+            awaitMoreAcks(acknowledged);
         } finally {
             stop.set(true);
             load.join();
@@ -195,7 +195,7 @@ final class TwoGroupsTest extends GrowingCluster {
         json("topic create stock --groups 2 --queues 2");
         QueueRef queue = new QueueRef("stock", "g2", 0);
         awaitRoutes("stock");
-        done("g1", "produce", "stock", "--count", "3", "--queue", "1");
+        runOk("g1", "produce", "stock", "--count", "3", "--queue", "1");
         try (ArgosyClient client = client("g1");
                 PullConsumer before = client.pullConsumer("counters").build()) {
             before.commit(queue, 1);
@@ -205,7 +205,7 @@ final class TwoGroupsTest extends GrowingCluster {
         String oldId = deleted("topic", "stock", "g2").get(0);
         json("topic create stock --groups 2 --queues 2");
         awaitRoutes("stock");
-        done("g1", "produce", "stock", "--count", "2", "--queue", "1");
+        runOk("g1", "produce", "stock", "--count", "2", "--queue", "1");
 
         // Only g2 knows of it.
         try (ArgosyClient client = client("g1");
@@ -297,7 +297,7 @@ final class TwoGroupsTest extends GrowingCluster {
         }
     }
 
-    private static void awaitMore(Set<String> acknowledged) {
+    private static void awaitMoreAcks(Set<String> acknowledged) {
         int before = acknowledged.size();
         await().until(() -> acknowledged.size() > before + 10);
     }

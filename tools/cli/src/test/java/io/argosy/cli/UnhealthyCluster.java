@@ -76,7 +76,7 @@ import java.util.stream.Stream;
 
 /**
  * Servers that answer as a cluster would that has every trouble at once. Broker group {@code shop} has the consumer
- * groups, and well replicas; {@code ill}, {@code lost} and {@code split} have the troubles of replicas.
+ * groups, and well replicas; {@code unhealthyReplica}, {@code lost} and {@code split} have the troubles of replicas.
  */
 public final class UnhealthyCluster implements AutoCloseable {
 
@@ -108,7 +108,7 @@ public final class UnhealthyCluster implements AutoCloseable {
     private volatile List<String> visibleGroups = List.of();
 
     /**
-     * @param limits from which value on an alert comes, by its name: {@code ill} is just beyond each, {@code shop} just
+     * @param limits from which value on an alert comes, by its name: {@code unhealthyReplica} is just beyond each, {@code shop} just
      *     within
      */
     UnhealthyCluster(Path directory, ToDoubleFunction<String> limits) throws IOException {
@@ -146,7 +146,7 @@ public final class UnhealthyCluster implements AutoCloseable {
         group(
                 "ill",
                 1,
-                replica(1, ill(), any -> Optional.empty()),
+                replica(1, unhealthyReplica(), any -> Optional.empty()),
                 replica(
                         2,
                         replicaStatus(2, "FOLLOWER").setDiskState("SLOW").setCatchup(Catchup.getDefaultInstance()),
@@ -206,7 +206,8 @@ public final class UnhealthyCluster implements AutoCloseable {
                             request instanceof DescribeReplicaRequest ? Optional.of(described) : rest.apply(request));
         }
         NettyServerBuilder guarded = PeerEndpoints.listener(ANY_PORT, 4 << 20);
-        new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime).secure(guarded);
+        new PeerAuthenticator(ClusterSecret.load(secretFile), new SecureRandom(), System::nanoTime)
+                .secureListener(guarded);
         return replicaView(id, start(guarded.addService(service.build())));
     }
 
@@ -285,7 +286,7 @@ public final class UnhealthyCluster implements AutoCloseable {
                         .setConsequence(TopicRisk.Consequence.CONSEQUENCE_DELETES_UNREAD));
     }
 
-    private DescribeReplicaResponse.Builder ill() {
+    private DescribeReplicaResponse.Builder unhealthyReplica() {
         DescribeReplicaResponse.Builder own = withResourceUse(replicaStatus(1, "LEADER"), 1.01)
                 .addPeers(PeerProgress.newBuilder().setReplicaId(3).setSilent(true))
                 .addDamage(DamageReport.getDefaultInstance())

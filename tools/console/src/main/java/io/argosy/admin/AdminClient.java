@@ -47,8 +47,8 @@ import java.util.function.Supplier;
  */
 public final class AdminClient implements AutoCloseable {
 
-    private static final long PAUSE_NANOS = Duration.ofMillis(200).toNanos();
-    private static final Duration REPORT_AFTER = Duration.ofSeconds(1);
+    private static final long RETRY_DELAY_NANOS = Duration.ofMillis(200).toNanos();
+    private static final Duration RETRY_NOTICE_DELAY = Duration.ofSeconds(1);
 
     private final ClusterConnectionConfig config;
     private final Duration timeout;
@@ -101,7 +101,7 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** Whether requests authenticate with the cluster secret instead of a user. */
-    public boolean hasSecret() {
+    public boolean hasClusterSecret() {
         return secret.isPresent();
     }
 
@@ -149,7 +149,7 @@ public final class AdminClient implements AutoCloseable {
         try (RetryingClusterClient client = config.client()) {
             List<Group> groups = client.describe(timeout).groups();
             if (groups.isEmpty()) {
-                throw CommandFailure.unreachable(MissingTopicErrors.noGroup(config.endpoints()));
+                throw CommandFailure.unreachable(MissingTopicErrors.noGroupMessage(config.endpoints()));
             }
             return groups;
         }
@@ -174,7 +174,7 @@ public final class AdminClient implements AutoCloseable {
      * @return one supplier per broker group that waits for its result, as in {@link ParallelRequests#start}
      */
     public <T> List<Supplier<T>> inParallel(List<Group> groups, Function<Group, T> request) {
-        List<Group> up = BrokerGroupChooser.up(groups);
+        List<Group> up = BrokerGroupChooser.availableGroups(groups);
         return ParallelRequests.start(
                 groups,
                 group -> up.contains(group) ? request.apply(group) : time.runSingleAttempt(() -> request.apply(group)));
@@ -202,7 +202,7 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** Runs several requests under one shared timeout. */
-    public <T> T inOneTimeout(Supplier<T> steps) {
+    public <T> T withSharedTimeout(Supplier<T> steps) {
         return time.runWithTimeout(steps);
     }
 
@@ -218,11 +218,11 @@ public final class AdminClient implements AutoCloseable {
                         || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
-                if (!reported && tried.compareTo(REPORT_AFTER) >= 0) {
+                if (!reported && tried.compareTo(RETRY_NOTICE_DELAY) >= 0) {
                     reported = true;
                     config.listener().onRetry(e.getMessage());
                 }
-                LockSupport.parkNanos(PAUSE_NANOS);
+                LockSupport.parkNanos(RETRY_DELAY_NANOS);
             }
         }
     }
@@ -250,8 +250,8 @@ public final class AdminClient implements AutoCloseable {
      * first, because the audit log would record a rejected request that the user did not ask for.
      */
     public Optional<DescribeReplicaResponse> describeIfPermitted(Group group) {
-        return hasSecret() || hasClusterPermission(group)
-                ? CommandFailure.tolerating(CommandFailure::isRejected, () -> describe(group))
+        return hasClusterSecret() || hasClusterPermission(group)
+                ? CommandFailure.emptyOnFailure(CommandFailure::isRejected, () -> describe(group))
                 : Optional.empty();
     }
 
@@ -402,7 +402,7 @@ public final class AdminClient implements AutoCloseable {
         boolean reused = channels.containsKey(address);
         ManagedChannel channel = channelTo(address, time.connectTimeout(address, othersFollow));
         try {
-            return call.apply(transport.prepare(AdminGrpc.newBlockingStub(channel)
+            return call.apply(transport.withCredentials(AdminGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(time.responseTimeout().toNanos(), TimeUnit.NANOSECONDS)));
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED && channels.remove(address, channel)) {
@@ -412,14 +412,14 @@ public final class AdminClient implements AutoCloseable {
             // Authentication with the cluster secret is valid for one connection only. After a broker restart, the
             // cached channel is either unauthenticated or still waiting to reconnect.
             Status.Code code = e.getStatus().getCode();
-            if (hasSecret() && (code == Status.Code.UNAUTHENTICATED || code == Status.Code.UNAVAILABLE)) {
+            if (hasClusterSecret() && (code == Status.Code.UNAUTHENTICATED || code == Status.Code.UNAVAILABLE)) {
                 channels.remove(address, channel);
                 channel.shutdown();
                 if (reused && code == Status.Code.UNAUTHENTICATED) {
                     return call(address, othersFollow, call);
                 }
             }
-            throw transport.explain(address, e.getStatus());
+            throw transport.toCommandFailure(address, e.getStatus());
         }
     }
 

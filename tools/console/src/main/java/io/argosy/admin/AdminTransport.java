@@ -23,10 +23,10 @@ interface AdminTransport {
     ManagedChannel connect(String address, Duration time);
 
     /** Adds the per-request credentials to the stub. */
-    AdminBlockingStub prepare(AdminBlockingStub stub);
+    AdminBlockingStub withCredentials(AdminBlockingStub stub);
 
     /** Converts a gRPC error into a failure with an actionable message. */
-    CommandFailure explain(String address, Status status);
+    CommandFailure toCommandFailure(String address, Status status);
 
     /** Returns whether a rejection by one replica implies a rejection by all, so that the others need not be tried. */
     boolean isRejectionFinal();

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  */
 public final class BrokerGroupFanOut {
 
-    private final Consumer<String> notes;
+    private final Consumer<String> notePrinter;
     private final List<String> selectedGroups;
 
     private boolean partial;
@@ -34,7 +34,7 @@ public final class BrokerGroupFanOut {
      */
     private final Set<String> skippedGroups = new TreeSet<>();
     /**
-     * The names of the broker groups that were unreachable or had no leader. If there are any, {@code requireAll}
+     * The names of the broker groups that were unreachable or had no leader. If there are any, {@code requireAllAvailable}
      * fails.
      */
     private final Set<String> unavailableGroups = new TreeSet<>();
@@ -61,8 +61,8 @@ public final class BrokerGroupFanOut {
      *
      * @param selectedGroups the names of the broker groups to use; empty for all
      */
-    public BrokerGroupFanOut(Consumer<String> notes, List<String> selectedGroups) {
-        this.notes = notes;
+    public BrokerGroupFanOut(Consumer<String> notePrinter, List<String> selectedGroups) {
+        this.notePrinter = notePrinter;
         this.selectedGroups = selectedGroups;
     }
 
@@ -106,7 +106,7 @@ public final class BrokerGroupFanOut {
         for (GroupResult<LeaderCheckedResult<T>> part : results) {
             if (part.response.leaderless) {
                 unavailableGroups.add(part.group.name());
-                notes.accept("note: broker group " + part.group.name()
+                notePrinter.accept("note: broker group " + part.group.name()
                         + " has no leader, so this information may be stale; 'argosy raft status' shows which replicas are"
                         + " missing");
             }
@@ -124,7 +124,7 @@ public final class BrokerGroupFanOut {
      * @throws CommandFailure if no broker group responds, none has the resource, or one rejects the request
      */
     public <T> List<GroupResult<T>> query(AdminClient admin, List<Group> groups, Function<Group, T> request) {
-        return collect(admin, groups, request, false);
+        return collectResults(admin, groups, request, false);
     }
 
     /**
@@ -132,7 +132,7 @@ public final class BrokerGroupFanOut {
      * causes only a warning, provided that another one applied the change.
      */
     public <T> List<GroupResult<T>> change(AdminClient admin, List<Group> groups, Function<Group, T> change) {
-        return collect(admin, groups, change, true);
+        return collectResults(admin, groups, change, true);
     }
 
     /**
@@ -144,7 +144,7 @@ public final class BrokerGroupFanOut {
         return change(admin, groups, group -> admin.request(group, call));
     }
 
-    private <T> List<GroupResult<T>> collect(
+    private <T> List<GroupResult<T>> collectResults(
             AdminClient admin, List<Group> groups, Function<Group, T> request, boolean changes) {
         List<GroupResult<T>> results = new ArrayList<>();
         List<GroupResult<CommandFailure>> failures = new ArrayList<>();
@@ -164,13 +164,13 @@ public final class BrokerGroupFanOut {
             // broker group may have the resource.
             throw failures.stream()
                     .map(GroupResult::response)
-                    .min(Comparator.comparing(CommandFailure::isMissing).thenComparing(e -> !isRejection(e)))
+                    .min(Comparator.comparing(CommandFailure::isNotFound).thenComparing(e -> !isRejection(e)))
                     .orElseThrow();
         }
         for (GroupResult<CommandFailure> failure : failures) {
             if (isRejection(failure.response)) {
-                skip("broker group " + failure.group.name(), failure.response);
-            } else if (!failure.response.isMissing()) {
+                reportSkipped("broker group " + failure.group.name(), failure.response);
+            } else if (!failure.response.isNotFound()) {
                 unavailableGroups.add(failure.group.name());
                 skippedGroups.add(failure.group.name());
                 warn("broker group " + failure.group.name(), failure.response);
@@ -180,18 +180,18 @@ public final class BrokerGroupFanOut {
     }
 
     private static boolean isRejection(CommandFailure failure) {
-        return !failure.isMissing() && !failure.isUnreachable();
+        return !failure.isNotFound() && !failure.isUnreachable();
     }
 
     /** Warns that a part of the operation was skipped, and marks the result as partial. */
-    public void skip(String subject, CommandFailure reason) {
+    public void reportSkipped(String subject, CommandFailure reason) {
         partial = true;
         warn(subject, reason);
     }
 
     /** Shows a note or a warning to the user, separately from the command's result. */
-    public void note(String note) {
-        notes.accept(note);
+    public void printNote(String note) {
+        notePrinter.accept(note);
     }
 
     /**
@@ -203,19 +203,19 @@ public final class BrokerGroupFanOut {
     }
 
     private void warn(String subject, CommandFailure reason) {
-        notes.accept("warning: " + subject + " was skipped: " + reason.getMessage());
+        notePrinter.accept("warning: " + subject + " was skipped: " + reason.getMessage());
     }
 
     /** Returns those of the broker groups that no request so far has found unreachable or without a leader. */
-    public List<Group> available(List<Group> groups) {
+    public List<Group> availableGroups(List<Group> groups) {
         return groups.stream()
                 .filter(group -> !unavailableGroups.contains(group.name()))
                 .toList();
     }
 
     /** Fails if any broker group queried so far was unreachable or had no leader. */
-    public void requireAll(String consequence) {
-        requireAll(consequence, "or select the other broker groups with --broker-group");
+    public void requireAllAvailable(String consequence) {
+        requireAllAvailable(consequence, "or select the other broker groups with --broker-group");
     }
 
     /**
@@ -224,7 +224,7 @@ public final class BrokerGroupFanOut {
      * @param consequence the part of the error message that says why the broker group is needed
      * @param otherwise the part of the error message that suggests an alternative to trying again later
      */
-    public void requireAll(String consequence, String otherwise) {
+    public void requireAllAvailable(String consequence, String otherwise) {
         if (!unavailableGroups.isEmpty()) {
             throw CommandFailure.unreachable(
                     "broker group " + String.join(", ", unavailableGroups) + " is unreachable or has no leader, and "
@@ -246,7 +246,7 @@ public final class BrokerGroupFanOut {
      */
     public void deferUnreachable(long changedMillis) {
         if (changedMillis != 0) {
-            skippedGroups.forEach(name -> notes.accept(
+            skippedGroups.forEach(name -> notePrinter.accept(
                     "note: broker group " + name + " will apply these settings when it is available again"));
             ignoreUnreachable();
         }
@@ -258,7 +258,7 @@ public final class BrokerGroupFanOut {
         for (GroupResult<A> part : results) {
             String note = AdminCalls.statusOf(part.response).getMessage();
             if (!note.isEmpty()) {
-                notes.accept("broker group " + part.group.name() + ": " + note);
+                notePrinter.accept("broker group " + part.group.name() + ": " + note);
             }
         }
         return results;
@@ -283,7 +283,7 @@ public final class BrokerGroupFanOut {
     private static boolean isLeaderless(AdminClient admin, Group group) {
         // Ignore a failure to get the leader's ID. It is needed only for a warning, and the main request has already
         // succeeded.
-        return CommandFailure.tolerating(
+        return CommandFailure.emptyOnFailure(
                         any -> true,
                         () -> admin.describeIfPermitted(group)
                                 .filter(replica -> replica.getLeaderId() == 0)
@@ -297,7 +297,7 @@ public final class BrokerGroupFanOut {
     }
 
     /** Returns whether the caller named specific broker groups instead of using all of them. */
-    public boolean isSelective() {
+    public boolean hasGroupSelection() {
         return !selectedGroups.isEmpty();
     }
 
@@ -309,8 +309,9 @@ public final class BrokerGroupFanOut {
     public Group issuerOf(AdminClient admin, String handle) {
         List<Group> groups = groups(admin);
         return groups.stream()
-                .filter(group -> HandleBrokerGroupParser.ofPending(handle).equals(Optional.of(group.name())))
+                .filter(group ->
+                        HandleBrokerGroupParser.groupOfPendingHandle(handle).equals(Optional.of(group.name())))
                 .findFirst()
-                .orElseGet(() -> BrokerGroupChooser.up(groups).get(0));
+                .orElseGet(() -> BrokerGroupChooser.availableGroups(groups).get(0));
     }
 }

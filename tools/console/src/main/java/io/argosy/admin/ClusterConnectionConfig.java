@@ -31,7 +31,7 @@ public record ClusterConnectionConfig(
 
     public static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(10);
 
-    private static final Duration ATTEMPT_MAX = Duration.ofSeconds(3);
+    private static final Duration ATTEMPT_TIMEOUT_MAX = Duration.ofSeconds(3);
 
     /**
      * The TLS settings for connections to the cluster.
@@ -151,6 +151,6 @@ public record ClusterConnectionConfig(
     }
 
     private Duration attempt() {
-        return timeout.compareTo(ATTEMPT_MAX) < 0 ? timeout : ATTEMPT_MAX;
+        return timeout.compareTo(ATTEMPT_TIMEOUT_MAX) < 0 ? timeout : ATTEMPT_TIMEOUT_MAX;
     }
 }

@@ -36,7 +36,7 @@ public final class ClusterSecretTransport implements AdminTransport {
         }
 
         private static Object[] fingerprints(ClusterSecret secret) {
-            return secret.derive("comparing secrets").toArray();
+            return secret.deriveKeys("comparing secrets").toArray();
         }
     }
 
@@ -111,7 +111,7 @@ public final class ClusterSecretTransport implements AdminTransport {
     }
 
     @Override
-    public AdminBlockingStub prepare(AdminBlockingStub stub) {
+    public AdminBlockingStub withCredentials(AdminBlockingStub stub) {
         return stub; // The connection itself is authenticated.
     }
 
@@ -120,7 +120,7 @@ public final class ClusterSecretTransport implements AdminTransport {
      * UNIMPLEMENTED cannot mean a wrong port; it means that the broker is too old for the request.
      */
     @Override
-    public CommandFailure explain(String address, Status status) {
+    public CommandFailure toCommandFailure(String address, Status status) {
         return status.getCode() == Status.Code.UNIMPLEMENTED
                 ? CommandFailure.unsupported("the broker at " + address
                         + " runs an older version that does not support this command; upgrade it")

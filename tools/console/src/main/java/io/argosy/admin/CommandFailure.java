@@ -65,7 +65,7 @@ public final class CommandFailure extends RuntimeException {
     }
 
     /** Returns a failure for a topic or consumer group that does not exist. */
-    public static CommandFailure missing(String message) {
+    public static CommandFailure notFound(String message) {
         return new CommandFailure(CliExitCodes.REJECTED, AdminCode.ADMIN_CODE_NOT_FOUND, message);
     }
 
@@ -139,7 +139,7 @@ public final class CommandFailure extends RuntimeException {
     }
 
     /** Returns whether the requested resource does not exist. */
-    public boolean isMissing() {
+    public boolean isNotFound() {
         return code == AdminCode.ADMIN_CODE_NOT_FOUND;
     }
 
@@ -161,15 +161,15 @@ public final class CommandFailure extends RuntimeException {
     }
 
     /** Runs the request and returns its response, or empty if it fails because the resource does not exist. */
-    public static <T> Optional<T> unlessMissing(Supplier<T> request) {
-        return tolerating(CommandFailure::isMissing, request);
+    public static <T> Optional<T> emptyIfNotFound(Supplier<T> request) {
+        return emptyOnFailure(CommandFailure::isNotFound, request);
     }
 
     /**
      * Runs the request and returns its response. Returns empty if it fails and {@code tolerated} accepts the failure;
      * other failures are rethrown.
      */
-    public static <T> Optional<T> tolerating(Predicate<CommandFailure> tolerated, Supplier<T> request) {
+    public static <T> Optional<T> emptyOnFailure(Predicate<CommandFailure> tolerated, Supplier<T> request) {
         try {
             return Optional.of(request.get());
         } catch (CommandFailure e) {

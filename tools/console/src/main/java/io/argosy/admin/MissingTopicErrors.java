@@ -12,8 +12,8 @@ public final class MissingTopicErrors {
 
     public static final int TOPIC_NOT_FOUND = 40402;
 
-    public static final String NO_GROUP = "no broker group is registered";
-    public static final String NEXT_STEP =
+    public static final String NO_GROUP_TEXT = "no broker group is registered";
+    public static final String FIX_HINT =
             ". Start the brokers. If a broker is already running, request /readyz on its ops port (by"
                     + " default, its client port plus 3) to see what the broker is waiting for";
 
@@ -32,9 +32,9 @@ public final class MissingTopicErrors {
             return failure;
         }
         requireGroups(config);
-        return CommandFailure.missing("there is no topic " + name
+        return CommandFailure.notFound("there is no topic " + name
                 + "; list the topics with 'argosy topic list', or create it with 'argosy topic create "
-                + ShellQuoting.quoteLast(name) + "'");
+                + ShellQuoting.quoteLastArgument(name) + "'");
     }
 
     /**
@@ -49,7 +49,7 @@ public final class MissingTopicErrors {
     /** Fails if no broker group is registered, because every topic appears to be missing then. */
     public static void requireGroups(ClusterConnectionConfig config) {
         if (!hasGroups(config)) {
-            throw CommandFailure.unreachable(noGroup(config.endpoints()));
+            throw CommandFailure.unreachable(noGroupMessage(config.endpoints()));
         }
     }
 
@@ -65,7 +65,7 @@ public final class MissingTopicErrors {
      * Returns the error text for a name server at which no broker group is registered. The text tells the user to check
      * the brokers, because the name server cannot know whether they were never started, are down or are restarting.
      */
-    static String noGroup(String endpoints) {
-        return NO_GROUP + " at " + endpoints + NEXT_STEP;
+    static String noGroupMessage(String endpoints) {
+        return NO_GROUP_TEXT + " at " + endpoints + FIX_HINT;
     }
 }

@@ -17,7 +17,7 @@ final class RequestTimeBudget {
      * The minimum time allowed for connecting or for a response, even if the deadline is closer. With less time, a
      * healthy replica could be mistaken for an unresponsive one.
      */
-    private static final Duration STEP_MIN = Duration.ofSeconds(1);
+    private static final Duration STEP_TIMEOUT_MIN = Duration.ofSeconds(1);
 
     /**
      * Shortens the connect timeout for a replica that has timed out before: it gets at most the request timeout divided
@@ -27,8 +27,8 @@ final class RequestTimeBudget {
 
     private final Duration timeout;
     private final LongSupplier nanoClock;
-    private final Map<Thread, Long> endNanos = new ConcurrentHashMap<>();
-    private final Set<String> unresponsive = ConcurrentHashMap.newKeySet();
+    private final Map<Thread, Long> deadlinesByThread = new ConcurrentHashMap<>();
+    private final Set<String> unresponsiveAddresses = ConcurrentHashMap.newKeySet();
 
     RequestTimeBudget(Duration timeout, LongSupplier nanoClock) {
         this.timeout = timeout;
@@ -53,19 +53,19 @@ final class RequestTimeBudget {
 
     private <T> T runWithin(Duration time, Supplier<T> request) {
         Thread thread = Thread.currentThread();
-        boolean isFirst = endNanos.putIfAbsent(thread, nanoClock.getAsLong() + time.toNanos()) == null;
+        boolean isFirst = deadlinesByThread.putIfAbsent(thread, nanoClock.getAsLong() + time.toNanos()) == null;
         try {
             return request.get();
         } finally {
             if (isFirst) {
-                endNanos.remove(thread);
+                deadlinesByThread.remove(thread);
             }
         }
     }
 
     /** Returns the time left for the current thread's request. */
     Duration remaining() {
-        Long end = endNanos.get(Thread.currentThread());
+        Long end = deadlinesByThread.get(Thread.currentThread());
         return end == null ? timeout : Duration.ofNanos(end - nanoClock.getAsLong());
     }
 
@@ -81,7 +81,7 @@ final class RequestTimeBudget {
      */
     Duration connectTimeout(String address, boolean othersFollow) {
         Duration share = othersFollow ? remaining().dividedBy(2) : remaining();
-        return step(wasUnresponsive(address) ? shorter(share, timeout.dividedBy(UNRESPONSIVE_DIVISOR)) : share);
+        return stepTimeout(wasUnresponsive(address) ? min(share, timeout.dividedBy(UNRESPONSIVE_DIVISOR)) : share);
     }
 
     /**
@@ -89,15 +89,15 @@ final class RequestTimeBudget {
      * such as message searches, are slow.
      */
     Duration responseTimeout() {
-        return step(remaining());
+        return stepTimeout(remaining());
     }
 
-    private Duration step(Duration share) {
-        Duration least = shorter(STEP_MIN, timeout);
+    private Duration stepTimeout(Duration share) {
+        Duration least = min(STEP_TIMEOUT_MIN, timeout);
         return share.compareTo(least) < 0 ? least : share;
     }
 
-    private static Duration shorter(Duration one, Duration other) {
+    private static Duration min(Duration one, Duration other) {
         return one.compareTo(other) < 0 ? one : other;
     }
 
@@ -106,7 +106,7 @@ final class RequestTimeBudget {
         long startNanos = nanoClock.getAsLong();
         try {
             T response = step.get();
-            unresponsive.remove(address);
+            unresponsiveAddresses.remove(address);
             return response;
         } catch (RuntimeException e) {
             if (nanoClock.getAsLong() - startNanos >= time.toNanos()) {
@@ -117,10 +117,10 @@ final class RequestTimeBudget {
     }
 
     void markUnresponsive(String address) {
-        unresponsive.add(address);
+        unresponsiveAddresses.add(address);
     }
 
     boolean wasUnresponsive(String address) {
-        return unresponsive.contains(address);
+        return unresponsiveAddresses.contains(address);
     }
 }

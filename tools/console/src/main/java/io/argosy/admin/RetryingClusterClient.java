@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Wraps the Java client, and retries each request until it succeeds, fails permanently or reaches the timeout. */
 public final class RetryingClusterClient implements AutoCloseable {
 
-    private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
+    private static final long RETRY_DELAY_NANOS = Duration.ofMillis(100).toNanos();
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(500);
 
     private final ArgosyClient client;
@@ -105,7 +105,7 @@ public final class RetryingClusterClient implements AutoCloseable {
                 }
                 last.set(e);
             }
-            LockSupport.parkNanos(PAUSE_NANOS);
+            LockSupport.parkNanos(RETRY_DELAY_NANOS);
         }
     }
 

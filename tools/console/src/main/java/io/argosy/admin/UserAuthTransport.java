@@ -45,7 +45,7 @@ final class UserAuthTransport implements AdminTransport {
             throw CommandFailure.usage("the broker address '" + address + "' is not valid; use HOST:PORT");
         }
         CountDownLatch settled = new CountDownLatch(1);
-        whenSettled(channel, settled::countDown);
+        onConnectedOrFailed(channel, settled::countDown);
         try {
             if (settled.await(time.toNanos(), TimeUnit.NANOSECONDS)) {
                 return channel;
@@ -55,25 +55,25 @@ final class UserAuthTransport implements AdminTransport {
             throw CommandFailure.interrupted();
         }
         channel.shutdownNow();
-        throw explain(address, Status.DEADLINE_EXCEEDED);
+        throw toCommandFailure(address, Status.DEADLINE_EXCEEDED);
     }
 
     /**
      * Runs the action once the channel has either connected or failed to connect. A failure is not reported here,
      * because the first request on the channel will report its cause.
      */
-    private static void whenSettled(ManagedChannel channel, Runnable action) {
+    private static void onConnectedOrFailed(ManagedChannel channel, Runnable action) {
         ConnectivityState state = channel.getState(true);
         if (state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING) {
-            channel.notifyWhenStateChanged(state, () -> whenSettled(channel, action));
+            channel.notifyWhenStateChanged(state, () -> onConnectedOrFailed(channel, action));
         } else {
             action.run();
         }
     }
 
     @Override
-    public AdminBlockingStub prepare(AdminBlockingStub stub) {
-        return stub.withInterceptors(calls.signature());
+    public AdminBlockingStub withCredentials(AdminBlockingStub stub) {
+        return stub.withInterceptors(calls.signingInterceptor());
     }
 
     /** Fails unless the connection uses TLS or loopback, so that a secret cannot be intercepted. */
@@ -94,7 +94,7 @@ final class UserAuthTransport implements AdminTransport {
     }
 
     @Override
-    public CommandFailure explain(String address, Status status) {
+    public CommandFailure toCommandFailure(String address, Status status) {
         return switch (status.getCode()) {
             case UNAUTHENTICATED ->
                 CommandFailure.rejected(AdminTransport.reason(status) + " (reported by broker " + address + ")");

@@ -29,7 +29,7 @@ public interface UserSecretSealer {
             ClusterSettings.Builder settings, ClusterSecret cluster, SecureRandom random) {
         if (settings.getLockedKeysCount() == 0) {
             UserSecretCipher fresh = UserSecretCipher.withRandomKey(random);
-            settings.addAllLockedKeys(fresh.wrappedWith(cluster, random));
+            settings.addAllLockedKeys(fresh.wrapKey(cluster, random));
             return fresh;
         }
         return UserSecretCipher.of(settings.build(), cluster)
@@ -46,7 +46,7 @@ public interface UserSecretSealer {
                     .setSecret(ByteString.copyFrom(userSecret))
                     .addAllLockedKeys(settings.getLockedKeysList())
                     .build();
-            var group = BrokerGroupChooser.up(admin.groups()).get(0);
+            var group = BrokerGroupChooser.availableGroups(admin.groups()).get(0);
             group.replicas().forEach(replica -> transport.requireTlsOrLoopback(replica.clientAddress()));
             SealSecretResponse sealed = admin.request(group, stub -> stub.sealSecret(request));
             settings.addAllLockedKeys(sealed.getLockedKeyList());

@@ -27,7 +27,7 @@ final class AccessTokenAuthenticator {
     }
 
     boolean accepts(HttpExchange exchange) {
-        return LoginSessionStore.equal(header(exchange), token);
+        return LoginSessionStore.constantTimeEquals(header(exchange), token);
     }
 
     /** Returns the token or session key from the request header, or an empty string. */

@@ -29,16 +29,16 @@ import java.util.stream.Collectors;
 /**
  * The console's latest snapshot of the cluster.
  *
- * @param atMillis when the snapshot was taken
+ * @param timeMillis when the snapshot was taken
  * @param cluster the cluster status; empty if no server has responded yet
  * @param logs the space in the log of each broker group
  * @param deadLetters the counts of all dead-letter queues, including those of deleted consumer groups
  * @param staleReason the warnings about broker groups that did not respond; empty if all responded
  * @param problem why the latest poll failed; empty if it succeeded
- * @param down whether the poll failed because no broker responds
+ * @param clusterDown whether the poll failed because no broker responds
  */
 record CachedClusterSnapshot(
-        long atMillis,
+        long timeMillis,
         Optional<Status> cluster,
         List<TopicSummary> topics,
         List<LogUsage> logs,
@@ -46,7 +46,7 @@ record CachedClusterSnapshot(
         List<DeadLetterTotals> deadLetters,
         Optional<String> staleReason,
         Optional<String> problem,
-        boolean down) {
+        boolean clusterDown) {
 
     static final CachedClusterSnapshot EMPTY = new CachedClusterSnapshot(
             0, Optional.empty(), List.of(), List.of(), List.of(), List.of(), Optional.empty(), Optional.empty(), false);
@@ -59,15 +59,15 @@ record CachedClusterSnapshot(
     }
 
     /** Returns the same data, marked as stale because a poll failed. */
-    CachedClusterSnapshot withProblem(String reason, boolean noBroker) {
+    CachedClusterSnapshot withStaleReason(String reason, boolean noBroker) {
         return new CachedClusterSnapshot(
-                atMillis, cluster, topics, logs, groups, deadLetters, staleReason, Optional.of(reason), noBroker);
+                timeMillis, cluster, topics, logs, groups, deadLetters, staleReason, Optional.of(reason), noBroker);
     }
 
     /** Returns a copy with a newer cluster status, which may be available even if the other queries fail. */
     CachedClusterSnapshot withCluster(Status status) {
         return new CachedClusterSnapshot(
-                atMillis, Optional.of(status), topics, logs, groups, deadLetters, staleReason, problem, down);
+                timeMillis, Optional.of(status), topics, logs, groups, deadLetters, staleReason, problem, clusterDown);
     }
 
     List<HealthIssue> clusterIssues() {
@@ -79,17 +79,17 @@ record CachedClusterSnapshot(
      * may be outdated.
      */
     List<HealthIssue> issues() {
-        if (down) {
+        if (clusterDown) {
             return List.of(new HealthIssue(HealthIssueKind.NO_BROKER, "", problem.orElseThrow()));
         }
         List<HealthIssue> all = new ArrayList<>(clusterIssues());
-        if (all.stream().noneMatch(issue -> issue.kind().failsStatus())) {
+        if (all.stream().noneMatch(issue -> issue.kind().affectsExitCode())) {
             problem.or(() -> staleReason)
                     .ifPresent(reason -> all.add(new HealthIssue(HealthIssueKind.NOT_KNOWN, "", reason)));
         }
         all.addAll(ConsumerGroupHealthRules.of(
                 groups.stream().map(GroupSummary::measurements).toList(), deadLetters));
-        return HealthIssue.worstFirst(all);
+        return HealthIssue.sortBySeverity(all);
     }
 
     /**
@@ -102,7 +102,7 @@ record CachedClusterSnapshot(
         Set<String> topicNames =
                 seenTopics.stream().map(row -> row.topic().name()).collect(Collectors.toSet());
         return new CachedClusterSnapshot(
-                atMillis,
+                timeMillis,
                 Optional.of(seen),
                 topics.stream()
                         .filter(topic -> topicNames.contains(topic.name()))
@@ -116,7 +116,7 @@ record CachedClusterSnapshot(
                         .toList(),
                 staleReason,
                 problem,
-                down);
+                clusterDown);
     }
 
     /** Returns whether all broker groups reported statistics, which cluster-wide totals require. */
@@ -130,7 +130,7 @@ record CachedClusterSnapshot(
      * Sums a message rate over the given topics or consumer groups, skipping new ones that have no rate yet. Returns
      * empty if some broker group did not report statistics.
      */
-    <T> OptionalDouble sum(List<T> all, Function<T, OptionalDouble> rate) {
+    <T> OptionalDouble sumRates(List<T> all, Function<T, OptionalDouble> rate) {
         List<OptionalDouble> measured =
                 all.stream().map(rate).filter(OptionalDouble::isPresent).toList();
         return isComplete() ? SlidingRateMeter.sum(measured, each -> each) : OptionalDouble.empty();
@@ -222,7 +222,7 @@ record CachedClusterSnapshot(
         }
 
         /** Returns the consumer group with its state and statistics limited to one topic. */
-        GroupSummary in(String topic) {
+        GroupSummary forTopic(String topic) {
             if (topics.equals(List.of(topic))) {
                 return this;
             }

@@ -26,7 +26,7 @@ final class CachedQuery<R extends QueryResult> {
      * The cached outcome, as a supplier that returns the last result or rethrows the last failure. Null before the
      * first query.
      */
-    private @Nullable Supplier<R> last;
+    private @Nullable Supplier<R> cachedOutcome;
 
     CachedQuery(ClusterQueryRunner reader, ClusterQuery<R> query, LongSupplier nanoClock) {
         this.reader = reader;
@@ -35,17 +35,17 @@ final class CachedQuery<R extends QueryResult> {
     }
 
     synchronized R get() {
-        if (last == null || nanoClock.getAsLong() - cachedAtNanos > TTL_NANOS) {
+        if (cachedOutcome == null || nanoClock.getAsLong() - cachedAtNanos > TTL_NANOS) {
             try {
                 R report = reader.report(query);
-                last = () -> report;
+                cachedOutcome = () -> report;
             } catch (CommandFailure e) {
-                last = () -> {
+                cachedOutcome = () -> {
                     throw e;
                 };
             }
             cachedAtNanos = nanoClock.getAsLong();
         }
-        return last.get();
+        return cachedOutcome.get();
     }
 }

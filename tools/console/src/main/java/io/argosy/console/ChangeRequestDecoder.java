@@ -209,16 +209,16 @@ final class ChangeRequestDecoder {
         try {
             return options.containsKey(option) ? Integer.valueOf(text(option)) : null;
         } catch (NumberFormatException e) {
-            throw invalid(option, "an int");
+            throw invalidValue(option, "an int");
         }
     }
 
     private Duration duration(String option) {
         return Durations.parse(text(option))
-                .orElseThrow(() -> invalid(option, "a duration such as 500ms, 10s, 2m, 72h or 3d"));
+                .orElseThrow(() -> invalidValue(option, "a duration such as 500ms, 10s, 2m, 72h or 3d"));
     }
 
-    private CommandFailure invalid(String option, String expected) {
+    private CommandFailure invalidValue(String option, String expected) {
         return CommandFailure.usage(TextFormatting.format(
                 "Invalid value for option '%s': '%s' is not %s%nTry 'argosy %s --help'.",
                 option, text(option), expected, operation.command));

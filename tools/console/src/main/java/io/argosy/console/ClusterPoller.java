@@ -50,26 +50,26 @@ final class ClusterPoller implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ClusterPoller.class);
 
     /** The pause between polls as a multiple of the last poll's duration, which limits the load on the cluster. */
-    private static final int PAUSE_FACTOR = 10;
+    private static final int POLL_DELAY_FACTOR = 10;
 
     /** The maximum pause between polls, even if a poll is slow because a machine is down. */
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(20);
+    private static final Duration POLL_DELAY_MAX = Duration.ofSeconds(20);
 
     /**
      * The query for the cluster's status, without consumer group checks. The poller judges consumer groups itself,
      * because its repeated samples also give it their rates.
      */
-    static final DescribeCluster STATUS = new DescribeCluster(false);
+    static final DescribeCluster STATUS_QUERY = new DescribeCluster(false);
 
     private final ClusterQueryRunner reader;
     private final InstantSource clock;
-    private final Duration pause;
+    private final Duration pollInterval;
     private final ScheduledExecutorService thread;
     private final Map<String, MetricHistory> histories = new HashMap<>();
     private final Map<String, SlidingRateMeter> rates = new HashMap<>();
 
     /** The previous sample of each consumer group in each broker group. */
-    private final Map<String, GroupStatsSample> before = new HashMap<>();
+    private final Map<String, GroupStatsSample> previousSamples = new HashMap<>();
 
     /**
      * A fingerprint of the dead-letter topics from when their messages were last counted. It consists of the topics'
@@ -89,10 +89,10 @@ final class ClusterPoller implements AutoCloseable {
      */
     private boolean accessModeKnown;
 
-    ClusterPoller(ClusterQueryRunner reader, InstantSource clock, Duration pause) {
+    ClusterPoller(ClusterQueryRunner reader, InstantSource clock, Duration pollInterval) {
         this.reader = reader;
         this.clock = clock;
-        this.pause = pause;
+        this.pollInterval = pollInterval;
         this.thread = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("console-watcher"));
     }
 
@@ -133,7 +133,8 @@ final class ClusterPoller implements AutoCloseable {
         } finally {
             long took = System.nanoTime() - began;
             if (!thread.isShutdown()) {
-                long next = Math.max(pause.toNanos(), Math.min(PAUSE_MAX.toNanos(), took * PAUSE_FACTOR));
+                long next =
+                        Math.max(pollInterval.toNanos(), Math.min(POLL_DELAY_MAX.toNanos(), took * POLL_DELAY_FACTOR));
                 var unused = thread.schedule(this::pollAndReschedule, next, TimeUnit.NANOSECONDS);
             }
         }
@@ -158,8 +159,8 @@ final class ClusterPoller implements AutoCloseable {
         boolean hasBroker = false;
         try {
             pollAccessMode();
-            CachedClusterSnapshot.Status cluster = CachedClusterSnapshot.Status.of(reader.report(STATUS));
-            old = old.atMillis() == 0 ? old : old.withCluster(cluster);
+            CachedClusterSnapshot.Status cluster = CachedClusterSnapshot.Status.of(reader.report(STATUS_QUERY));
+            old = old.timeMillis() == 0 ? old : old.withCluster(cluster);
             requireBroker(cluster);
             hasBroker = true;
             var topics = reader.read(new ListTopics());
@@ -185,10 +186,10 @@ final class ClusterPoller implements AutoCloseable {
             }
             snapshot = next;
         } catch (CommandFailure e) {
-            snapshot = old.withProblem(e.getMessage(), !hasBroker && e.isUnreachable());
+            snapshot = old.withStaleReason(e.getMessage(), !hasBroker && e.isUnreachable());
         } catch (RuntimeException e) {
             log.error("cannot poll the cluster", e);
-            snapshot = old.withProblem(e.toString(), false);
+            snapshot = old.withStaleReason(e.toString(), false);
         }
     }
 
@@ -271,7 +272,8 @@ final class ClusterPoller implements AutoCloseable {
             return deadLetterTotals;
         }
         var response = reader.read(new CountDeadLetters(""));
-        List<DeadLetterTotals> counted = CountDeadLetters.sums(response.report().items());
+        List<DeadLetterTotals> counted =
+                CountDeadLetters.totalsByGroup(response.report().items());
         if (response.complete()) {
             dlqFingerprint = fingerprint;
             deadLetterTotals = counted;
@@ -284,7 +286,7 @@ final class ClusterPoller implements AutoCloseable {
         AggregatedGroupStats stats = AggregatedGroupStats.of(rows);
         boolean moved = false;
         for (GroupStatsSample row : rows) {
-            GroupStatsSample last = before.put("group " + name + " " + row.brokerGroup(), row);
+            GroupStatsSample last = previousSamples.put("group " + name + " " + row.brokerGroup(), row);
             moved |= last != null && countersJumped(last, row);
         }
         List<TopicRates> topicRates = new ArrayList<>();
@@ -342,7 +344,7 @@ final class ClusterPoller implements AutoCloseable {
         });
         histories.keySet().retainAll(names);
         rates.keySet().retainAll(rows);
-        before.keySet().retainAll(rows);
+        previousSamples.keySet().retainAll(rows);
     }
 
     @Override

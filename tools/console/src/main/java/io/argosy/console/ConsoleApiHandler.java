@@ -63,12 +63,12 @@ final class ConsoleApiHandler {
      * The console's list of restorable resources shows at most this many deleted topics, and as many deleted consumer
      * groups.
      */
-    private static final int DELETED_SHOWN = 100;
+    private static final int DELETED_SHOWN_MAX = 100;
 
     private static final int DEAD_LETTERS_SHOWN = 8;
 
     /** The pages that are not covered by the cached snapshot and always query the cluster. */
-    private static final Set<String> UNCACHED = Set.of("messages", "timers", "transactions", "backup", "clients");
+    private static final Set<String> UNCACHED_PAGES = Set.of("messages", "timers", "transactions", "backup", "clients");
 
     record JsonResponse(int status, ObjectNode body) {
 
@@ -118,7 +118,7 @@ final class ConsoleApiHandler {
      *
      * @param path the decoded path below {@code /api/}
      */
-    JsonResponse read(String path, Map<String, String> query) {
+    JsonResponse handleRead(String path, Map<String, String> query) {
         int slash = path.indexOf('/');
         String page = slash < 0 ? path : path.substring(0, slash);
         String name = slash < 0 ? "" : path.substring(slash + 1);
@@ -127,12 +127,12 @@ final class ConsoleApiHandler {
         if (!user.isEmpty()) {
             response.put("user", user);
         }
-        response.put("now", clock.millis()).put("at", snapshot.atMillis());
+        response.put("now", clock.millis()).put("at", snapshot.timeMillis());
         snapshot.problem().ifPresent(problem -> response.put("problem", problem));
         snapshot.staleReason().ifPresent(lacks -> response.put("lacks", lacks));
         List<HealthIssue> issues = snapshot.issues();
         addBadges(response.putObject("marks"), issues);
-        response.put("down", snapshot.down());
+        response.put("down", snapshot.clusterDown());
         ArrayNode leaderless = response.putArray("leaderless");
         issues.stream()
                 .filter(issue -> issue.kind() == HealthIssueKind.NO_LEADER)
@@ -142,7 +142,7 @@ final class ConsoleApiHandler {
         }
         ArrayNode brokerGroups = response.putArray("brokerGroups");
         snapshot.cluster().orElseThrow().groups().forEach(group -> brokerGroups.add(group.name()));
-        if (snapshot.down() && (UNCACHED.contains(page) || !name.isEmpty())) {
+        if (snapshot.clusterDown() && (UNCACHED_PAGES.contains(page) || !name.isEmpty())) {
             // The cluster is down, so a query would only wait for its timeout.
             return new JsonResponse(
                     200, response.put("failed", snapshot.problem().orElseThrow()));
@@ -150,17 +150,17 @@ final class ConsoleApiHandler {
         try {
             switch (page) {
                 case "overview" -> addOverview(response, snapshot, issues);
-                case "find" -> find(response, snapshot, query.getOrDefault("text", ""));
+                case "find" -> addSearchResults(response, snapshot, query.getOrDefault("text", ""));
                 case "topics" -> {
                     if (name.isEmpty()) {
-                        PagedListJson.list(
+                        PagedListJson.addPage(
                                 response,
                                 snapshot.topics(),
                                 query,
                                 TopicSummary::name,
                                 PagedListJson.topicOrder(query),
                                 topic -> PagedListJson.json(topic, clock.millis()));
-                        PagedListJson.put(response, "rate", snapshot.sum(snapshot.topics(), TopicSummary::rate));
+                        PagedListJson.put(response, "rate", snapshot.sumRates(snapshot.topics(), TopicSummary::rate));
                         response.set("logs", LogUsage.FIELDS.array(snapshot.logs()));
                     } else {
                         topic(response, snapshot, name);
@@ -169,9 +169,9 @@ final class ConsoleApiHandler {
                 case "groups" -> {
                     if (name.isEmpty()) {
                         var order = PagedListJson.groupOrder(query);
-                        PagedListJson.list(
+                        PagedListJson.addPage(
                                 response, snapshot.groups(), query, GroupSummary::name, order, PagedListJson::json);
-                        PagedListJson.putStates(response, snapshot.groups());
+                        PagedListJson.putStateCounts(response, snapshot.groups());
                     } else {
                         group(response, snapshot, name, query);
                     }
@@ -180,12 +180,12 @@ final class ConsoleApiHandler {
                     if (name.isEmpty()) {
                         PagedListJson.put(response, "letters", snapshot.pendingDeadLetters());
                         var pending = snapshot.deadLetters().stream()
-                                .filter(deadLetters -> deadLetters.pending().orElse(deadLetters.all()) > 0)
+                                .filter(deadLetters -> deadLetters.pending().orElse(deadLetters.total()) > 0)
                                 .toList();
                         var order = Comparator.comparingLong(DeadLetterTotals::pendingOrZero)
                                 .reversed()
                                 .thenComparing(DeadLetterTotals::group);
-                        PagedListJson.list(
+                        PagedListJson.addPage(
                                 response, pending, query, DeadLetterTotals::group, order, PagedListJson::json);
                     } else {
                         addDeadLetters(response, snapshot, name, query);
@@ -193,9 +193,9 @@ final class ConsoleApiHandler {
                 }
                 case "messages" -> {
                     if (name.isEmpty()) {
-                        messages.list(response, snapshot, query);
+                        messages.addSearchPage(response, snapshot, query);
                     } else {
-                        messages.trace(response, name);
+                        messages.addTrace(response, name);
                     }
                 }
                 case "deleted" -> {
@@ -212,7 +212,7 @@ final class ConsoleApiHandler {
                 }
                 case "cluster" -> {
                     response.set("cluster", snapshot.cluster().orElseThrow().json());
-                    drainStatus(response, snapshot.cluster().orElseThrow());
+                    addDrainStatus(response, snapshot.cluster().orElseThrow());
                     listIssues(response.putArray("troubles"), issues, HealthIssueKind.ConsolePage.CLUSTER);
                 }
                 case "backup" -> {
@@ -238,7 +238,7 @@ final class ConsoleApiHandler {
         ListResult<DeletedResource> all = reader.report(new ListDeletedResources(kind));
         ArrayNode shown =
                 response.putObject(kind.command).put("all", all.items().size()).putArray("items");
-        all.items().stream().limit(DELETED_SHOWN).map(all::json).forEach(shown::add);
+        all.items().stream().limit(DELETED_SHOWN_MAX).map(all::json).forEach(shown::add);
     }
 
     /**
@@ -246,14 +246,14 @@ final class ConsoleApiHandler {
      * group them into hours of its own time zone. Returns an empty object if the user may not see cluster-wide counts.
      */
     private JsonNode delayedByHour() {
-        return CommandFailure.tolerating(
+        return CommandFailure.emptyOnFailure(
                         CommandFailure::isPermanent,
                         () -> reader.json(new CountDelayedMessages(Duration.ofMinutes(15), 96)))
                 .orElseGet(JsonDocuments::object);
     }
 
     /** Applies the change that the request describes, and returns its exit code and output. */
-    JsonResponse change(String path, JsonNode request) {
+    JsonResponse handleChange(String path, JsonNode request) {
         List<String> words = new ArrayList<>();
         request.path("words").forEach(word -> words.add(word.asText()));
         if (!path.equals("run") || words.isEmpty()) {
@@ -284,7 +284,7 @@ final class ConsoleApiHandler {
     }
 
     /** Adds to the response what still prevents the removal of each broker group that is being drained. */
-    private void drainStatus(ObjectNode response, CachedClusterSnapshot.Status cluster) {
+    private void addDrainStatus(ObjectNode response, CachedClusterSnapshot.Status cluster) {
         ObjectNode left = response.putObject("left");
         if (cluster.groups().stream().anyMatch(ClusterDescription.Group::leaving)) {
             for (ListBrokerGroups.Row row :
@@ -319,13 +319,14 @@ final class ConsoleApiHandler {
                 .filter(issue -> issue.kind().level().needsAttention())
                 .count();
         response.put("more", all.size() - issues.size()).put("needed", needed);
-        PagedListJson.putStates(response, snapshot.groups());
+        PagedListJson.putStateCounts(response, snapshot.groups());
         ObjectNode figures = response.putObject("figures");
-        PagedListJson.put(figures, "in", snapshot.sum(snapshot.topics(), TopicSummary::rate));
+        PagedListJson.put(figures, "in", snapshot.sumRates(snapshot.topics(), TopicSummary::rate));
         PagedListJson.put(
                 figures,
                 "out",
-                snapshot.sum(snapshot.groups(), group -> group.measurements().consumeRate()));
+                snapshot.sumRates(
+                        snapshot.groups(), group -> group.measurements().consumeRate()));
         figures.put("topics", snapshot.topics().size());
         figures.put("groups", snapshot.groups().size());
         PagedListJson.put(figures, "letters", snapshot.pendingDeadLetters());
@@ -342,7 +343,7 @@ final class ConsoleApiHandler {
                 .forEach(topic -> busy.add(PagedListJson.json(topic, clock.millis())));
     }
 
-    private static void find(ObjectNode response, CachedClusterSnapshot snapshot, String text) {
+    private static void addSearchResults(ObjectNode response, CachedClusterSnapshot snapshot, String text) {
         ArrayNode found = response.putArray("found");
         snapshot.groups().stream()
                 .map(GroupSummary::name)
@@ -361,11 +362,11 @@ final class ConsoleApiHandler {
         snapshot.topic(name).ifPresent(topic -> response.set("figures", PagedListJson.json(topic, clock.millis())));
         List<GroupSummary> all = snapshot.groups().stream()
                 .filter(group -> group.topics().contains(name))
-                .map(group -> group.in(name))
+                .map(group -> group.forTopic(name))
                 .sorted(PagedListJson.groupOrder(Map.of()))
                 .toList();
         response.put("readerCount", all.size()).put("moreMayRead", !snapshot.isComplete());
-        PagedListJson.putStates(response, all);
+        PagedListJson.putStateCounts(response, all);
         ArrayNode readers = response.putArray("readers");
         all.stream().limit(PagedListJson.PAGE_SIZE).forEach(group -> readers.add(PagedListJson.json(group)));
     }
@@ -382,14 +383,14 @@ final class ConsoleApiHandler {
         Optional<DeadLetterTotals> sum = snapshot.deadLettersOf(group);
         sum.ifPresent(deadLetters -> response.set("figures", PagedListJson.json(deadLetters)));
         String counted =
-                user + " " + group + " " + sum.map(DeadLetterTotals::all).orElse(0L);
+                user + " " + group + " " + sum.map(DeadLetterTotals::total).orElse(0L);
         response.put("counted", counted);
         if (counted.equals(query.get("counted"))) {
             return;
         }
         var reasons = reader.report(new CountFailureReasons(group, CountFailureReasons.COUNT_DEFAULT));
         response.set("letters", reasons.document());
-        if (reasons.stored() > 0) {
+        if (reasons.storedCount() > 0) {
             var newest = FindMessagesRequest.newBuilder()
                     .setNewestFirst(true)
                     .setTopic(ResourceNames.DEAD_LETTER_PREFIX + group);
@@ -406,8 +407,9 @@ final class ConsoleApiHandler {
             ArrayNode reasons = response.putArray("reasons");
             List<ListClients.Row> clients = clientsOf(name);
             if (seen.get().state() != ConsumerGroupHealth.UNKNOWN) {
-                GroupMeasurements measurements =
-                        seen.get().measurements().withDetails(ListClients.disconnected(clients), described.merged());
+                GroupMeasurements measurements = seen.get()
+                        .measurements()
+                        .withDetails(ListClients.disconnectedConsumers(clients), described.mergedResponse());
                 ConsumerGroupHealthRules.explain(measurements, snapshot.deadLetters(), snapshot.clusterIssues())
                         .forEach(reason -> reasons.add(reason.json()));
             }
@@ -417,7 +419,7 @@ final class ConsoleApiHandler {
                     : MetricHistory.ChartRange.TWO_HOURS;
             response.put("stepMillis", span.stepMillis);
             ArrayNode past = response.putArray("past");
-            seen.get().history().writeTo(past, snapshot.atMillis(), span);
+            seen.get().history().writeTo(past, snapshot.timeMillis(), span);
             if (seen.get().state() != ConsumerGroupHealth.UNKNOWN) {
                 // Set the last point of the lag chart to the lag that the page shows as a number. They could otherwise
                 // differ, because the background poller may have recorded a newer lag in the meantime.
@@ -430,7 +432,7 @@ final class ConsoleApiHandler {
     private List<ListClients.Row> clientsOf(String group) {
         // Ignore any failure to list the consumers, as happens without a leader or with older brokers. The rest of the
         // consumer group's page is still useful.
-        return CommandFailure.tolerating(
+        return CommandFailure.emptyOnFailure(
                         any -> true, () -> reader.report(new ListClients(group)).items())
                 .orElse(List.of());
     }
@@ -463,7 +465,7 @@ final class ConsoleApiHandler {
         response.put("connected", connected.size());
         var order = Comparator.comparing((ListClients.Row row) -> !row.isConnected())
                 .thenComparing(ConsoleApiHandler::nameAndGroup);
-        PagedListJson.list(response, found, query, ConsoleApiHandler::nameAndGroup, order, all::json);
+        PagedListJson.addPage(response, found, query, ConsoleApiHandler::nameAndGroup, order, all::json);
     }
 
     private static String nameAndGroup(ListClients.Row row) {

@@ -97,7 +97,7 @@ final class ConsoleAuthenticator {
     }
 
     JsonResponse logOut(HttpExchange exchange) {
-        sessions.of(exchange).ifPresent(session -> sessions.end(exchange, session));
+        sessions.of(exchange).ifPresent(session -> sessions.endSession(exchange, session));
         return new JsonResponse(200, JsonDocuments.object());
     }
 }

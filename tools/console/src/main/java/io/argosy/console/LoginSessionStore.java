@@ -45,10 +45,10 @@ final class LoginSessionStore {
         }
     }
 
-    private final Map<String, SessionEntry> all = new ConcurrentHashMap<>();
+    private final Map<String, SessionEntry> sessionsById = new ConcurrentHashMap<>();
     private final InstantSource clock;
     private final RandomGenerator random;
-    private final String cookie;
+    private final String cookieName;
 
     /**
      * Creates an empty session store.
@@ -58,15 +58,15 @@ final class LoginSessionStore {
     LoginSessionStore(InstantSource clock, RandomGenerator random, int port) {
         this.clock = clock;
         this.random = random;
-        this.cookie = "argosy-console-" + port;
+        this.cookieName = "argosy-console-" + port;
     }
 
     /** Starts a session for an authenticated user, and sets the cookie in the response. */
     Session startSession(HttpExchange exchange, ConsoleApiHandler api) {
         long nowMillis = clock.millis();
-        all.values().removeIf(seen -> seen.isExpired(nowMillis));
+        sessionsById.values().removeIf(seen -> seen.isExpired(nowMillis));
         Session session = new Session(randomHex(random, SECRET_BYTES), randomHex(random, SECRET_BYTES), api, nowMillis);
-        all.put(session.id, new SessionEntry(session, nowMillis));
+        sessionsById.put(session.id, new SessionEntry(session, nowMillis));
         setCookie(exchange, session.id, LIFETIME_MAX.toSeconds());
         return session;
     }
@@ -77,17 +77,17 @@ final class LoginSessionStore {
         String key = AccessTokenAuthenticator.header(exchange);
         return cookies(exchange)
                 .flatMap(id -> Stream.ofNullable(
-                        all.computeIfPresent(id, (same, seen) -> seen.isExpired(nowMillis) ? null : seen)))
-                .filter(seen -> equal(seen.session.key, key))
+                        sessionsById.computeIfPresent(id, (same, seen) -> seen.isExpired(nowMillis) ? null : seen)))
+                .filter(seen -> constantTimeEquals(seen.session.key, key))
                 .findFirst()
                 .map(seen -> {
-                    all.replace(seen.session.id, new SessionEntry(seen.session, nowMillis));
+                    sessionsById.replace(seen.session.id, new SessionEntry(seen.session, nowMillis));
                     return seen.session;
                 });
     }
 
-    void end(HttpExchange exchange, Session session) {
-        all.remove(session.id);
+    void endSession(HttpExchange exchange, Session session) {
+        sessionsById.remove(session.id);
         setCookie(exchange, "", 0);
     }
 
@@ -103,7 +103,7 @@ final class LoginSessionStore {
         exchange.getResponseHeaders()
                 .set(
                         "Set-Cookie",
-                        cookie + "=" + value + "; Max-Age=" + seconds + "; HttpOnly; SameSite=Strict"
+                        cookieName + "=" + value + "; Max-Age=" + seconds + "; HttpOnly; SameSite=Strict"
                                 + (tls ? "; Secure" : ""));
     }
 
@@ -112,8 +112,8 @@ final class LoginSessionStore {
         return exchange.getRequestHeaders().getOrDefault("Cookie", List.of()).stream()
                 .flatMap(line -> Stream.of(line.split(";", -1)))
                 .map(String::strip)
-                .filter(pair -> pair.startsWith(cookie + "="))
-                .map(pair -> pair.substring(cookie.length() + 1));
+                .filter(pair -> pair.startsWith(cookieName + "="))
+                .map(pair -> pair.substring(cookieName.length() + 1));
     }
 
     static String randomHex(RandomGenerator random, int length) {
@@ -124,7 +124,7 @@ final class LoginSessionStore {
         return HexFormat.of().formatHex(bytes);
     }
 
-    static boolean equal(String one, String other) {
+    static boolean constantTimeEquals(String one, String other) {
         return MessageDigest.isEqual(one.getBytes(StandardCharsets.UTF_8), other.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -29,7 +29,7 @@ final class MessagePageHandler {
      * Adds one page of message search results to the response. If the query has a key but no topic, all topics are
      * searched. If it has neither, the busiest topic is listed.
      */
-    void list(ObjectNode response, CachedClusterSnapshot snapshot, Map<String, String> query) {
+    void addSearchPage(ObjectNode response, CachedClusterSnapshot snapshot, Map<String, String> query) {
         String topic = query.getOrDefault("topic", "");
         String key = query.getOrDefault("key", "");
         if (topic.isEmpty() && key.isEmpty()) {
@@ -44,7 +44,7 @@ final class MessagePageHandler {
         }
         snapshot.topic(topic)
                 .ifPresent(found -> response.put("type", found.row().type()));
-        int skip = skip(query);
+        int skip = skipCount(query);
         var filter = FindMessagesRequest.newBuilder()
                 .setTopic(topic)
                 .setKey(key)
@@ -54,7 +54,7 @@ final class MessagePageHandler {
         String to = withDefaultZone(query.getOrDefault("to", ""));
         // One extra message shows whether there is another page.
         var found = reader.read(new FindMessages(filter.build(), from, to, skip + PagedListJson.PAGE_SIZE + 1));
-        List<DisplayMessage> items = found.report().found().messages();
+        List<DisplayMessage> items = found.report().matches().messages();
         int end = Math.min(items.size(), skip + PagedListJson.PAGE_SIZE);
         JsonNode all = found.report().json().path("items");
         ArrayNode page = response.put("whole", found.complete()).putArray("messages");
@@ -83,14 +83,14 @@ final class MessagePageHandler {
     }
 
     /**
-     * Returns the {@code skip} parameter of the paging cursor: how many messages at the start of this page were already
+     * Returns the {@code skipCount} parameter of the paging cursor: how many messages at the start of this page were already
      * shown, because they share a timestamp with the previous page's last message.
      */
-    private static int skip(Map<String, String> query) {
+    private static int skipCount(Map<String, String> query) {
         return Math.min(PagedListJson.number(query.getOrDefault("skip", "0")), SKIP_MAX);
     }
 
-    void trace(ObjectNode response, String id) {
+    void addTrace(ObjectNode response, String id) {
         try {
             response.set("life", reader.json(new ExplainMessage(id, "")));
         } catch (CommandFailure e) {

@@ -23,20 +23,20 @@ final class MetricHistory {
         }
     }
 
-    private final Ring fine = new Ring(ChartRange.TWO_HOURS);
-    private final Ring coarse = new Ring(ChartRange.DAY);
+    private final Ring fineRing = new Ring(ChartRange.TWO_HOURS);
+    private final Ring coarseRing = new Ring(ChartRange.DAY);
 
     void add(long nowMillis, double value) {
-        fine.add(nowMillis, value);
-        coarse.add(nowMillis, value);
+        fineRing.add(nowMillis, value);
+        coarseRing.add(nowMillis, value);
     }
 
     /** Appends the values up to now, oldest first, with null for intervals without a measurement. */
     void writeTo(ArrayNode values, long nowMillis, ChartRange span) {
-        Ring ring = span == ChartRange.DAY ? coarse : fine;
+        Ring ring = span == ChartRange.DAY ? coarseRing : fineRing;
         long last = nowMillis / span.stepMillis;
         for (long step = last - span.steps + 1; step <= last; step++) {
-            float value = ring.at(step);
+            float value = ring.valueAt(step);
             if (Float.isNaN(value)) {
                 values.addNull();
             } else {
@@ -70,7 +70,7 @@ final class MetricHistory {
             lastStep = step;
         }
 
-        float at(long step) {
+        float valueAt(long step) {
             return step > lastStep || step <= lastStep - values.length || step < 0
                     ? Float.NaN
                     : values[(int) (step % values.length)];

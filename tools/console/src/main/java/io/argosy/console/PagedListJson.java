@@ -29,7 +29,7 @@ final class PagedListJson {
 
     private PagedListJson() {}
 
-    static <T> void list(
+    static <T> void addPage(
             ObjectNode response,
             List<T> all,
             Map<String, String> query,
@@ -107,7 +107,7 @@ final class PagedListJson {
                 .put("type", topic.row().type())
                 .put("retentionMillis", topic.row().topic().settings().getRetentionMillis())
                 .put("reserveBytes", topic.row().topic().settings().getReserveBytes());
-        TopicUsage.JSON.addTo(node, topic.row().total());
+        TopicUsage.JSON_FIELDS.addTo(node, topic.row().total());
         put(node, "messages", topic.messages());
         put(node, "rate", topic.rate());
         topic.brokerGroups().forEach(node.putArray("brokerGroups")::add);
@@ -150,7 +150,7 @@ final class PagedListJson {
     static ObjectNode json(DeadLetterTotals deadLetters) {
         ObjectNode node = JsonDocuments.object()
                 .put("name", deadLetters.group())
-                .put("all", deadLetters.all())
+                .put("all", deadLetters.total())
                 .put("failedAgain", deadLetters.failedAgain())
                 .put("moreFailedAgain", deadLetters.moreFailedAgain());
         put(node, "deadLetters", deadLetters.pending());
@@ -162,7 +162,7 @@ final class PagedListJson {
      * Adds the numbers of critical, lagging, paused and unknown consumer groups to the JSON. The browser cannot count
      * them itself, because it receives only one page of the list.
      */
-    static void putStates(ObjectNode node, List<GroupSummary> groups) {
+    static void putStateCounts(ObjectNode node, List<GroupSummary> groups) {
         node.put("wrong", count(groups, ConsumerGroupHealth::isCritical))
                 .put("late", count(groups, ConsumerGroupHealth::isLagging))
                 .put("paused", count(groups, ConsumerGroupHealth.PAUSED::equals))

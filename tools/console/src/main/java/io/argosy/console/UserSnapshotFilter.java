@@ -30,7 +30,7 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
      */
     UserSnapshotFilter(ClusterPoller poller, ClusterQueryRunner reader, LongSupplier nanoClock) {
         this.poller = poller;
-        this.cluster = new CachedQuery<>(reader, ClusterPoller.STATUS, nanoClock);
+        this.cluster = new CachedQuery<>(reader, ClusterPoller.STATUS_QUERY, nanoClock);
         this.topics = new CachedQuery<>(reader, new ListTopics(), nanoClock);
         this.groups = new CachedQuery<>(reader, new ListGroups(), nanoClock);
     }
@@ -41,7 +41,7 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
         if (all.cluster().isEmpty()) {
             return all;
         }
-        if (all.down()) {
+        if (all.clusterDown()) {
             // No broker is available to check the user's permissions, so show nothing.
             return all.restrictedTo(CachedClusterSnapshot.Status.HIDDEN, List.of(), Set.of());
         }
@@ -51,7 +51,7 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
                     topics.get().items(),
                     groups.get().items().stream().map(GroupStatsSample::name).collect(Collectors.toSet()));
         } catch (CommandFailure e) {
-            return CachedClusterSnapshot.EMPTY.withProblem(e.getMessage(), false);
+            return CachedClusterSnapshot.EMPTY.withStaleReason(e.getMessage(), false);
         }
     }
 }

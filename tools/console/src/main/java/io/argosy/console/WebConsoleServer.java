@@ -35,9 +35,9 @@ public final class WebConsoleServer implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(20);
 
-    private static final String API = "/api/";
+    private static final String API_PREFIX = "/api/";
 
-    private static final Map<String, String> FILES = Map.ofEntries(
+    private static final Map<String, String> CONTENT_TYPES = Map.ofEntries(
             Map.entry("/", "text/html; charset=utf-8"),
             Map.entry("/console.css", "text/css; charset=utf-8"),
             Map.entry("/icon.svg", "image/svg+xml"),
@@ -138,11 +138,12 @@ public final class WebConsoleServer implements AutoCloseable {
             String path = exchange.getRequestURI().getPath();
             Map<String, String> query = query(exchange.getRequestURI().getRawQuery());
             String file = lastPathSegment(exchange.getRequestURI().getRawPath());
-            if (path.contains(API)) {
-                JsonResponse reply = reply(exchange, path.substring(path.indexOf(API) + API.length()), query);
+            if (path.contains(API_PREFIX)) {
+                JsonResponse reply = handleApiRequest(
+                        exchange, path.substring(path.indexOf(API_PREFIX) + API_PREFIX.length()), query);
                 headers.set("Content-Type", "application/json");
                 send(exchange, reply.status(), JsonDocuments.MAPPER.writeValueAsBytes(reply.body()));
-            } else if (FILES.containsKey(file)) {
+            } else if (CONTENT_TYPES.containsKey(file)) {
                 file(exchange, file);
             } else {
                 // Treat an unknown path as a proxy's prefix for the console. Redirect to it with a trailing slash,
@@ -164,7 +165,8 @@ public final class WebConsoleServer implements AutoCloseable {
         return "/" + path.substring(path.lastIndexOf('/') + 1);
     }
 
-    private JsonResponse reply(HttpExchange exchange, String path, Map<String, String> query) throws IOException {
+    private JsonResponse handleApiRequest(HttpExchange exchange, String path, Map<String, String> query)
+            throws IOException {
         boolean isChange = exchange.getRequestMethod().equals("POST");
         if (isChange && path.equals("login")) {
             return withJsonBody(exchange, request -> auth.logIn(exchange, request));
@@ -177,8 +179,8 @@ public final class WebConsoleServer implements AutoCloseable {
             return auth.logOut(exchange);
         }
         return isChange
-                ? withJsonBody(exchange, request -> api.get().change(path, request))
-                : api.get().read(path, query);
+                ? withJsonBody(exchange, request -> api.get().handleChange(path, request))
+                : api.get().handleRead(path, query);
     }
 
     private static JsonResponse withJsonBody(HttpExchange exchange, Function<JsonNode, JsonResponse> response)
@@ -200,7 +202,7 @@ public final class WebConsoleServer implements AutoCloseable {
             if (file == null) {
                 throw new IllegalStateException("missing console resource " + name);
             }
-            exchange.getResponseHeaders().set("Content-Type", FILES.getOrDefault(path, ""));
+            exchange.getResponseHeaders().set("Content-Type", CONTENT_TYPES.getOrDefault(path, ""));
             send(exchange, 200, file.readAllBytes());
         }
     }

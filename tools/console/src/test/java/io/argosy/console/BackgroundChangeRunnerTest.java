@@ -12,38 +12,38 @@ import org.junit.jupiter.api.Test;
 final class BackgroundChangeRunnerTest {
 
     private final BackgroundChangeRunner changeRunner = new BackgroundChangeRunner(Duration.ZERO);
-    private final CompletableFuture<ClusterChangeRunner.ChangeOutput> end = new CompletableFuture<>();
+    private final CompletableFuture<ClusterChangeRunner.ChangeOutput> changeResult = new CompletableFuture<>();
 
     @AfterEach
     void stop() {
-        end.complete(new ClusterChangeRunner.ChangeOutput(0, "", ""));
+        changeResult.complete(new ClusterChangeRunner.ChangeOutput(0, "", ""));
         changeRunner.close();
     }
 
     /** Starts commands that do not end until one is rejected, and returns their number. */
-    private int fill(String user) {
+    private int occupySlots(String user) {
         int started = 0;
-        while (changeRunner.run(user, end::join).isEmpty()) {
+        while (changeRunner.run(user, changeResult::join).isEmpty()) {
             started++;
         }
         return started;
     }
 
     @Test
-    void eachUserLeavesHalfOfTheFreeSlotsToOthers() {
-        assertThat(fill("anna")).isEqualTo(8);
-        assertThat(fill("ben")).isEqualTo(4);
+    void eachUserMayOccupyOnlyHalfOfTheFreeSlots() {
+        assertThat(occupySlots("anna")).isEqualTo(8);
+        assertThat(occupySlots("ben")).isEqualTo(4);
     }
 
     @Test
-    void consoleWithoutLoginsUsesAllSlotsAndGetsThemBack() {
-        assertThat(fill("")).isEqualTo(16);
+    void consoleWithoutLoginsCanOccupyAndReleaseAllSlots() {
+        assertThat(occupySlots("")).isEqualTo(16);
 
         ClusterChangeRunner.ChangeOutput done = new ClusterChangeRunner.ChangeOutput(0, "", "");
-        end.complete(done);
+        changeResult.complete(done);
 
         await().until(
-                        () -> changeRunner.run("", end::join),
+                        () -> changeRunner.run("", changeResult::join),
                         outcome -> outcome.isEmpty() || outcome.equals(Optional.of(done)));
     }
 }

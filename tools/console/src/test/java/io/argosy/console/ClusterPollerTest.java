@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** What the console makes of several looks at a cluster. */
 class ClusterPollerTest {
 
-    private static final int MANY = 10_000;
+    private static final int RESOURCE_COUNT = 10_000;
 
     private final ArrayNode topics = JsonDocuments.MAPPER.createArrayNode();
     private final ArrayNode groups = JsonDocuments.MAPPER.createArrayNode();
@@ -30,7 +30,7 @@ class ClusterPollerTest {
     private final List<String> executedCommands = new ArrayList<>();
     private ClusterChangeRunner.ChangeOutput status = new ClusterChangeRunner.ChangeOutput(0, "{}", "");
     private int exitCode;
-    private ClusterChangeRunner.ChangeOutput access =
+    private ClusterChangeRunner.ChangeOutput accessModeOutput =
             new ClusterChangeRunner.ChangeOutput(0, "{\"access\": \"off\"}", "");
     private long nowMillis = Duration.ofDays(20_000).toMillis();
 
@@ -52,7 +52,7 @@ class ClusterPollerTest {
             case "topic list" -> out.set("items", topics);
             case "group list" -> out.set("items", groups);
             case "user whoami" -> {
-                return access;
+                return accessModeOutput;
             }
             default -> {
                 return new ClusterChangeRunner.ChangeOutput(0, "{}", "");
@@ -84,18 +84,18 @@ class ClusterPollerTest {
 
     /** The cluster comes up while the console looks at it for the first time. */
     @Test
-    void nothingIsShownBeforeItIsKnownWhetherTheClusterHasAccessControl() {
-        access = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: no broker answers");
+    void noDataIsShownUntilTheAccessControlModeIsKnown() {
+        accessModeOutput = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: no broker answers");
         poller.poll();
         assertThat(poller.snapshot().cluster()).isEmpty();
         assertThat(poller.snapshot().problem()).hasValue("no broker answers");
 
-        access = new ClusterChangeRunner.ChangeOutput(0, "{\"access\": \"on\"}", "");
+        accessModeOutput = new ClusterChangeRunner.ChangeOutput(0, "{\"access\": \"on\"}", "");
         poller.poll();
         assertThat(poller.snapshot().cluster()).isPresent();
         assertThat(poller.requiresLogin()).isTrue();
 
-        access = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: no broker answers");
+        accessModeOutput = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: no broker answers");
         poller.poll();
         assertThat(poller.snapshot().problem()).isEmpty();
         assertThat(poller.requiresLogin()).isTrue();
@@ -166,7 +166,8 @@ class ClusterPollerTest {
         assertThat(seen.measurements().consumeRate()).hasValue(13);
         assertThat(seen.measurements().arrivalRate()).hasValue(15);
         assertThat(List.of("orders", "refunds", "parcels"))
-                .map(topic -> api().read("topics/" + topic, Map.of()).body().at("/readers/0"))
+                .map(topic ->
+                        api().handleRead("topics/" + topic, Map.of()).body().at("/readers/0"))
                 .map(reader -> reader.get("state").asText() + " " + reader.get("lag") + " " + reader.get("taking"))
                 .containsExactly("KEEPS 0 10.0", "GROWS 20 3.0", "LEFT_TOPIC 5000 null");
     }
@@ -183,7 +184,7 @@ class ClusterPollerTest {
     }
 
     @Test
-    void groupKeepsUpOnlyIfAllBrokerGroupsSaySo() {
+    void consumerGroupIsHealthyOnlyIfHealthyInAllBrokerGroups() {
         laggingGroup(1).put("lag", 0).put("lagSeconds", 0);
         assertThat(pollAfter(0).state()).isEqualTo(ConsumerGroupHealth.KEEPS);
 
@@ -195,7 +196,7 @@ class ClusterPollerTest {
     }
 
     @Test
-    void deadLettersWaitInEachBrokerGroupAndOutliveTheirConsumerGroup() {
+    void pendingDeadLettersAreCountedAcrossBrokerGroupsAndOutliveTheirConsumerGroup() {
         laggingGroup(1);
         row(topics, "%DLQ%billing", "g1").put("messages", 7);
         row(deadLetters, "billing", "g1").put("letters", 7).put("waiting", 2);
@@ -241,16 +242,20 @@ class ClusterPollerTest {
         pollAfter(0);
         Map<String, String> again = Map.of(
                 "counted",
-                api().read("dead/billing", Map.of()).body().path("counted").asText());
+                api().handleRead("dead/billing", Map.of())
+                        .body()
+                        .path("counted")
+                        .asText());
 
-        JsonNode page = api().read("dead/billing", again).body();
+        JsonNode page = api().handleRead("dead/billing", again).body();
         assertThat(page.at("/figures/deadLetters").asInt()).isEqualTo(26);
         assertThat(page.has("letters")).isFalse();
 
         topic.put("messages", 59);
         counted.put("letters", 59);
         pollAfter(5);
-        assertThat(api().read("dead/billing", again).body().has("letters")).isTrue();
+        assertThat(api().handleRead("dead/billing", again).body().has("letters"))
+                .isTrue();
     }
 
     @Test
@@ -262,7 +267,7 @@ class ClusterPollerTest {
         status = new ClusterChangeRunner.ChangeOutput(3, "", "argosy: cannot connect");
         pollAfter(30);
 
-        JsonNode overview = api().read("overview", Map.of()).body();
+        JsonNode overview = api().handleRead("overview", Map.of()).body();
         assertThat(overview.path("troubles").findValuesAsText("code")).containsExactly("NO_BROKER");
         assertThat(overview.path("at").asLong()).isEqualTo(seenMillis);
         assertThat(overview.path("marks").toString()).isEqualTo("{\"cluster\":{\"count\":1,\"kind\":\"wrong\"}}");
@@ -282,13 +287,13 @@ class ClusterPollerTest {
 
         pollAfter(0);
 
-        JsonNode topic = api().read("topics", Map.of()).body();
+        JsonNode topic = api().handleRead("topics", Map.of()).body();
         assertThat(topic.at("/items/0/messages").isNull()).isTrue();
         assertThat(topic.path("rate").isNull()).isTrue();
     }
 
     @Test
-    void sumIsNotKnownWhileOneOfItsPartsIsNot() {
+    void sumIsUnknownIfAnyPartIsUnknown() {
         laggingGroup(1);
         row(groups, "mailer", "g2");
         row(topics, "orders", "g1").put("messages", 5).put("written", 5);
@@ -300,12 +305,12 @@ class ClusterPollerTest {
         pollAfter(0);
         pollAfter(5);
 
-        JsonNode figures = api().read("overview", Map.of()).body().path("figures");
+        JsonNode figures = api().handleRead("overview", Map.of()).body().path("figures");
         assertThat(List.of("letters", "in", "out"))
                 .allMatch(sum -> figures.path(sum).isNull());
-        assertThat(api().read("dead", Map.of()).body().path("items").findValuesAsText("name"))
+        assertThat(api().handleRead("dead", Map.of()).body().path("items").findValuesAsText("name"))
                 .containsExactly("mailer", "warehouse");
-        JsonNode orders = api().read("topics/orders", Map.of()).body();
+        JsonNode orders = api().handleRead("topics/orders", Map.of()).body();
         assertThat(List.of("messages", "rate"))
                 .allMatch(sum -> orders.path("figures").path(sum).isNull());
         assertThat(orders.path("moreMayRead").asBoolean()).isTrue();
@@ -317,7 +322,7 @@ class ClusterPollerTest {
         HealthIssue leaderless = new HealthIssue(HealthIssueKind.NO_LEADER, "g1", "no leader");
         status = new ClusterChangeRunner.ChangeOutput(5, "{\"troubles\": [" + leaderless.json() + "]}", "");
         pollAfter(0);
-        assertThat(api().read("transactions", Map.of())
+        assertThat(api().handleRead("transactions", Map.of())
                         .body()
                         .at("/leaderless/0")
                         .asText())
@@ -328,14 +333,14 @@ class ClusterPollerTest {
         executedCommands.clear();
 
         assertThat(List.of("transactions", "timers", "clients", "messages/01", "groups/billing", "dead/billing"))
-                .map(page -> api().read(page, Map.of()).body())
+                .map(page -> api().handleRead(page, Map.of()).body())
                 .allMatch(page -> page.path("down").asBoolean() && page.has("failed"));
         assertThat(executedCommands).isEmpty();
     }
 
     @Test
     void tenThousandTopicsAndGroupsArePaginated() {
-        for (int i = 0; i < MANY; i++) {
+        for (int i = 0; i < RESOURCE_COUNT; i++) {
             row(topics, "topic-" + i, "g1").put("messages", i).put("written", i);
             row(groups, "group-" + i, "g1")
                     .put("lag", i)
@@ -348,19 +353,19 @@ class ClusterPollerTest {
         poller.poll();
 
         for (String page : List.of("topics", "groups")) {
-            JsonNode last =
-                    api().read(page, Map.of("from", "9990", "sort", "name")).body();
-            assertThat(last.path("all").asInt()).isEqualTo(MANY);
+            JsonNode last = api().handleRead(page, Map.of("from", "9990", "sort", "name"))
+                    .body();
+            assertThat(last.path("all").asInt()).isEqualTo(RESOURCE_COUNT);
             assertThat(last.path("items")).hasSize(10);
-            JsonNode first = api().read(page, Map.of()).body();
+            JsonNode first = api().handleRead(page, Map.of()).body();
             assertThat(first.path("items")).hasSize(PagedListJson.PAGE_SIZE);
             assertThat(first.toString()).hasSizeLessThan(100_000);
         }
-        assertThat(api().read("overview", Map.of()).body().toString()).hasSizeLessThan(100_000);
-        JsonNode topic = api().read("topics/topic-7", Map.of()).body();
+        assertThat(api().handleRead("overview", Map.of()).body().toString()).hasSizeLessThan(100_000);
+        JsonNode topic = api().handleRead("topics/topic-7", Map.of()).body();
         assertThat(topic.path("readers")).hasSize(PagedListJson.PAGE_SIZE);
-        assertThat(topic.path("readerCount").asInt()).isEqualTo(MANY);
-        assertThat(topic.path("wrong").asInt()).as("all that are late").isEqualTo(MANY - 10);
+        assertThat(topic.path("readerCount").asInt()).isEqualTo(RESOURCE_COUNT);
+        assertThat(topic.path("wrong").asInt()).as("all that are late").isEqualTo(RESOURCE_COUNT - 10);
     }
 
     private ConsoleApiHandler api() {

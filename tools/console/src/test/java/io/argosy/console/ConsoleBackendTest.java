@@ -35,7 +35,7 @@ final class ConsoleBackendTest {
         ClusterChangeRunner.ChangeOutput response = backend.changes()
                 .run(
                         (admin, fanOut) -> {
-                            fanOut.note("warning: first");
+                            fanOut.printNote("warning: first");
                             throw new ArithmeticException("long overflow");
                         },
                         List.of());

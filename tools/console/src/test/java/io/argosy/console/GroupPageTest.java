@@ -24,7 +24,7 @@ final class GroupPageTest {
     private int clients = 1;
 
     @Test
-    void chartEndsAtTheLagInTheHeadlineEvenIfTheWatcherPollsMeanwhile() {
+    void lastChartValueMatchesTheDisplayedLagDespiteAConcurrentPoll() {
         poller.poll();
         CachedClusterSnapshot snapshot = poller.snapshot();
         lag = 864;
@@ -50,7 +50,7 @@ final class GroupPageTest {
     }
 
     @Test
-    void pendingRetriesAppearInTheFiguresAndTheDiagnosis() {
+    void pendingRetriesAppearInTheStatisticsAndTheDiagnosis() {
         poller.poll();
 
         JsonNode page = page(poller.snapshot());
@@ -63,7 +63,7 @@ final class GroupPageTest {
         try (BackgroundChangeRunner changeRunner = new BackgroundChangeRunner(Duration.ofSeconds(1))) {
             return new ConsoleApiHandler(
                             poller, () -> snapshot, ScriptedCluster.backend(this::respond), "", changeRunner, clock)
-                    .read("groups/billing", Map.of())
+                    .handleRead("groups/billing", Map.of())
                     .body();
         }
     }

@@ -32,18 +32,18 @@ import org.junit.jupiter.api.Test;
 /** The console of a cluster with access control. Commands are answered here. */
 class LoginTest {
 
-    private static final String LOG_IN = "{\"user\": \"anna\", \"secret\": \"right\"}";
+    private static final String LOGIN_BODY = "{\"user\": \"anna\", \"secret\": \"right\"}";
 
     private final Queue<String> executedCommands = new ConcurrentLinkedQueue<>();
     private final HttpClient http = HttpClient.newHttpClient();
     private volatile Instant now = Instant.parse("2026-01-31T08:00:00Z");
-    private volatile String access = "log";
+    private volatile String accessMode = "log";
     private Optional<WebConsoleServer> started = Optional.empty();
     private String token = "";
     private String key = "";
     private String cookie = "";
 
-    private ConsoleBackend commands(String user, String secret) {
+    private ConsoleBackend backendFor(String user, String secret) {
         return ScriptedCluster.backend((words, json) -> {
             executedCommands.add(user + ": " + String.join(" ", words));
             if (!secret.equals("right")) {
@@ -52,7 +52,7 @@ class LoginTest {
             }
             String topics = "{\"name\": \"orders\"}" + (user.isEmpty() ? ", {\"name\": \"salaries\"}" : "");
             String out = switch (String.join(" ", words)) {
-                case "user whoami" -> "{\"user\": \"" + user + "\", \"access\": \"" + access + "\"}";
+                case "user whoami" -> "{\"user\": \"" + user + "\", \"access\": \"" + accessMode + "\"}";
                 case "cluster status --no-groups" -> "{\"healthy\": true, \"groups\": []}";
                 case "topic list" -> "{\"items\": [" + topics + "]}";
                 case "group list" ->
@@ -68,7 +68,7 @@ class LoginTest {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.setExecutor(Executors.newCachedThreadPool());
         WebConsoleServer console = WebConsoleServer.start(
-                server, commands("", "right"), this::commands, () -> now, RandomGenerator.of("L64X128MixRandom"));
+                server, backendFor("", "right"), this::backendFor, () -> now, RandomGenerator.of("L64X128MixRandom"));
         started = Optional.of(console);
         token = console.address("127.0.0.1").replaceFirst(".*token=", "");
         await().until(() -> requiredCredential().equals("user"));
@@ -84,7 +84,7 @@ class LoginTest {
     }
 
     private void logIn() throws Exception {
-        HttpResponse<String> in = post("/api/login", LOG_IN, "login", "");
+        HttpResponse<String> in = post("/api/login", LOGIN_BODY, "login", "");
         assertThat(in.statusCode()).as(in.body()).isEqualTo(200);
         String set = in.headers().firstValue("set-cookie").orElseThrow();
         assertThat(set).contains("HttpOnly", "SameSite=Strict").doesNotContain("Path", "Secure");
@@ -96,7 +96,7 @@ class LoginTest {
     void cookieSetOverTlsIsMarkedSecure() throws Exception {
         HttpResponse<String> in = send(request("/api/login", "login", "")
                 .header("Origin", "https://tools.example")
-                .POST(BodyPublishers.ofString(LOG_IN)));
+                .POST(BodyPublishers.ofString(LOGIN_BODY)));
 
         assertThat(in.headers().firstValue("set-cookie").orElseThrow()).endsWith("; Secure");
     }
@@ -130,7 +130,7 @@ class LoginTest {
     void tokenAndWrongSecretAreBothRejected() throws Exception {
         assertThat(get("/api/topics", token, "").statusCode()).isEqualTo(401);
 
-        HttpResponse<String> wrong = post("/api/login", LOG_IN.replace("right", "wrong"), "login", "");
+        HttpResponse<String> wrong = post("/api/login", LOGIN_BODY.replace("right", "wrong"), "login", "");
 
         assertThat(wrong.statusCode()).isEqualTo(403);
         assertThat(json(wrong).path("error").asText()).isEqualTo("there is no user 'anna' with this secret");
@@ -139,7 +139,7 @@ class LoginTest {
     }
 
     @Test
-    void userSeesWhatItMayAndItsCommandsRunAsTheUser() throws Exception {
+    void userSeesOnlyPermittedResourcesAndCommandsRunAsThatUser() throws Exception {
         logIn();
 
         JsonNode topics = json(get("/api/topics", key, cookie));
@@ -156,7 +156,7 @@ class LoginTest {
     }
 
     @Test
-    void cookieOfTheSameNameFromAnotherPathHidesNoSession() throws Exception {
+    void sameNamedCookieFromAnotherPathDoesNotShadowTheSession() throws Exception {
         logIn();
 
         assertThat(get("/api/overview", key, cookie.replaceFirst("=.*", "=old; ") + cookie)
@@ -175,12 +175,12 @@ class LoginTest {
             assertThat(get("/api/overview", guess, cookie).statusCode()).isEqualTo(401);
         }
         assertThat(get("/api/overview", key, "").statusCode()).isEqualTo(401);
-        assertThat(post("/api/login", LOG_IN, "", "").statusCode()).isEqualTo(401);
+        assertThat(post("/api/login", LOGIN_BODY, "", "").statusCode()).isEqualTo(401);
         assertThat(executedCommands).doesNotContain("anna: group resume billing");
     }
 
     @Test
-    void sessionEndsWithItsLogoutAndAfterATime() throws Exception {
+    void sessionEndsOnLogoutOrTimeout() throws Exception {
         logIn();
         assertThat(post("/api/logout", "{}", key, cookie).headers().firstValue("set-cookie"))
                 .hasValueSatisfying(gone -> assertThat(gone).contains("Max-Age=0"));

@@ -28,7 +28,7 @@ class MetricHistoryTest {
     }
 
     @Test
-    void afterADayTheOldestValuesAreGone() {
+    void valuesExpireAfterADay() {
         for (long minute = 0; minute <= 2 * 24 * 60; minute++) {
             history.add(minute * MINUTE, (double) minute);
         }
@@ -41,7 +41,7 @@ class MetricHistoryTest {
     }
 
     @Test
-    void clockThatIsSetBackLosesNothing() {
+    void backwardClockJumpLosesNoValues() {
         history.add(500 * MINUTE, 7);
         history.add(100 * MINUTE, 1);
 

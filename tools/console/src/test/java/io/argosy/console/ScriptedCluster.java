@@ -50,7 +50,7 @@ interface ScriptedCluster {
         if (query instanceof FindMessages find) {
             String key = find.filter().getKey();
             return "message " + (key.isEmpty() ? "list" : "query") + " --limit=" + find.limit() + option("--key=", key)
-                    + option("--from=", find.from()) + option("--to=", find.to())
+                    + option("--from=", find.fromTime()) + option("--to=", find.toTime())
                     + option("-- ", find.filter().getTopic());
         }
         return Map.<ClusterQuery<?>, String>of(

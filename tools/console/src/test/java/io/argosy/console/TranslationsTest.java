@@ -19,7 +19,8 @@ final class TranslationsTest {
     private static final Path PAGES = Path.of("src/main/resources/io/argosy/console/web");
 
     /** Ends before the English text, which the Chinese one follows. */
-    private static final Pattern PAIR = Pattern.compile("(?:\\b(?:L|say)\\(|\\bnone\\(a, |\\ben: )(?=['`])");
+    private static final Pattern TRANSLATION_PAIR =
+            Pattern.compile("(?:\\b(?:L|say)\\(|\\bnone\\(a, |\\ben: )(?=['`])");
 
     /** Such as {@code {n}}, and the {@code g.attempts} of a template. */
     private static final Pattern PLACEHOLDER = Pattern.compile("(?<!\\$)\\{\\w+}|(?<=\\$\\{|\\()[a-z][\\w.]*+(?![(=])");
@@ -33,7 +34,7 @@ final class TranslationsTest {
                     files.filter(path -> path.toString().endsWith(".js")).toList()) {
                 String script = Files.readString(file);
                 faults.addAll(translationErrors(script));
-                pairs += PAIR.matcher(script).results().count();
+                pairs += TRANSLATION_PAIR.matcher(script).results().count();
             }
         }
 
@@ -58,7 +59,7 @@ final class TranslationsTest {
 
     private static List<String> translationErrors(String script) {
         List<String> faults = new ArrayList<>();
-        PAIR.matcher(script).results().forEach(found -> {
+        TRANSLATION_PAIR.matcher(script).results().forEach(found -> {
             List<String> arguments = arguments(script, found.end());
             String english = arguments.get(0);
             String chinese = arguments.size() > 1 ? arguments.get(1) : "";

@@ -119,7 +119,7 @@ class WebConsoleServerTest {
     }
 
     @Test
-    void pagesAreFilesWithoutAnythingInline() throws Exception {
+    void pagesAreStaticFilesWithoutInlineCode() throws Exception {
         HttpResponse<String> page = get("/");
 
         assertThat(page.headers().firstValue("content-security-policy").orElseThrow())
@@ -207,7 +207,7 @@ class WebConsoleServerTest {
     }
 
     @Test
-    void olderMessagesFollowWithoutAGap() throws Exception {
+    void pagingToOlderMessagesLeavesNoGap() throws Exception {
         JsonNode first = json(get("/api/messages?topic=orders"));
         JsonNode older = first.path("older");
         JsonNode second = json(get("/api/messages?topic=orders&to="
@@ -221,7 +221,7 @@ class WebConsoleServerTest {
     }
 
     @Test
-    void anotherSitesPageCannotChangeAnything() throws Exception {
+    void crossSiteChangeRequestsAreRejected() throws Exception {
         HttpRequest.Builder request = HttpRequest.newBuilder(address("/api/run"))
                 .POST(HttpRequest.BodyPublishers.ofString("{\"words\": [\"group\", \"resume\", \"billing\"]}"));
 

@@ -30,7 +30,7 @@ public final class AccessAuditor {
     /**
      * The maximum number of audit events of one kind (read, denied request or failed login) that are recorded per hour.
      */
-    static final int MAX = 1_000;
+    static final int EVENTS_MAX = 1_000;
 
     /**
      * The maximum number of audit events of one kind that are recorded per hour for one user. Anonymous callers are
@@ -54,10 +54,10 @@ public final class AccessAuditor {
      * and rate limiting.
      */
     private static final class RecentEvents {
-        private final Map<EventKey, Long> notes = new HashMap<>();
+        private final Map<EventKey, Long> millisByEvent = new HashMap<>();
         private final Map<String, Integer> counts = new HashMap<>();
         private long lastCleanupMillis;
-        private Optional<Long> fullMillis = Optional.empty();
+        private Optional<Long> limitReachedMillis = Optional.empty();
 
         /**
          * Counts an audit event against the rate limits.
@@ -69,26 +69,26 @@ public final class AccessAuditor {
         int add(EventKey note, long millis) {
             if (Math.abs(millis - lastCleanupMillis) >= CLEANUP_INTERVAL.toMillis()) {
                 lastCleanupMillis = millis;
-                forgetUntil(millis - REPEAT_INTERVAL.toMillis());
+                expireUpTo(millis - REPEAT_INTERVAL.toMillis());
             }
             int count = counts.getOrDefault(note.caller, 0);
-            if (notes.containsKey(note) || count >= MAX_OF_ONE) {
+            if (millisByEvent.containsKey(note) || count >= MAX_OF_ONE) {
                 return 0;
             }
-            if (notes.size() >= MAX) {
-                boolean isNews = fullMillis
+            if (millisByEvent.size() >= EVENTS_MAX) {
+                boolean isNews = limitReachedMillis
                         .filter(last -> millis - last < REPEAT_INTERVAL.toMillis())
                         .isEmpty();
-                fullMillis = isNews ? Optional.of(millis) : fullMillis;
+                limitReachedMillis = isNews ? Optional.of(millis) : limitReachedMillis;
                 return isNews ? LIMIT_REACHED : 0;
             }
-            notes.put(note, millis);
+            millisByEvent.put(note, millis);
             counts.put(note.caller, count + 1);
             return count + 1;
         }
 
-        private void forgetUntil(long millis) {
-            notes.entrySet().removeIf(note -> {
+        private void expireUpTo(long millis) {
+            millisByEvent.entrySet().removeIf(note -> {
                 boolean isOver = note.getValue() <= millis;
                 if (isOver) {
                     counts.merge(note.getKey().caller, -1, Integer::sum);
@@ -101,26 +101,26 @@ public final class AccessAuditor {
 
     private final Map<NoteKind, RecentEvents> recentByKind = new EnumMap<>(NoteKind.class);
     private final InstantSource clock;
-    private final FailedLoginCounter wrongSecrets;
-    private volatile Consumer<ChangeNote> notes = note -> {};
+    private final FailedLoginCounter failedLogins;
+    private volatile Consumer<ChangeNote> millisByEvent = note -> {};
 
     public AccessAuditor(InstantSource clock) {
         this.clock = clock;
-        this.wrongSecrets = new FailedLoginCounter();
+        this.failedLogins = new FailedLoginCounter();
     }
 
     /** Sets the callback that receives the audit events. */
     public void setSink(Consumer<ChangeNote> list) {
-        notes = list;
+        millisByEvent = list;
     }
 
     /** Returns the counter of consecutive failed logins. */
-    public FailedLoginCounter wrongSecrets() {
-        return wrongSecrets;
+    public FailedLoginCounter failedLogins() {
+        return failedLogins;
     }
 
     /** Records that an admin caller read the bodies, keys or properties of the topic's messages. */
-    public void read(PassedOnBy operator, String topic) {
+    public void recordRead(PassedOnBy operator, String topic) {
         emit(NoteKind.NOTE_KIND_READ, operator, "read messages", "topic:" + topic, "");
     }
 
@@ -140,7 +140,7 @@ public final class AccessAuditor {
      *
      * @param user the user name that the caller claimed
      */
-    public void failedLogin(String address, String user, String reason) {
+    public void recordFailedLogin(String address, String user, String reason) {
         String shown = user.length() <= NAME_CHARS_MAX ? user : user.substring(0, NAME_CHARS_MAX);
         var caller = PassedOnBy.newBuilder().setAddress(address).build();
         emit(NOTE_KIND_LOGIN, caller, "log in", shown.isEmpty() ? "" : "user:" + shown, reason);
@@ -158,7 +158,7 @@ public final class AccessAuditor {
         switch (event.kind()) {
             case READ -> emit(NoteKind.NOTE_KIND_READ, by, event.action(), event.resource(), event.details());
             case REFUSAL -> emit(NoteKind.NOTE_KIND_REFUSED, by, event.action(), event.resource(), event.details());
-            case FAILED_LOGIN -> failedLogin(event.address(), event.user(), event.details());
+            case FAILED_LOGIN -> recordFailedLogin(event.address(), event.user(), event.details());
         }
     }
 
@@ -166,7 +166,7 @@ public final class AccessAuditor {
      * Records that a caller failed to authenticate with the cluster secret on one of the ports for server-to-server
      * traffic.
      */
-    public void deniedServer(String address, String reason) {
+    public void recordSecretFailure(String address, String reason) {
         emit(NOTE_KIND_LOGIN, PassedOnBy.newBuilder().setAddress(address).build(), "connect as a server", "", reason);
     }
 
@@ -181,13 +181,13 @@ public final class AccessAuditor {
         }
         ChangeNote.Builder note = ChangeNote.newBuilder().setKind(kind).setBy(by);
         if (count == LIMIT_REACHED) {
-            notes.accept(note.setAction("leave out notes")
-                    .setDetails("there were " + MAX
+            millisByEvent.accept(note.setAction("leave out notes")
+                    .setDetails("there were " + EVENTS_MAX
                             + " of this kind within the hour at this broker: this one and others are not"
                             + " noted until the first of them are an hour old")
                     .build());
         } else if (count > 0) {
-            notes.accept(note.setAction(action)
+            millisByEvent.accept(note.setAction(action)
                     .setResource(resource)
                     .setDetails(
                             count < MAX_OF_ONE

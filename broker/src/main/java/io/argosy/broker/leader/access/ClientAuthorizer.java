@@ -63,7 +63,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private final Map<String, Long> olderSecretNanos = new ConcurrentHashMap<>();
 
     private volatile OpenTo openTo = OpenTo.EVERYBODY;
-    private volatile BooleanSupplier knowsCluster = () -> true;
+    private volatile BooleanSupplier settingsSynced = () -> true;
 
     public ClientAuthorizer(ClusterSecret secret, InstantSource clock, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
@@ -86,7 +86,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * copied the cluster's users and permissions, and would otherwise allow everything.
      */
     public void denyUntil(BooleanSupplier known) {
-        knowsCluster = known;
+        settingsSynced = known;
     }
 
     /** Loads the users and permissions from the cluster settings, now and after every change. */
@@ -124,15 +124,15 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         log.info(
                 "users and permissions version={} home={} access={}",
                 settings.version().version(),
-                settings.version().home(),
+                settings.version().ownerGroup(),
                 next.isOff() ? "off" : next.isLogOnly() ? "log" : "on");
-        if (!next.canVerify()) {
+        if (!next.canVerifySignatures()) {
             log.error("no user can be authenticated: the cluster secret was changed without 'argosy cluster rekey'");
         }
     }
 
     /** Returns the users whose clients still sign requests with their old secret after a secret rotation. */
-    public List<OlderSecret> olderSecrets() {
+    public List<OlderSecret> oldSecretsInUse() {
         long now = nanoClock.getAsLong();
         return olderSecretNanos.entrySet().stream()
                 .map(used -> OlderSecret.newBuilder()
@@ -204,7 +204,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     }
 
     @Override
-    public boolean checksRoutes() {
+    public boolean authorizesRoutes() {
         return !table.isOff();
     }
 
@@ -218,13 +218,13 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     public AuthenticationResult identifyRelayed(ClientHeaders headers) {
         return RemotingSignature.of(headers)
                 .map(remoting -> blockIfAnonymous(
-                        table.identify(remoting.accessKey(), remoting.signed(), remoting.signature()),
+                        table.identify(remoting.accessKey(), remoting.signedBytes(), remoting.signature()),
                         headers.remote()))
                 .orElseGet(() -> identify(headers));
     }
 
     @Override
-    public boolean admits(String user) {
+    public boolean isUserAllowed(String user) {
         AccessTable now = table;
         return now.isOff() || now.isLogOnly() || now.isActive(user);
     }
@@ -257,7 +257,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private boolean allows(String user, Action action, String topic) {
         AccessTable now = table;
         return now.isOff()
-                ? knowsCluster.getAsBoolean()
+                ? settingsSynced.getAsBoolean()
                 : now.isLogOnly() || now.allows(user, AccessPermission.to(action, Resource.TOPIC, topic));
     }
 
@@ -268,7 +268,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         }
         AccessTable now = table;
         if (now.isOff()) {
-            return knowsCluster.getAsBoolean();
+            return settingsSynced.getAsBoolean();
         }
         AccessPermission permission = AccessPermission.to(action, resource, name);
         if (now.allows(caller.identity().user(), permission)) {
@@ -290,7 +290,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         }
         AccessTable now = table;
         if (now.isOff()) {
-            return notYetKnown();
+            return notSyncedError();
         }
         if (!now.isActive(identity.user())) {
             return unauthenticated(identity);
@@ -304,7 +304,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                         + "'");
     }
 
-    private static BrokerError notYetKnown() {
+    private static BrokerError notSyncedError() {
         return new BrokerError(
                 ErrorCode.HA_NOT_AVAILABLE,
                 "this broker group is new and has not received the users of the cluster yet; see the"
@@ -339,8 +339,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         if (!claim.group().isEmpty() && !ResourceNames.isToolGroup(claim.group())) {
             wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, claim.group()));
         }
-        claim.reads().forEach(topic -> wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, topic)));
-        claim.writes().forEach(topic -> wanted.add(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic)));
+        claim.readTopics().forEach(topic -> wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, topic)));
+        claim.writeTopics().forEach(topic -> wanted.add(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic)));
         // Check every permission, so that the operator sees all missing ones at once.
         List<AccessPermission> lacks = wanted.stream()
                 .filter(permission -> !allows(caller, permission.action(), permission.resource(), permission.name()))
@@ -375,7 +375,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
             missing.add(caller, read);
             return Optional.of(denial(caller, List.of(read)));
         }
-        missing.addRoute(caller, read);
+        missing.recordRouteLookup(caller, read);
         AccessPermission write = AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic);
         String grant = "'argosy acl grant " + user + " ";
         return Optional.of(new BrokerError(
@@ -395,7 +395,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         }
         AccessTable now = table;
         if (now.isOff()) {
-            return knowsCluster.getAsBoolean() ? Optional.empty() : Optional.of(notYetKnown());
+            return settingsSynced.getAsBoolean() ? Optional.empty() : Optional.of(notSyncedError());
         }
         return now.isLogOnly() || now.isActive(identity.user())
                 ? Optional.empty()
@@ -406,7 +406,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * Returns whether access keys are ignored, because access control is off and anonymous clients may connect from any
      * machine.
      */
-    public boolean ignoresKeys() {
+    public boolean ignoresAccessKeys() {
         return table.isOff() && openTo == OpenTo.EVERYBODY;
     }
 

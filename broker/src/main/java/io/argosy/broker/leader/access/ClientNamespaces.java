@@ -45,7 +45,7 @@ public final class ClientNamespaces implements Supplier<Namespaces> {
         boolean changed =
                 toProto.getNone() || !names.equals(toProto.getNamesList()) || accessOn != toProto.getAccessOn();
         toProto = SeparateNamespaces.newBuilder()
-                .setEra(settings.version().era())
+                .setEra(settings.version().epoch())
                 .setVersion(settings.version().version())
                 .addAllNames(names)
                 .setAccessOn(accessOn)

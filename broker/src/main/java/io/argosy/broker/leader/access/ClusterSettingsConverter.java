@@ -12,7 +12,7 @@ import java.util.UUID;
 /** Converts cluster settings between their protobuf form and the Raft log command that stores them. */
 public final class ClusterSettingsConverter {
 
-    private static final int CLUSTER_BYTES = 2 * Long.BYTES;
+    private static final int CLUSTER_ID_BYTES = 2 * Long.BYTES;
 
     private ClusterSettingsConverter() {}
 
@@ -22,7 +22,7 @@ public final class ClusterSettingsConverter {
      * to the settings (called "home").
      */
     public static boolean isValid(SettingsStamp stamp) {
-        return stamp.getClusterId().size() == CLUSTER_BYTES
+        return stamp.getClusterId().size() == CLUSTER_ID_BYTES
                 && stamp.getEra() > 0
                 && stamp.getVersion() > 0
                 && !stamp.getHome().isEmpty();
@@ -33,8 +33,8 @@ public final class ClusterSettingsConverter {
      * every valid one.
      */
     public static SettingsVersion version(SettingsStamp stamp) {
-        ByteBuffer cluster = ByteBuffer.allocate(CLUSTER_BYTES);
-        if (stamp.getClusterId().size() == CLUSTER_BYTES) {
+        ByteBuffer cluster = ByteBuffer.allocate(CLUSTER_ID_BYTES);
+        if (stamp.getClusterId().size() == CLUSTER_ID_BYTES) {
             stamp.getClusterId().copyTo(cluster);
             cluster.flip();
         }
@@ -58,8 +58,8 @@ public final class ClusterSettingsConverter {
     public static SettingsStamp toProto(SettingsVersion version) {
         return SettingsStamp.newBuilder()
                 .setClusterId(DescribeClusterService.bytes(version.cluster()))
-                .setEra(version.era())
-                .setHome(version.home())
+                .setEra(version.epoch())
+                .setHome(version.ownerGroup())
                 .setVersion(version.version())
                 .build();
     }

@@ -11,33 +11,33 @@ import java.util.Optional;
  */
 public final class FailedLoginCounter {
 
-    static final int TRIES = 5;
+    static final int ADVICE_THRESHOLD = 5;
 
     /** The maximum number of (host, user) pairs whose failed logins are counted. The oldest pair is evicted first. */
-    private static final int MAX = 1_000;
+    private static final int ENTRIES_MAX = 1_000;
 
-    private final Map<String, Integer> tries = new LinkedHashMap<>() {
+    private final Map<String, Integer> failureCounts = new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Integer> eldest) {
-            return size() > MAX;
+            return size() > ENTRIES_MAX;
         }
     };
 
-    /** Records a failed login, and returns advice for the user after more than {@link #TRIES} consecutive failures. */
+    /** Records a failed login, and returns advice for the user after more than {@link #ADVICE_THRESHOLD} consecutive failures. */
     public synchronized Optional<String> onFailure(String host, String user) {
         String key = key(host, user);
-        Integer before = tries.remove(key);
-        int now = Math.min(TRIES, before == null ? 0 : before) + 1;
-        tries.put(key, now);
-        return now <= TRIES
+        Integer before = failureCounts.remove(key);
+        int now = Math.min(ADVICE_THRESHOLD, before == null ? 0 : before) + 1;
+        failureCounts.put(key, now);
+        return now <= ADVICE_THRESHOLD
                 ? Optional.empty()
-                : Optional.of("authentication of user '" + user + "' failed again after " + TRIES
+                : Optional.of("authentication of user '" + user + "' failed again after " + ADVICE_THRESHOLD
                         + " consecutive wrong secrets; a superuser can generate a new secret with 'argosy user secret "
                         + user + "'");
     }
 
     public synchronized void onSuccess(String host, String user) {
-        tries.remove(key(host, user));
+        failureCounts.remove(key(host, user));
     }
 
     private static String key(String host, String user) {

@@ -29,7 +29,7 @@ public final class MissingPermissionTracker {
      * The maximum number of missing permissions that are recorded. At the limit, new ones are recorded only after an
      * operator has granted some.
      */
-    static final int MAX = 2_000;
+    static final int ENTRIES_MAX = 2_000;
 
     /**
      * The maximum number of hosts that are recorded for presenting an unknown access key. These records have their own
@@ -49,7 +49,7 @@ public final class MissingPermissionTracker {
     /**
      * A permission that a user's clients needed but did not have.
      *
-     * @param onlyRoute whether the client only looked up the topic's route. It is then unknown whether the client needs
+     * @param routeLookupOnly whether the client only looked up the topic's route. It is then unknown whether the client needs
      *     the subscribe or the publish permission.
      * @param clientId the ID of the most recent client that lacked the permission
      * @param address that client's remote address; empty if it is connected to another replica
@@ -57,15 +57,15 @@ public final class MissingPermissionTracker {
     public record MissingPermission(
             AuthenticationResult identity,
             AccessPermission permission,
-            boolean onlyRoute,
+            boolean routeLookupOnly,
             String clientId,
             String address,
             long count,
-            long lastMillis) {
+            long lastSeenMillis) {
 
-        private MissingPermission after(long before) {
+        private MissingPermission plusCount(long before) {
             return new MissingPermission(
-                    identity, permission, onlyRoute, clientId, address, before + count, lastMillis);
+                    identity, permission, routeLookupOnly, clientId, address, before + count, lastSeenMillis);
         }
     }
 
@@ -73,7 +73,7 @@ public final class MissingPermissionTracker {
      * The key under which occurrences of a missing permission are merged. It excludes the client ID, which changes
      * whenever an application restarts.
      */
-    private record Key(AuthenticationResult identity, AccessPermission permission, boolean onlyRoute) {}
+    private record Key(AuthenticationResult identity, AccessPermission permission, boolean routeLookupOnly) {}
 
     private final Map<Key, MissingPermission> entries = new ConcurrentHashMap<>();
 
@@ -119,7 +119,7 @@ public final class MissingPermissionTracker {
      * Records that a client looked up a topic's route without having any permission on the topic. At that point it is
      * unknown whether the client wants to read or write.
      */
-    void addRoute(Caller caller, AccessPermission toRead) {
+    void recordRouteLookup(Caller caller, AccessPermission toRead) {
         add(caller, toRead, true);
     }
 
@@ -138,7 +138,7 @@ public final class MissingPermissionTracker {
             if (!add(unknownKeys, ADDRESSES_MAX, HostPortFormat.host(caller.address()), use)) {
                 log.debug("an unknown access key is not listed address={}", caller.address());
             }
-        } else if (!add(entries, MAX, new Key(caller.identity(), permission, onlyRoute), use)) {
+        } else if (!add(entries, ENTRIES_MAX, new Key(caller.identity(), permission, onlyRoute), use)) {
             incomplete = true;
         }
     }
@@ -151,7 +151,7 @@ public final class MissingPermissionTracker {
         if (to.size() >= max && !to.containsKey(key)) {
             return false;
         }
-        to.merge(key, use, (before, again) -> again.after(before.count));
+        to.merge(key, use, (before, again) -> again.plusCount(before.count));
         return true;
     }
 
@@ -165,8 +165,8 @@ public final class MissingPermissionTracker {
      */
     public List<MissingPermission> list() {
         long from = clock.millis() - RETENTION.toMillis();
-        entries.values().removeIf(permission -> permission.lastMillis < from || isGranted(permission));
-        unknownKeys.values().removeIf(permission -> permission.lastMillis < from);
+        entries.values().removeIf(permission -> permission.lastSeenMillis < from || isGranted(permission));
+        unknownKeys.values().removeIf(permission -> permission.lastSeenMillis < from);
         return Stream.concat(entries.values().stream(), unknownKeys.values().stream())
                 .sorted(Comparator.comparingLong(MissingPermission::count).reversed())
                 .toList();
@@ -174,7 +174,7 @@ public final class MissingPermissionTracker {
 
     private boolean isGranted(MissingPermission use) {
         AccessPermission permission = use.permission;
-        return use.onlyRoute
+        return use.routeLookupOnly
                 ? Arrays.stream(Action.values())
                         .anyMatch(action -> table.allows(
                                 use.identity.user(),

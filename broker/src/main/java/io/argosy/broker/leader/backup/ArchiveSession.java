@@ -62,15 +62,15 @@ final class ArchiveSession {
      * The backup's state according to the Raft log, as of the start of this session. It does not reflect anything that
      * the session has read from the object store.
      */
-    private final BackupState initial;
+    private final BackupState initialState;
 
     private final TimelineStarter starter;
     private Optional<ProgressReporter> reporter;
 
     /** Runs the requests that read or append to the backup's journal (its list of uploaded objects), one at a time. */
-    private final TaskSlot journal;
+    private final TaskSlot journalTask;
 
-    private final TaskSlot barrier;
+    private final TaskSlot barrierTask;
     private final OverwriteCheck overwrites;
 
     private Phase phase;
@@ -84,7 +84,7 @@ final class ArchiveSession {
     private Optional<JournalHead> journalHead = Optional.empty();
 
     private BackupProgress progress;
-    private long journalNanos;
+    private long journalAccessNanos;
     private Optional<ReplaceClusterSettings> archivedUsers = Optional.empty();
     private Optional<String> divergence = Optional.empty();
 
@@ -96,17 +96,18 @@ final class ArchiveSession {
 
     private volatile BackupStatus status;
 
-    ArchiveSession(SessionContext context, BackupState initial) {
+    ArchiveSession(SessionContext context, BackupState initialState) {
         this.context = context;
-        this.initial = initial;
-        this.progress = initial.progress();
-        this.starter = new TimelineStarter(context, initial, this::onSealed);
-        this.reporter = initial.timeline().map(timeline -> new ProgressReporter(context, timeline.id()));
-        this.journal = new TaskSlot(context);
-        this.barrier = new TaskSlot(context);
+        this.initialState = initialState;
+        this.progress = initialState.progress();
+        this.starter = new TimelineStarter(context, initialState, this::onSealed);
+        this.reporter = initialState.timeline().map(timeline -> new ProgressReporter(context, timeline.id()));
+        this.journalTask = new TaskSlot(context);
+        this.barrierTask = new TaskSlot(context);
         this.overwrites = new OverwriteCheck(context);
-        Phase first = initial.timeline().filter(starter::isOwn).isPresent() ? Phase.OPENING : Phase.CHOOSING;
-        this.phase = initial.mode().isArchiving() ? first : Phase.DISABLED;
+        Phase first =
+                initialState.timeline().filter(starter::isOwnTimeline).isPresent() ? Phase.OPENING : Phase.CHOOSING;
+        this.phase = initialState.mode().isArchiving() ? first : Phase.DISABLED;
         this.status = currentStatus();
     }
 
@@ -116,7 +117,7 @@ final class ArchiveSession {
     }
 
     /** Starts every backup task that is due and can run now. */
-    void advance() {
+    void startDueTasks() {
         if (phase != Phase.SEALED && context.dependencies.fence().mode() == BackupState.Mode.TAKEN_OVER) {
             onSealed();
         }
@@ -126,7 +127,7 @@ final class ArchiveSession {
             case OPENING -> openJournal();
             case CHECKING -> checkJournal();
             case ARCHIVING -> archive(open.orElseThrow(), chunks.orElseThrow());
-            case SEALED -> reporter.orElseThrow().advance(progress, true);
+            case SEALED -> reporter.orElseThrow().reportIfDue(progress, true);
             case DIVERGED -> open.ifPresentOrElse(parts -> pollForSeal(parts.writer), this::pollForJournal);
             case LOST -> {}
         }
@@ -144,16 +145,17 @@ final class ArchiveSession {
     }
 
     private void openJournal() {
-        if (journal.isReady()) {
-            journal.run("open the journal in the store", this::resumeOrBegin, next -> next.run());
+        if (journalTask.isReady()) {
+            journalTask.run("open the journal in the store", this::openOrCreateJournal, next -> next.run());
         }
     }
 
     /** Polls for a journal that the store did not have, for example because its directory was not mounted yet. */
     private void pollForJournal() {
-        if (journal.isReady()
-                && context.hasPassed(journalNanos, context.environment.config().interval())) {
-            journalNanos = context.nanos();
+        if (journalTask.isReady()
+                && context.hasElapsed(
+                        journalAccessNanos, context.environment.config().interval())) {
+            journalAccessNanos = context.nanos();
             openJournal();
         }
     }
@@ -162,31 +164,35 @@ final class ArchiveSession {
      * Opens the backup's journal (its list of uploaded objects), or creates the journal if there is none yet. Runs on
      * the I/O executor, and returns the step that the event loop must run next.
      */
-    private Runnable resumeOrBegin() throws IOException {
+    private Runnable openOrCreateJournal() throws IOException {
         Archive archive = context.dependencies.openArchive();
-        BackupTimeline timeline = initial.timeline().orElseThrow();
+        BackupTimeline timeline = initialState.timeline().orElseThrow();
         TimelineOwner owner = new TimelineOwner(timeline.groupUuid(), timeline.recoveryEpoch());
         Optional<JournalWriter> resumed;
         try {
-            resumed = archive.resume(timeline.id(), owner);
+            resumed = archive.resumeWriter(timeline.id(), owner);
         } catch (ExpiredTimelineException e) {
             return this::onSealed;
         }
-        if (resumed.isEmpty() && initial.progress().recordNumber() > 0) {
+        if (resumed.isEmpty() && initialState.progress().recordNumber() > 0) {
             return () -> stop("the store has no journal of timeline " + timeline.id()
                     + ". If its directory is not mounted, mount it. If backup.url is wrong, correct it and restart the"
                     + " broker. If the backup is lost, run 'argosy backup reset'");
         }
-        long inheritedIndex = initial.progress().archivedIndex();
+        long inheritedIndex = initialState.progress().archivedIndex();
         if (resumed.isEmpty()) {
-            starter.readOwners().requireOwn();
+            starter.readOwners().requireOwnership();
         }
         JournalWriter writer;
         if (resumed.isPresent()) {
             writer = resumed.get();
         } else if (inheritedIndex > 0) {
-            writer = archive.fork(
-                    timeline.id(), owner, initial.parent().orElseThrow().timeline(), inheritedIndex, context.millis());
+            writer = archive.forkTimeline(
+                    timeline.id(),
+                    owner,
+                    initialState.parent().orElseThrow().timeline(),
+                    inheritedIndex,
+                    context.millis());
         } else {
             writer = archive.openWriter(timeline.id(), owner, context.trimPosition(), context.millis());
         }
@@ -199,7 +205,7 @@ final class ArchiveSession {
     }
 
     private void checkJournal() {
-        if (!journal.isReady()) {
+        if (!journalTask.isReady()) {
             return;
         }
         JournalHead head = open.orElseThrow().writer.head();
@@ -209,14 +215,14 @@ final class ArchiveSession {
             // An operator's backup reset has closed this journal to writes. If the reset was run on this broker group,
             // this session ends as soon as the reset command is applied. If the session is still running after that,
             // the reset came from a copy of this broker group.
-            confirmThen(committedIndex -> onDiverged("a copy of this broker group has reset the backup"));
+            afterLeaderCheck(committedIndex -> onDiverged("a copy of this broker group has reset the backup"));
         } else if (head.number() < progress.recordNumber()) {
             onDiverged("the journal ends at record " + head.number() + ", but record " + progress.recordNumber()
                     + " was written: the store has lost objects");
         } else {
             // Check that this broker group wrote the backup's journal (its list of uploaded objects). The journal was
             // read before the commit index is confirmed here, so its last log entry must not be above that index.
-            confirmThen(committedIndex -> journal.run(
+            afterLeaderCheck(committedIndex -> journalTask.run(
                     "compare the journal with the log", () -> matchesLog(head.last(), committedIndex), matches -> {
                         if (matches) {
                             resumeAfter(head);
@@ -238,11 +244,12 @@ final class ArchiveSession {
      * reject clients. Used when uploads have stopped because the backup no longer matches the local log.
      */
     private void pollForSeal(JournalWriter writer) {
-        if (journal.isReady()
+        if (journalTask.isReady()
                 && writer.head().seal().isEmpty()
-                && context.hasPassed(journalNanos, context.environment.config().interval())) {
-            journalNanos = context.nanos();
-            journal.run(
+                && context.hasElapsed(
+                        journalAccessNanos, context.environment.config().interval())) {
+            journalAccessNanos = context.nanos();
+            journalTask.run(
                     "read the journal",
                     () -> {
                         try {
@@ -259,8 +266,8 @@ final class ArchiveSession {
         }
     }
 
-    private void confirmThen(Consumer<Long> action) {
-        journal.await("confirm the leadership", context.confirmLeadership(), action);
+    private void afterLeaderCheck(Consumer<Long> action) {
+        journalTask.await("confirm the leadership", context.confirmLeadership(), action);
     }
 
     /**
@@ -292,7 +299,7 @@ final class ArchiveSession {
                     head.timeline(),
                     head.last().index());
         }
-        accept(head);
+        updateJournalHead(head);
         restartChunks();
         reporter.orElseThrow().markChanged();
         phase = Phase.ARCHIVING;
@@ -303,7 +310,7 @@ final class ArchiveSession {
                 context, open.orElseThrow().writer, journalHead.orElseThrow().last()));
     }
 
-    private void accept(JournalHead head) {
+    private void updateJournalHead(JournalHead head) {
         journalHead = Optional.of(head);
         Optional<LogPosition> newest =
                 head.checkpoints().stream().map(Checkpoint::position).reduce((older, newer) -> newer);
@@ -313,13 +320,13 @@ final class ArchiveSession {
                 head.last().timeMillis(),
                 newest.map(LogPosition::index).orElse(0L),
                 newest.map(LogPosition::timeMillis).orElse(0L),
-                head.periods().stream()
+                head.restorablePeriods().stream()
                         .findFirst()
                         .map(period -> period.from().timeMillis())
                         .orElse(0L),
                 head.sizeBytes(),
                 progress.verifiedMillis(),
-                progress.damage());
+                progress.corruption());
     }
 
     private void onSealed() {
@@ -342,26 +349,26 @@ final class ArchiveSession {
     }
 
     private void archive(OpenJournal parts, ChunkPipeline pipeline) {
-        boolean handingOver = initial.mode() == BackupState.Mode.HANDING_OVER;
-        boolean urgent = handingOver || context.dependencies.retentionWaits().getAsBoolean();
-        pipeline.advance(urgent);
-        overwrites.advance(parts.writer.head().timeline());
+        boolean handingOver = initialState.mode() == BackupState.Mode.HANDING_OVER;
+        boolean urgent = handingOver || context.dependencies.blocksRetention().getAsBoolean();
+        pipeline.startDueTasks(urgent);
+        overwrites.runIfDue(parts.writer.head().timeline());
         // Never upload a checkpoint (a state snapshot) while expired backup objects are being deleted. The new
         // checkpoint may reuse objects of an older checkpoint, and those could be among the deleted ones.
-        parts.checkpoints.advance(progress, !parts.maintenance.isExpiring());
+        parts.checkpoints.startDueTasks(progress, !parts.maintenance.isExpiring());
         if (parts.checkpoints.isIdle()) {
-            parts.maintenance.advance(progress, this::onVerified);
+            parts.maintenance.startDueTasks(progress, this::onVerified);
         }
         parts.maintenance.checkJournalStart(progress, this::onVerified);
-        if (journal.isReady()) {
+        if (journalTask.isReady()) {
             writeJournal(parts, pipeline, urgent);
         }
-        reporter.orElseThrow().advance(progress, false);
+        reporter.orElseThrow().reportIfDue(progress, false);
         if (handingOver
                 && handOverIndex.isEmpty()
-                && barrier.isReady()
+                && barrierTask.isReady()
                 && context.dependencies.fence().isDrained()) {
-            barrier.await(
+            barrierTask.await(
                     "confirm the leadership",
                     context.confirmLeadership(),
                     index -> handOverIndex = OptionalLong.of(index));
@@ -377,12 +384,12 @@ final class ArchiveSession {
         ProgressReporter report = reporter.orElseThrow();
         Optional<ReplaceClusterSettings> users =
                 context.dependencies.state().settings().current();
-        Optional<CheckpointUpload> checkpoint = parts.checkpoints.committable(progress.archivedIndex());
+        Optional<CheckpointUpload> checkpoint = parts.checkpoints.committableUpload(progress.archivedIndex());
         OptionalLong cutoffMillis = parts.maintenance.takeExpiryCutoff();
-        List<ChunkRef> uploaded = pipeline.committable(urgent);
+        List<ChunkRef> uploaded = pipeline.committableChunks(urgent);
         if (cutoffMillis.isPresent()) {
             commit("expire old objects", () -> writer.commitExpiry(cutoffMillis.getAsLong(), context.millis()), () -> {
-                parts.maintenance.expiryCommitted(cutoffMillis.getAsLong());
+                parts.maintenance.onExpiryCommitted(cutoffMillis.getAsLong());
                 report.markChanged();
             });
         } else if (users.isPresent() && !users.equals(archivedUsers)) {
@@ -391,11 +398,14 @@ final class ArchiveSession {
                     "store the users",
                     () -> writer.commitUsers(index, users.get().encode(), context.millis()),
                     () -> archivedUsers = users);
-        } else if (lacksMark() && isHandOverUploaded()) {
+        } else if (needsHandOverMark() && isHandOverUploaded()) {
             commit("mark the hand-over", () -> writer.commitHandOverMark(context.millis()), report::markChanged);
-        } else if (initial.mode() == BackupState.Mode.ON && mark().isPresent()) {
+        } else if (initialState.mode() == BackupState.Mode.ON && handOverMark().isPresent()) {
             // An operator has lifted the fence while the store was unreachable.
-            commit("withdraw the hand-over mark", () -> writer.commitWithdrawal(context.millis()), report::markChanged);
+            commit(
+                    "withdraw the hand-over mark",
+                    () -> writer.commitMarkWithdrawal(context.millis()),
+                    report::markChanged);
         } else if (checkpoint.isPresent()) {
             // Try only once to add this checkpoint (a state snapshot) to the backup, so that repeated failures cannot
             // block the backup of log entries.
@@ -406,7 +416,7 @@ final class ArchiveSession {
             });
         } else if (!uploaded.isEmpty()) {
             commit("commit log entries", () -> writer.commitChunks(uploaded, context.millis()), () -> {
-                if (pipeline.committed(uploaded.size())) {
+                if (pipeline.removeCommitted(uploaded.size())) {
                     report.markChanged();
                 }
             });
@@ -415,7 +425,8 @@ final class ArchiveSession {
                 restartChunks();
                 report.markChanged();
             });
-        } else if (context.hasPassed(journalNanos, context.environment.config().interval())) {
+        } else if (context.hasElapsed(
+                journalAccessNanos, context.environment.config().interval())) {
             // Poll the journal even with nothing to write, to notice if another cluster has taken over the backup.
             long number = progress.recordNumber();
             commit(
@@ -434,8 +445,8 @@ final class ArchiveSession {
     private void commit(String what, Callable<CommitResult> request, Runnable done) {
         JournalWriter writer = open.orElseThrow().writer;
         long number = progress.recordNumber();
-        journalNanos = context.nanos();
-        journal.<Runnable>run(
+        journalAccessNanos = context.nanos();
+        journalTask.<Runnable>run(
                 what,
                 () -> {
                     try {
@@ -457,7 +468,7 @@ final class ArchiveSession {
         if (result == CommitResult.CONFLICT || result == CommitResult.SEALED) {
             phase = Phase.CHECKING;
         } else {
-            accept(writer.head());
+            updateJournalHead(writer.head());
             done.run();
         }
     }
@@ -475,11 +486,12 @@ final class ArchiveSession {
                         .isPresent();
     }
 
-    private boolean lacksMark() {
-        return mark().isEmpty() && context.dependencies.state().features().isOn(Feature.HAND_OVER_MARK);
+    private boolean needsHandOverMark() {
+        return handOverMark().isEmpty()
+                && context.dependencies.state().features().isOn(Feature.HAND_OVER_MARK);
     }
 
-    private Optional<HandOverMark> mark() {
+    private Optional<HandOverMark> handOverMark() {
         return journalHead
                 .filter(head -> head.handOverIndex().isPresent())
                 .map(head -> new HandOverMark(
@@ -491,15 +503,18 @@ final class ArchiveSession {
     private BackupStatus currentStatus() {
         Optional<String> stall = divergence
                 .or(starter::problem)
-                .or(journal::problem)
+                .or(journalTask::problem)
                 .or(() -> chunks.flatMap(ChunkPipeline::problem))
                 .or(overwrites::problem);
-        boolean handedOver = isHandOverUploaded() && !lacksMark();
+        boolean handedOver = isHandOverUploaded() && !needsHandOverMark();
         Optional<ChunkPipeline> working = chunks.filter(any -> phase != Phase.DIVERGED);
         return new BackupStatus(
                 progress,
                 working.map(ChunkPipeline::pendingSinceMillis)
-                        .orElse(progress.archivedMillis() == 0 ? initial.sinceMillis() : progress.archivedMillis()),
+                        .orElse(
+                                progress.archivedMillis() == 0
+                                        ? initialState.sinceMillis()
+                                        : progress.archivedMillis()),
                 working.map(ChunkPipeline::pendingBytes)
                         .orElseGet(() -> ChunkPipeline.estimateBytesAfter(
                                 context.dependencies.raft().status(), progress.archivedIndex())),
@@ -507,6 +522,6 @@ final class ArchiveSession {
                 stall.isPresent(),
                 phase == Phase.DIVERGED,
                 handedOver,
-                mark().filter(any -> handedOver));
+                handOverMark().filter(any -> handedOver));
     }
 }

@@ -37,7 +37,7 @@ public final class Archiver implements AutoCloseable {
     /**
      * The components that the backup uses.
      *
-     * @param retentionWaits whether retention would delete entries now if they were in the backup
+     * @param blocksRetention whether retention would delete entries now if they were in the backup
      * @param clockChecked whether this replica's clock has been compared with the other replicas' clocks
      */
     public record Dependencies(
@@ -47,7 +47,7 @@ public final class Archiver implements AutoCloseable {
             CommandProposer proposer,
             LeadershipView leadership,
             BackupFence fence,
-            BooleanSupplier retentionWaits,
+            BooleanSupplier blocksRetention,
             BackupEnvironment environment,
             InstantSource clock,
             BooleanSupplier clockChecked,
@@ -55,7 +55,7 @@ public final class Archiver implements AutoCloseable {
 
         /** Opens the backup, such that any read of the seal of a take-over closes the fence at once. May block. */
         Archive openArchive() throws IOException {
-            return environment.archive().open().reportingSealsTo((owner, seal) -> {
+            return environment.archive().open().withSealListener((owner, seal) -> {
                 if (seal.reason() == Seal.Reason.TAKE_OVER
                         && raft.status().groupUuid().equals(Optional.of(owner.groupUuid()))) {
                     fence.closeForTakeOver();
@@ -73,13 +73,13 @@ public final class Archiver implements AutoCloseable {
      */
     private record SessionKey(long term, long generation) {}
 
-    private record Running(SessionKey key, ArchiveSession session) {}
+    private record RunningSession(SessionKey key, ArchiveSession session) {}
 
     /**
      * The replicated state of the backup, with a change counter. The counter grows whenever the backup changes its mode
      * or starts a new history of the log (a timeline).
      */
-    private record Observed(BackupState state, long generation) {}
+    private record ObservedState(BackupState state, long generation) {}
 
     private final Dependencies dependencies;
     private final ScheduledTaskThread loop;
@@ -88,10 +88,10 @@ public final class Archiver implements AutoCloseable {
 
     // The next two fields are written by the thread that applies Raft log entries.
     private volatile AppliedEnd applied = new AppliedEnd(0, 0);
-    private volatile Observed observed;
+    private volatile ObservedState observed;
 
     // The next three fields are written by the backup's event loop.
-    private volatile Optional<Running> running = Optional.empty();
+    private volatile Optional<RunningSession> running = Optional.empty();
     private volatile boolean suspended;
     private boolean tickScheduled;
 
@@ -100,9 +100,9 @@ public final class Archiver implements AutoCloseable {
         this.dependencies = dependencies;
         this.loop = loop;
         this.control = new BackupControl(this, dependencies, loop);
-        this.observed = new Observed(dependencies.state.backup().current(), 0);
-        dependencies.state.machine().onApplied(this::entriesApplied);
-        dependencies.state.backup().onChange(this::stateChanged);
+        this.observed = new ObservedState(dependencies.state.backup().current(), 0);
+        dependencies.state.machine().onApplied(this::onEntriesApplied);
+        dependencies.state.backup().onChange(this::onStateChanged);
         dependencies.leadership.onChange(this::wake);
     }
 
@@ -110,11 +110,11 @@ public final class Archiver implements AutoCloseable {
      * Deletes the local state snapshots that an earlier broker process took for the backup and left behind. Call this
      * before an archiver is created.
      */
-    public static void deleteLeftovers(BackupEnvironment environment) {
+    public static void deleteStaleSnapshots(BackupEnvironment environment) {
         CheckpointUploader.delete(environment.checkpointDirectory());
     }
 
-    private void entriesApplied(List<LogEntry> entries) {
+    private void onEntriesApplied(List<LogEntry> entries) {
         long bytes = applied.bytes();
         for (LogEntry entry : entries) {
             bytes += entry.frameBytes();
@@ -122,17 +122,17 @@ public final class Archiver implements AutoCloseable {
         applied = new AppliedEnd(entries.get(entries.size() - 1).index(), bytes);
     }
 
-    private void stateChanged() {
-        Observed before = observed;
+    private void onStateChanged() {
+        ObservedState before = observed;
         BackupState now = dependencies.state.backup().current();
         boolean same = now.mode() == before.state.mode()
                 && now.timeline().equals(before.state.timeline())
                 && now.sinceMillis() == before.state.sinceMillis();
         if (before.state.mode() == BackupState.Mode.TAKEN_OVER && !now.mode().isFenced()) {
-            dependencies.fence.forgetTakeOver();
+            dependencies.fence.clearTakeOver();
         }
-        observed = new Observed(now, before.generation + (same ? 0 : 1));
-        if (dependencies.leadership.view().self()) {
+        observed = new ObservedState(now, before.generation + (same ? 0 : 1));
+        if (dependencies.leadership.view().isLeader()) {
             logChange(before.state, now);
         }
         if (!same) {
@@ -154,21 +154,21 @@ public final class Archiver implements AutoCloseable {
         }
     }
 
-    private Optional<SessionKey> desiredSession(Observed now) {
+    private Optional<SessionKey> desiredSession(ObservedState now) {
         LeadershipView.View view = dependencies.leadership.view();
         // A standby can still take over the last timeline of a disabled backup, which must fence this broker group.
         boolean mayBeTakenOver = now.state.mode() == BackupState.Mode.OFF
                 && (now.state.parent().isPresent() || dependencies.fence.mode() == BackupState.Mode.TAKEN_OVER)
                 && dependencies.environment.config().url().isPresent();
-        return view.self() && !suspended && (now.state.mode().isArchiving() || mayBeTakenOver)
+        return view.isLeader() && !suspended && (now.state.mode().isArchiving() || mayBeTakenOver)
                 ? Optional.of(new SessionKey(view.term(), now.generation))
                 : Optional.empty();
     }
 
     /** Ends the session and starts no other, or allows sessions again. Runs on the event loop. */
-    void suspend(boolean suspend) {
+    void setSuspended(boolean suspend) {
         suspended = suspend;
-        step(() -> {});
+        runAndAdvance(() -> {});
     }
 
     private void wake() {
@@ -180,14 +180,14 @@ public final class Archiver implements AutoCloseable {
     }
 
     private void post(Runnable action) {
-        loop.execute(() -> step(action));
+        loop.execute(() -> runAndAdvance(action));
     }
 
-    private void step(Runnable action) {
+    private void runAndAdvance(Runnable action) {
         try {
             replaceSessionIfOutdated();
             action.run();
-            running.ifPresent(current -> current.session.advance());
+            running.ifPresent(current -> current.session.startDueTasks());
         } catch (RuntimeException e) {
             // Do not stop the broker. A new backup session can resume from the object store and the replicated state.
             errors.incrementAndGet();
@@ -198,25 +198,25 @@ public final class Archiver implements AutoCloseable {
             tickScheduled = true;
             var unused = loop.after(TICK_MILLIS, () -> {
                 tickScheduled = false;
-                step(() -> {});
+                runAndAdvance(() -> {});
             });
         }
     }
 
     private void replaceSessionIfOutdated() {
-        Observed now = observed;
+        ObservedState now = observed;
         Optional<SessionKey> wanted = desiredSession(now);
         if (!wanted.equals(
-                running.filter(current -> !current.session.hasLostJournal()).map(Running::key))) {
+                running.filter(current -> !current.session.hasLostJournal()).map(RunningSession::key))) {
             endSession();
-            running = wanted.map(key -> new Running(
+            running = wanted.map(key -> new RunningSession(
                     key,
                     new ArchiveSession(new SessionContext(dependencies, new SessionOwner(), key.term), now.state)));
         }
     }
 
     private void endSession() {
-        Optional<Running> ended = running;
+        Optional<RunningSession> ended = running;
         running = Optional.empty();
         ended.ifPresent(running -> running.session.close());
     }
@@ -240,7 +240,7 @@ public final class Archiver implements AutoCloseable {
 
     /** Returns the status of the backup. Only the leader knows the lag and the problems with the store. */
     public BackupInfo status() {
-        Observed now = observed;
+        ObservedState now = observed;
         Optional<SessionKey> wanted = desiredSession(now);
         return BackupStatus.describe(
                 now.state,

@@ -69,14 +69,14 @@ public final class BackupControl {
     /** The steps of one change, in order. */
     private final class Change {
         private final Request request;
-        private final Function<UUID, CompletableFuture<Optional<String>>> others;
+        private final Function<UUID, CompletableFuture<Optional<String>>> followerProbe;
         private final long term = dependencies.leadership().view().term();
         private final CompletableFuture<Optional<String>> timeout = new CompletableFuture<>();
         private final Runnable cancelTimeout;
 
-        Change(Request request, Function<UUID, CompletableFuture<Optional<String>>> others) {
+        Change(Request request, Function<UUID, CompletableFuture<Optional<String>>> followerProbe) {
             this.request = request;
-            this.others = others;
+            this.followerProbe = followerProbe;
             this.cancelTimeout = loop.after(
                     STORE_TIMEOUT.toMillis(),
                     () -> timeout.complete(Optional.of("the store or a replica did not respond within "
@@ -93,34 +93,34 @@ public final class BackupControl {
         }
 
         private CompletableFuture<Outcome<Optional<String>>> check() {
-            Optional<String> obstacle = blocker(
+            Optional<String> obstacle = rejectionReason(
                             request.action, dependencies.fence().mode())
                     .or(() -> request.action == Action.HAND_OVER ? handOverBlocker() : Optional.empty());
             if (obstacle.isPresent()) {
                 return rejected(obstacle.get());
             }
             if (request.action != Action.ENABLE && request.action != Action.RESET) {
-                return withdrawMark();
+                return withdrawHandOver();
             }
             UUID groupUuid = dependencies.raft().status().groupUuid().orElseThrow();
-            return inTime(archiver.probe().probeAsLeader(groupUuid, others))
+            return withTimeout(archiver.probe().probeAsLeader(groupUuid, followerProbe))
                     .thenCompose(problem -> problem.isPresent()
                             ? rejected("the backup store cannot be used: " + problem.get())
-                            : withdrawMark());
+                            : withdrawHandOver());
         }
 
-        private CompletableFuture<Outcome<Optional<String>>> withdrawMark() {
+        private CompletableFuture<Outcome<Optional<String>>> withdrawHandOver() {
             Mode mode = dependencies.fence().mode();
             if (!mode.isFenced() || (request.action != Action.RESET && request.action != Action.CANCEL_HAND_OVER)) {
                 return propose();
             }
             // A session would write the mark again between the withdrawal and the command.
-            archiver.suspend(true);
+            archiver.setSuspended(true);
             CompletableFuture<Optional<String>> withdrawal = mode == Mode.TAKEN_OVER
                     ? completedFuture(Optional.of("another cluster has taken it over"))
                     : archiver.probe()
-                            .withdrawMark(dependencies.state().backup().current());
-            return inTime(withdrawal).thenCompose(problem -> {
+                            .withdrawHandOver(dependencies.state().backup().current());
+            return withTimeout(withdrawal).thenCompose(problem -> {
                 if (dependencies.fence().mode() == Mode.TAKEN_OVER && mode != Mode.TAKEN_OVER) {
                     return rejected(takenOverText());
                 }
@@ -143,16 +143,16 @@ public final class BackupControl {
             var command = new ConfigureBackup(dependencies.clock().millis(), request.action, request.window);
             dependencies.proposer().propose(command, BackupState.class, proposed::complete);
             // Check again, because a take-over may have been applied before the command.
-            return proposed.thenApply(
-                    outcome -> outcome.then(state -> new Outcome.Done<>(blocker(request.action, state.mode()))));
+            return proposed.thenApply(outcome ->
+                    outcome.then(state -> new Outcome.Done<>(rejectionReason(request.action, state.mode()))));
         }
 
         void end() {
             cancelTimeout.run();
-            archiver.suspend(false);
+            archiver.setSuspended(false);
         }
 
-        private CompletableFuture<Optional<String>> inTime(CompletableFuture<Optional<String>> problem) {
+        private CompletableFuture<Optional<String>> withTimeout(CompletableFuture<Optional<String>> problem) {
             return problem.applyToEitherAsync(timeout, Function.identity(), loop::execute);
         }
     }
@@ -166,7 +166,7 @@ public final class BackupControl {
     }
 
     /** Returns why the action is impossible in this mode. An action that has already taken effect can be repeated. */
-    private Optional<String> blocker(Action action, Mode mode) {
+    private Optional<String> rejectionReason(Action action, Mode mode) {
         return switch (mode) {
             case OFF ->
                 action == Action.ENABLE || action == Action.DISABLE || action == Action.CANCEL_HAND_OVER

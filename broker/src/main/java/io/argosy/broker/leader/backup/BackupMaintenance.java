@@ -45,9 +45,9 @@ final class BackupMaintenance {
     private final SessionContext context;
     private final Archive archive;
     private final JournalWriter writer;
-    private final TaskSlot expiry;
+    private final TaskSlot expiryTask;
     private final TaskSlot verification;
-    private final TaskSlot startCheck;
+    private final TaskSlot journalStartCheck;
     private final BackupScrubber scrubber;
 
     private long startCheckedNanos;
@@ -65,9 +65,9 @@ final class BackupMaintenance {
         this.context = context;
         this.archive = archive;
         this.writer = writer;
-        this.expiry = new TaskSlot(context);
+        this.expiryTask = new TaskSlot(context);
         this.verification = new TaskSlot(context);
-        this.startCheck = new TaskSlot(context);
+        this.journalStartCheck = new TaskSlot(context);
         this.scrubber = new BackupScrubber(context, writer);
         this.startCheckedNanos = context.nanos();
     }
@@ -81,7 +81,7 @@ final class BackupMaintenance {
      *
      * @param verified receives the problem that a verification found, or an empty string
      */
-    void advance(BackupProgress progress, Consumer<String> verified) {
+    void startDueTasks(BackupProgress progress, Consumer<String> verified) {
         if (isExpiring()) {
             return;
         }
@@ -89,16 +89,17 @@ final class BackupMaintenance {
             expiryRequested = false;
             // Confirm leadership first. A deposed leader may not know that an operator has extended the backup's
             // retention, and would delete too much.
-            expiry.await(
+            expiryTask.await(
                     "confirm the leadership", context.confirmLeadership(), index -> cutoffMillis = currentCutoff());
         } else if (isVerificationDue(progress)) {
             verifyStartedNanos = Optional.of(context.nanos());
-            verification.run("verify the backup", () -> verify(progress.damage()), damage -> report(damage, verified));
+            verification.run(
+                    "verify the backup", () -> verify(progress.corruption()), damage -> report(damage, verified));
         } else if (!verification.isRunning()) {
             // The two never overlap, because a verification would clear damage that was found after its start. Known
             // damage is kept: a pass finds the newest object first, which is the last to expire.
-            scrubber.advance(damage -> {
-                if (progress.damage().isEmpty()) {
+            scrubber.scrubIfDue(damage -> {
+                if (progress.corruption().isEmpty()) {
                     verified.accept(shorten(damage));
                 }
             });
@@ -127,13 +128,13 @@ final class BackupMaintenance {
      * @param damaged receives the problem if the record is missing
      */
     void checkJournalStart(BackupProgress progress, Consumer<String> damaged) {
-        if (progress.damage().isEmpty()
-                && startCheck.isReady()
-                && context.hasPassed(startCheckedNanos, START_CHECK_INTERVAL)) {
+        if (progress.corruption().isEmpty()
+                && journalStartCheck.isReady()
+                && context.hasElapsed(startCheckedNanos, START_CHECK_INTERVAL)) {
             startCheckedNanos = context.nanos();
-            startCheck.run(
+            journalStartCheck.run(
                     "read the oldest journal record",
-                    writer::findLostStart,
+                    writer::findMissingFirstRecord,
                     lost -> lost.ifPresent(key -> report(key + " is missing", damaged)));
         }
     }
@@ -151,12 +152,12 @@ final class BackupMaintenance {
 
     private boolean isVerificationDue(BackupProgress progress) {
         long lastMillis = Math.max(progress.verifiedMillis(), context.state().sinceMillis());
-        Duration interval = progress.damage().isEmpty() ? VERIFY_INTERVAL : VERIFY_AGAIN_INTERVAL;
+        Duration interval = progress.corruption().isEmpty() ? VERIFY_INTERVAL : VERIFY_AGAIN_INTERVAL;
         return !verification.isRunning()
                 && !scrubber.isRunning()
                 && context.millis() - lastMillis >= interval.toMillis()
                 && (verification.problem().isEmpty()
-                        || context.hasPassed(verifyStartedNanos.orElseThrow(), VERIFY_RETRY));
+                        || context.hasElapsed(verifyStartedNanos.orElseThrow(), VERIFY_RETRY));
     }
 
     /**
@@ -197,12 +198,12 @@ final class BackupMaintenance {
      * has recorded them as expired. Also deletes the timelines (earlier histories of the log) that ended before the
      * cutoff time.
      */
-    void expiryCommitted(long committedCutoffMillis) {
-        expiry.run("delete expired objects", () -> writer.deleteGarbage(DELETIONS_PER_TASK), deleted -> {
+    void onExpiryCommitted(long committedCutoffMillis) {
+        expiryTask.run("delete expired objects", () -> writer.deleteGarbage(DELETIONS_PER_TASK), deleted -> {
             if (deleted >= DELETIONS_PER_TASK) {
-                expiryCommitted(committedCutoffMillis);
+                onExpiryCommitted(committedCutoffMillis);
             } else {
-                expiry.run(
+                expiryTask.run(
                         "delete expired timelines",
                         () -> archive.deleteExpiredTimelines(committedCutoffMillis),
                         objects -> {});
@@ -211,10 +212,10 @@ final class BackupMaintenance {
     }
 
     boolean isExpiring() {
-        return expiry.isRunning() || cutoffMillis.isPresent();
+        return expiryTask.isRunning() || cutoffMillis.isPresent();
     }
 
     Optional<String> problem() {
-        return expiry.problem().or(verification::problem).or(scrubber::problem);
+        return expiryTask.problem().or(verification::problem).or(scrubber::problem);
     }
 }

@@ -27,7 +27,7 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
     private static final Logger log = LoggerFactory.getLogger(BackupScrubber.class);
 
     /** The age of a timeline at its first pass. The first upload comes first. */
-    private static final Duration FIRST_PASS = Duration.ofHours(1);
+    private static final Duration FIRST_PASS_DELAY = Duration.ofHours(1);
 
     private static final Duration SAVE_INTERVAL = Duration.ofSeconds(30);
 
@@ -42,18 +42,18 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
     private final SessionContext context;
     private final JournalWriter writer;
     private final TaskSlot slot;
-    private final Set<String> suspects = ConcurrentHashMap.newKeySet();
+    private final Set<String> suspectKeys = ConcurrentHashMap.newKeySet();
     private Optional<ArchiveScrubber> scrubber = Optional.empty();
     private long nextStepNanos;
-    private long savedNanos;
-    private boolean unsaved;
+    private long lastSaveNanos;
+    private boolean dirty;
 
     BackupScrubber(SessionContext context, JournalWriter writer) {
         this.context = context;
         this.writer = writer;
         this.slot = new TaskSlot(context);
         this.nextStepNanos = context.nanos();
-        this.savedNanos = context.nanos();
+        this.lastSaveNanos = context.nanos();
     }
 
     /**
@@ -61,9 +61,11 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
      *
      * @param damaged receives the description of an object that could not be repaired
      */
-    void advance(Consumer<String> damaged) {
+    void scrubIfDue(Consumer<String> damaged) {
         long rate = context.environment.config().scrubBytesPerSecond();
-        if (rate == 0 || !slot.isReady() || context.millis() - context.state().sinceMillis() < FIRST_PASS.toMillis()) {
+        if (rate == 0
+                || !slot.isReady()
+                || context.millis() - context.state().sinceMillis() < FIRST_PASS_DELAY.toMillis()) {
             return;
         }
         if (scrubber.isEmpty()) {
@@ -74,43 +76,43 @@ final class BackupScrubber implements ArchiveScrubber.Originals {
             return;
         }
         ArchiveScrubber open = scrubber.get();
-        if (unsaved
-                && context.hasPassed(savedNanos, SAVE_INTERVAL)
+        if (dirty
+                && context.hasElapsed(lastSaveNanos, SAVE_INTERVAL)
                 && context.dependencies.state().features().isOn(Feature.SALVAGE)) {
-            savedNanos = context.nanos();
+            lastSaveNanos = context.nanos();
             slot.run(
                     "save the position of the scrub",
                     () -> {
                         open.savePosition();
                         return true;
                     },
-                    saved -> unsaved = false);
+                    saved -> dirty = false);
         } else if (open.isDue(context.millis()) && context.nanos() - nextStepNanos >= 0) {
-            slot.run("scrub the backup", () -> open.step(context.millis()), step -> {
-                unsaved = true;
+            slot.run("scrub the backup", () -> open.scrubNext(context.millis()), step -> {
+                dirty = true;
                 nextStepNanos += Math.max(0, context.nanos() - BURST_NANOS - nextStepNanos)
                         + (long) (1e9 * Math.max(STEP_BYTES_MIN, step.bytes()) / rate);
-                step.damage().ifPresent(damage -> found(damage, step.repaired(), damaged));
+                step.damage().ifPresent(damage -> onCorruption(damage, step.repaired(), damaged));
             });
         }
     }
 
-    private void found(DamagedObjectException damage, boolean repaired, Consumer<String> damaged) {
+    private void onCorruption(DamagedObjectException damage, boolean repaired, Consumer<String> damaged) {
         String description = damage.key() + " " + damage.problem();
         if (repaired) {
             log.warn("uploaded a damaged backup object again: {}", description);
             return;
         }
         log.error("cannot repair a damaged backup object: {}", description);
-        if (suspects.size() < SUSPECTS_MAX) {
-            suspects.add(damage.key());
+        if (suspectKeys.size() < SUSPECTS_MAX) {
+            suspectKeys.add(damage.key());
         }
         damaged.accept(description);
     }
 
     /** Returns whether this leader has failed to repair the object. Callable from any thread. */
     boolean suspects(String key) {
-        return suspects.contains(key);
+        return suspectKeys.contains(key);
     }
 
     boolean isRunning() {

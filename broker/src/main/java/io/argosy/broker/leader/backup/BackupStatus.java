@@ -49,7 +49,7 @@ record BackupStatus(
         // only periodic heartbeat entries, so a fresh checkpoint can look one heartbeat interval old.
         long overdueMillis = config.checkpointInterval()
                 .multipliedBy(3)
-                .plus(ProgressReporter.HEARTBEAT)
+                .plus(ProgressReporter.HEARTBEAT_INTERVAL)
                 .toMillis();
         BackupInfo.Builder info = BackupInfo.newBuilder()
                 .setState(own.state(state))
@@ -70,7 +70,7 @@ record BackupStatus(
                 .setSizeBytes(progress.sizeBytes())
                 .setProblem(own.problem.orElse(""))
                 .setVerifiedMillis(progress.verifiedMillis())
-                .setDamage(progress.damage())
+                .setDamage(progress.corruption())
                 .setHandOverMark(own.mark.map(HandOverMark::toString).orElse(""))
                 .setGraceUntilMillis(state.isInGracePeriod(nowMillis) ? state.graceUntilMillis() : 0)
                 .setNowMillis(nowMillis);

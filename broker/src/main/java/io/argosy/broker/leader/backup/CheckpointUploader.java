@@ -24,7 +24,7 @@ final class CheckpointUploader {
     private static final Logger log = LoggerFactory.getLogger(CheckpointUploader.class);
 
     /** The delay between attempts to take a checkpoint (a state snapshot) while the backup has no usable one. */
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     /** A checkpoint that has been taken, but is not yet committed to the backup. */
     private record Pending(long index, Path directory, CheckpointUpload upload) {}
@@ -35,7 +35,7 @@ final class CheckpointUploader {
 
     private Optional<Pending> pending = Optional.empty();
     private boolean uploaded;
-    private Optional<Long> takenNanos = Optional.empty();
+    private Optional<Long> lastCheckpointNanos = Optional.empty();
 
     CheckpointUploader(SessionContext context, JournalWriter writer) {
         this.context = context;
@@ -48,17 +48,17 @@ final class CheckpointUploader {
      *
      * @param mayStart whether a new checkpoint may be taken now
      */
-    void advance(BackupProgress progress, boolean mayStart) {
+    void startDueTasks(BackupProgress progress, boolean mayStart) {
         if (!slot.isReady()) {
             return;
         }
         if (pending.isEmpty()) {
             if (mayStart && isDue(progress)) {
-                takenNanos = Optional.of(context.nanos());
+                lastCheckpointNanos = Optional.of(context.nanos());
                 // A checkpoint is uploaded in pieces, and pieces that are already in the object store are normally
                 // skipped. If the backup is known to be damaged, upload all pieces again, because any of them may be
                 // affected.
-                boolean reusePieces = progress.damage().isEmpty();
+                boolean reusePieces = progress.corruption().isEmpty();
                 slot.run("take a checkpoint", () -> takeCheckpoint(reusePieces), taken -> pending = Optional.of(taken));
             }
         } else if (!uploaded && context.mayUpload()) {
@@ -78,8 +78,8 @@ final class CheckpointUploader {
         Duration interval = context.environment.config().checkpointInterval();
         return context.applied().index() > progress.checkpointIndex()
                 && (missing || context.millis() - progress.checkpointMillis() >= interval.toMillis())
-                && takenNanos
-                        .map(nanos -> context.hasPassed(nanos, missing ? PAUSE : interval))
+                && lastCheckpointNanos
+                        .map(nanos -> context.hasElapsed(nanos, missing ? RETRY_DELAY : interval))
                         .orElse(true);
     }
 
@@ -114,7 +114,7 @@ final class CheckpointUploader {
     }
 
     /** Returns the fully uploaded checkpoint, once all log entries up to its index are backed up. */
-    Optional<CheckpointUpload> committable(long archivedIndex) {
+    Optional<CheckpointUpload> committableUpload(long archivedIndex) {
         return pending.filter(checkpoint -> uploaded && checkpoint.index <= archivedIndex)
                 .map(Pending::upload);
     }

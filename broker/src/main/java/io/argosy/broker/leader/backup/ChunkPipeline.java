@@ -51,13 +51,13 @@ final class ChunkPipeline {
         final TaskSlot upload = new TaskSlot(context);
         final long sinceMillis = unreadSinceMillis;
         final long logBytes;
-        final boolean onlyProgress;
+        final boolean onlyProgressEntries;
         Optional<Contents> entries;
-        Optional<ChunkRef> stored = Optional.empty();
+        Optional<ChunkRef> uploadedRef = Optional.empty();
 
         Chunk(Contents contents) {
             logBytes = contents.logBytes();
-            onlyProgress = contents.onlyProgress();
+            onlyProgressEntries = contents.onlyProgressEntries();
             entries = Optional.of(contents);
         }
     }
@@ -115,7 +115,7 @@ final class ChunkPipeline {
      *
      * @param urgent whether to upload new entries without waiting for {@code backup.interval}, and without pauses
      */
-    void advance(boolean urgent) {
+    void startDueTasks(boolean urgent) {
         AppliedEnd end = context.applied();
         boolean hasBacklog = end.bytes() - readBytes >= CHUNK_BYTES;
         Runnable pause = urgent || hasBacklog ? () -> {} : context.environment.pause();
@@ -126,7 +126,7 @@ final class ChunkPipeline {
                         "upload log entries", () -> writer.upload(contents.entries(), context.term, pause), stored -> {
                             source.release(contents);
                             chunk.entries = Optional.empty();
-                            chunk.stored = Optional.of(stored);
+                            chunk.uploadedRef = Optional.of(stored);
                         });
             }
         }
@@ -139,15 +139,16 @@ final class ChunkPipeline {
         boolean due = urgent
                 || catchingUp
                 || hasBacklog
-                || context.hasPassed(lastReadNanos, context.environment.config().interval());
+                || context.hasElapsed(
+                        lastReadNanos, context.environment.config().interval());
         boolean hasRoom = chunks.size() < UNCOMMITTED_MAX
                 && chunks.stream().filter(chunk -> chunk.entries.isPresent()).count() < UPLOADS_MAX;
         if (due && hasRoom && !isBehindTrim() && reader.isReady() && context.mayUpload()) {
-            read(end, hasBacklog);
+            readChunk(end, hasBacklog);
         }
     }
 
-    private void read(AppliedEnd end, boolean hasBacklog) {
+    private void readChunk(AppliedEnd end, boolean hasBacklog) {
         LogPosition previous = lastRead;
         long startMillis = context.millis();
         lastReadNanos = context.nanos();
@@ -186,18 +187,18 @@ final class ChunkPipeline {
      * @param urgent whether to return the chunks even if the last commit was less than {@link #COMMIT_INTERVAL} or
      *     {@code backup.interval} ago
      */
-    List<ChunkRef> committable(boolean urgent) {
+    List<ChunkRef> committableChunks(boolean urgent) {
         boolean due = urgent
                 || chunks.size() >= UNCOMMITTED_MAX / 2
-                || context.hasPassed(lastCommitNanos, COMMIT_INTERVAL)
-                || context.hasPassed(
+                || context.hasElapsed(lastCommitNanos, COMMIT_INTERVAL)
+                || context.hasElapsed(
                         lastCommitNanos, context.environment.config().interval());
         if (!due) {
             return List.of();
         }
         return chunks.stream()
-                .takeWhile(chunk -> chunk.stored.isPresent())
-                .map(chunk -> chunk.stored.orElseThrow())
+                .takeWhile(chunk -> chunk.uploadedRef.isPresent())
+                .map(chunk -> chunk.uploadedRef.orElseThrow())
                 .toList();
     }
 
@@ -206,11 +207,11 @@ final class ChunkPipeline {
      *
      * @return false if they contain only the backup's own progress reports
      */
-    boolean committed(int count) {
+    boolean removeCommitted(int count) {
         lastCommitNanos = context.nanos();
         boolean onlyProgress = true;
         for (int i = 0; i < count; i++) {
-            onlyProgress &= chunks.removeFirst().onlyProgress;
+            onlyProgress &= chunks.removeFirst().onlyProgressEntries;
         }
         return !onlyProgress;
     }

@@ -28,11 +28,11 @@ final class ChunkReader {
      * The log entries that are uploaded together as one backup object.
      *
      * @param logBytes the size of these entries in the log
-     * @param onlyProgress whether all of these entries merely record the backup's own progress (BACKUP_PROGRESS
+     * @param onlyProgressEntries whether all of these entries merely record the backup's own progress (BACKUP_PROGRESS
      *     commands)
      * @param buffer the reusable buffer that holds the payloads, if any
      */
-    record Contents(ChunkBuilder entries, long logBytes, boolean onlyProgress, Optional<ByteBuffer> buffer) {}
+    record Contents(ChunkBuilder entries, long logBytes, boolean onlyProgressEntries, Optional<ByteBuffer> buffer) {}
 
     private final SessionContext context;
     private final Queue<ByteBuffer> idleBuffers = new ConcurrentLinkedQueue<>();
@@ -51,7 +51,7 @@ final class ChunkReader {
         MessageLog log = context.dependencies.log();
         long next = previous.index() + 1;
         Optional<ByteBuffer> buffer = Optional.empty();
-        if (hasBacklog && log.cached(next).isEmpty()) {
+        if (hasBacklog && log.cachedEntry(next).isEmpty()) {
             ByteBuffer idle = idleBuffers.poll();
             buffer = Optional.of(idle != null ? idle.clear() : ByteBuffer.allocate(ChunkBuilder.TARGET_BYTES));
         } else {

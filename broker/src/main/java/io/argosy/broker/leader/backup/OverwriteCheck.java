@@ -15,17 +15,17 @@ final class OverwriteCheck {
 
     private final SessionContext context;
     private final TaskSlot slot;
-    private long passedNanos;
+    private long lastSuccessNanos;
 
     OverwriteCheck(SessionContext context) {
         this.context = context;
         this.slot = new TaskSlot(context);
-        this.passedNanos = context.nanos() - INTERVAL.toNanos();
+        this.lastSuccessNanos = context.nanos() - INTERVAL.toNanos();
     }
 
     /** @param timeline names the test object, so that failed checks leave at most one behind */
-    void advance(UUID timeline) {
-        if (slot.isReady() && context.hasPassed(passedNanos, INTERVAL)) {
+    void runIfDue(UUID timeline) {
+        if (slot.isReady() && context.hasElapsed(lastSuccessNanos, INTERVAL)) {
             slot.run(
                     "use the store",
                     () -> {
@@ -34,7 +34,7 @@ final class OverwriteCheck {
                         archive.deleteProbe(timeline);
                         return context.nanos();
                     },
-                    nanos -> passedNanos = nanos);
+                    nanos -> lastSuccessNanos = nanos);
         }
     }
 

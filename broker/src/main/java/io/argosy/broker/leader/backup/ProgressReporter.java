@@ -13,20 +13,20 @@ import java.util.UUID;
  */
 final class ProgressReporter {
 
-    static final Duration HEARTBEAT = Duration.ofMinutes(1);
+    static final Duration HEARTBEAT_INTERVAL = Duration.ofMinutes(1);
 
     private final SessionContext context;
     private final UUID timeline;
     private final TaskSlot slot;
     private long changes;
     private long reportedChanges;
-    private long reportedNanos;
+    private long lastReportNanos;
 
     ProgressReporter(SessionContext context, UUID timeline) {
         this.context = context;
         this.timeline = timeline;
         this.slot = new TaskSlot(context);
-        this.reportedNanos = context.nanos();
+        this.lastReportNanos = context.nanos();
     }
 
     void markChanged() {
@@ -38,15 +38,15 @@ final class ProgressReporter {
      *
      * @param takenOver whether another cluster has taken over the backup, so that this broker group must reject clients
      */
-    void advance(BackupProgress progress, boolean takenOver) {
-        if (slot.isReady() && (changes > reportedChanges || context.hasPassed(reportedNanos, HEARTBEAT))) {
+    void reportIfDue(BackupProgress progress, boolean takenOver) {
+        if (slot.isReady() && (changes > reportedChanges || context.hasElapsed(lastReportNanos, HEARTBEAT_INTERVAL))) {
             long reporting = changes;
             slot.await(
                     "replicate the progress",
                     context.propose(new RecordBackupProgress(context.millis(), timeline, takenOver, progress)),
                     state -> {
                         reportedChanges = reporting;
-                        reportedNanos = context.nanos();
+                        lastReportNanos = context.nanos();
                     });
         }
     }

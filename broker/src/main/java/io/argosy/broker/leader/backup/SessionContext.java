@@ -68,7 +68,7 @@ final class SessionContext {
         return dependencies.clock().millis();
     }
 
-    boolean hasPassed(long sinceNanos, Duration time) {
+    boolean hasElapsed(long sinceNanos, Duration time) {
         return nanos() - sinceNanos >= time.toNanos();
     }
 

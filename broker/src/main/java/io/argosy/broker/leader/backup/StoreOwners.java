@@ -15,9 +15,10 @@ import java.util.UUID;
  * The timelines in a broker group's part of the store, by owner.
  *
  * @param ownTimelines the timelines of this broker group, in any recovery epoch
- * @param unreadable the errors of the timelines whose owner is unknown
+ * @param readErrors the errors of the timelines whose owner is unknown
  */
-record StoreOwners(List<JournalHead> ownTimelines, List<JournalHead> others, List<ArchiveException> unreadable) {
+record StoreOwners(
+        List<JournalHead> ownTimelines, List<JournalHead> foreignTimelines, List<ArchiveException> readErrors) {
 
     /** Reads all timelines. Blocks on the store. */
     static StoreOwners read(Archive archive, UUID groupUuid) throws IOException {
@@ -29,11 +30,11 @@ record StoreOwners(List<JournalHead> ownTimelines, List<JournalHead> others, Lis
                     if (head.owner().groupUuid().equals(groupUuid)) {
                         owners.ownTimelines.add(head);
                     } else {
-                        owners.others.add(head);
+                        owners.foreignTimelines.add(head);
                     }
                 });
             } catch (ArchiveException e) {
-                owners.unreadable.add(e);
+                owners.readErrors.add(e);
             }
         }
         return owners;
@@ -49,8 +50,8 @@ record StoreOwners(List<JournalHead> ownTimelines, List<JournalHead> others, Lis
      * Throws if the store belongs to another cluster, so that this broker group must not start a timeline in it. A
      * damaged timeline is no obstacle, because a restored broker group needs a backup in spite of it.
      */
-    void requireOwn() throws ArchiveException {
-        Optional<String> problem = others.stream()
+    void requireOwnership() throws ArchiveException {
+        Optional<String> problem = foreignTimelines.stream()
                 .filter(head -> head.seal().isEmpty())
                 .findFirst()
                 .map(head -> "it holds the backup of another cluster's broker group with the same name (timeline "
@@ -60,7 +61,7 @@ record StoreOwners(List<JournalHead> ownTimelines, List<JournalHead> others, Lis
                         .findFirst()
                         .map(head ->
                                 "another cluster has taken over this broker group's timeline " + head.timeline() + "."))
-                .or(() -> unreadable.stream()
+                .or(() -> readErrors.stream()
                         .filter(MissingKeyException.class::isInstance)
                         .findFirst()
                         .map(missing -> "it may hold the backup of another cluster. " + missing.getMessage()));

@@ -41,7 +41,7 @@ public final class StoreProbe {
         return attempt(() -> {
                     Archive archive = dependencies.openArchive();
                     archive.writeProbe(probe);
-                    return otherTimeline(archive, groupUuid);
+                    return foreignBackupProblem(archive, groupUuid);
                 })
                 .thenCompose(own -> own.isPresent() ? CompletableFuture.completedFuture(own) : others.apply(probe))
                 .thenCompose(problem -> attempt(() -> {
@@ -55,15 +55,15 @@ public final class StoreProbe {
      * Returns a problem if this location holds another cluster's active backup, or an unreadable backup. A restore
      * could then not tell which backup to use.
      */
-    private Optional<String> otherTimeline(Archive archive, UUID groupUuid) throws IOException {
+    private Optional<String> foreignBackupProblem(Archive archive, UUID groupUuid) throws IOException {
         StoreOwners owners = StoreOwners.read(archive, groupUuid);
-        if (!owners.unreadable().isEmpty()) {
+        if (!owners.readErrors().isEmpty()) {
             return Optional.of(
-                    "a timeline is unreadable. " + owners.unreadable().get(0).getMessage()
+                    "a timeline is unreadable. " + owners.readErrors().get(0).getMessage()
                             + " If it cannot be repaired, set a new backup.url; or disable the backup, move the directory of"
                             + " that timeline out of the store, and enable the backup again");
         }
-        owners.requireOwn();
+        owners.requireOwnership();
         return Optional.empty();
     }
 
@@ -71,7 +71,7 @@ public final class StoreProbe {
      * Withdraws the hand-over mark from the current timeline. Success proves that no cluster has taken over, and that
      * no promotion that expects the mark can succeed.
      */
-    CompletableFuture<Optional<String>> withdrawMark(BackupState state) {
+    CompletableFuture<Optional<String>> withdrawHandOver(BackupState state) {
         return attempt(() -> {
             Archive archive = dependencies.openArchive();
             Optional<Timeline> timeline = state.timeline().isEmpty()

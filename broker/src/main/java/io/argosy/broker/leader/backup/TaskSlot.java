@@ -16,21 +16,21 @@ import java.util.function.Consumer;
  */
 final class TaskSlot {
 
-    private static final Duration PAUSE_MIN = Duration.ofMillis(200);
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
+    private static final Duration BACKOFF_MIN = Duration.ofMillis(200);
+    private static final Duration BACKOFF_MAX = Duration.ofSeconds(5);
 
     private final SessionContext context;
     private boolean running;
     private Optional<String> problem = Optional.empty();
-    private long pauseNanos;
-    private long failedNanos;
+    private long backoffNanos;
+    private long lastFailureNanos;
 
     TaskSlot(SessionContext context) {
         this.context = context;
     }
 
     boolean isReady() {
-        return !running && (problem.isEmpty() || context.nanos() - failedNanos >= pauseNanos);
+        return !running && (problem.isEmpty() || context.nanos() - lastFailureNanos >= backoffNanos);
     }
 
     boolean isRunning() {
@@ -72,8 +72,9 @@ final class TaskSlot {
                 done.accept(result);
                 return;
             }
-            pauseNanos = problem.isEmpty() ? PAUSE_MIN.toNanos() : Math.min(2 * pauseNanos, PAUSE_MAX.toNanos());
-            failedNanos = context.nanos();
+            backoffNanos =
+                    problem.isEmpty() ? BACKOFF_MIN.toNanos() : Math.min(2 * backoffNanos, BACKOFF_MAX.toNanos());
+            lastFailureNanos = context.nanos();
             problem = Optional.of("cannot " + what + ": " + describe(failure));
             context.failed(problem.get(), failure);
         }));

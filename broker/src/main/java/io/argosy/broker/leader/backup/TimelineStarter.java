@@ -27,7 +27,7 @@ final class TimelineStarter {
     private static final Logger log = LoggerFactory.getLogger(TimelineStarter.class);
 
     /** The interval at which a broker group whose backup was disabled checks the store for a take-over. */
-    private static final Duration DISABLED_POLL = Duration.ofMinutes(1);
+    private static final Duration DISABLED_POLL_INTERVAL = Duration.ofMinutes(1);
 
     private final SessionContext context;
     private final BackupState state;
@@ -35,7 +35,7 @@ final class TimelineStarter {
     private final TaskSlot slot;
     private final UUID groupUuid;
     private final long recoveryEpoch;
-    private Optional<Long> polledNanos = Optional.empty();
+    private Optional<Long> lastPollNanos = Optional.empty();
 
     /**
      * @param onTakenOver called if it turns out that another cluster has taken over this broker group's backup; this can
@@ -50,7 +50,7 @@ final class TimelineStarter {
         this.recoveryEpoch = context.environment.recoveryEpoch().getAsLong();
     }
 
-    boolean isOwn(BackupTimeline timeline) {
+    boolean isOwnTimeline(BackupTimeline timeline) {
         return timeline.groupUuid().equals(groupUuid) && timeline.recoveryEpoch() == recoveryEpoch;
     }
 
@@ -73,11 +73,11 @@ final class TimelineStarter {
     /** Checks periodically for a take-over while the backup is disabled. Never writes to the store. */
     void watchForTakeOver() {
         if (slot.isReady()
-                && polledNanos
-                        .map(nanos -> context.hasPassed(nanos, DISABLED_POLL))
+                && lastPollNanos
+                        .map(nanos -> context.hasElapsed(nanos, DISABLED_POLL_INTERVAL))
                         .orElse(true)) {
-            polledNanos = Optional.of(context.nanos());
-            slot.run("look for a take-over", this::findsTakeOver, found -> {
+            lastPollNanos = Optional.of(context.nanos());
+            slot.run("look for a take-over", this::detectTakeOver, found -> {
                 if (found) {
                     onTakenOver.run();
                 }
@@ -86,7 +86,7 @@ final class TimelineStarter {
     }
 
     /** Runs on the I/O executor. */
-    private boolean findsTakeOver() {
+    private boolean detectTakeOver() {
         try {
             return readOwners().ownTimelines().stream().anyMatch(StoreOwners::isTakenOver);
         } catch (IOException e) {
@@ -104,7 +104,7 @@ final class TimelineStarter {
     /** Returns the timelines that this broker group has written. Runs on the I/O executor. */
     private List<JournalHead> earlierTimelines() throws IOException {
         StoreOwners owners = readOwners();
-        owners.unreadable().forEach(e -> log.warn("an unreadable backup timeline stays unsealed: {}", e.getMessage()));
+        owners.readErrors().forEach(e -> log.warn("an unreadable backup timeline stays unsealed: {}", e.getMessage()));
         return owners.ownTimelines();
     }
 

@@ -30,7 +30,7 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
      * How long a consumed message stays hidden from other consumers while an atomic send acknowledges it. This is
      * longer than any log entry takes to commit, including retries.
      */
-    private static final long HOLD_MILLIS = 60_000;
+    private static final long EXTENSION_MILLIS = 60_000;
 
     private static final int SOURCES_MAX = 100;
 
@@ -95,7 +95,7 @@ record AtomicSendLeaseExtender(ConsumeService consumeService) implements AtomicA
                                 if (subscription.subscription.leases.validateHandle(handle, now)
                                         == HandleStatus.VALID) {
                                     subscription.subscription.leases.ensureLeased(
-                                            handle, consumeService.leaseHolder(context), now + HOLD_MILLIS);
+                                            handle, consumeService.leaseHolder(context), now + EXTENSION_MILLIS);
                                 }
                                 held.add(new ReservedInput(part.source, handle));
                             }

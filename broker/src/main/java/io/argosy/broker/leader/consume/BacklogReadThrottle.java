@@ -24,28 +24,28 @@ final class BacklogReadThrottle {
      * Reads are throttled only while every reader is at least this many times as fast as the producers, in messages.
      * This ensures that readers catch up.
      */
-    static final int GAIN_MIN = 4;
+    static final int CATCH_UP_RATIO_MIN = 4;
 
     /** The CPU load, from 0 to 1, up to which backlog reads are not throttled. */
-    static final double EASY_LOAD = 0.35;
+    static final double CPU_LOAD_THRESHOLD = 0.35;
 
     /**
      * At full CPU load, a thread that reads old messages pauses for this many times as long as it has worked. See
      * {@code docs/reference/benchmarks.md}.
      */
-    static final int REST_MAX = 30;
+    static final int PAUSE_FACTOR_MAX = 30;
 
     private final DoubleSupplier cpuLoad;
     private final LongSupplier newMessages;
     private final LongSupplier readers;
     private final LongSupplier nanoClock;
-    private final LongAdder oldMessages = new LongAdder();
+    private final LongAdder backlogReadCount = new LongAdder();
 
     // Guarded by this.
-    private long windowNanos;
-    private long newBefore;
-    private long oldBefore;
-    private double restFactor;
+    private long windowStartNanos;
+    private long lastNewMessageCount;
+    private long lastBacklogReadCount;
+    private double pauseFactor;
 
     /**
      * @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown
@@ -58,38 +58,38 @@ final class BacklogReadThrottle {
         this.newMessages = newMessages;
         this.readers = readers;
         this.nanoClock = nanoClock;
-        this.windowNanos = nanoClock.getAsLong();
-        this.newBefore = newMessages.getAsLong();
+        this.windowStartNanos = nanoClock.getAsLong();
+        this.lastNewMessageCount = newMessages.getAsLong();
     }
 
     /** Counts backlog messages that were sent to a reader. */
-    void sent(long messages) {
-        oldMessages.add(messages);
+    void recordSent(long messages) {
+        backlogReadCount.add(messages);
     }
 
     /** Returns how long a thread must pause after reading backlog messages for the given time. */
     synchronized long pauseNanos(long workNanos) {
         long nowNanos = nanoClock.getAsLong();
-        if (nowNanos - windowNanos >= WINDOW_NANOS) {
-            windowNanos = nowNanos;
+        if (nowNanos - windowStartNanos >= WINDOW_NANOS) {
+            windowStartNanos = nowNanos;
             recompute();
         }
-        return Math.min(WINDOW_NANOS / 2, (long) (workNanos * restFactor));
+        return Math.min(WINDOW_NANOS / 2, (long) (workNanos * pauseFactor));
     }
 
     private void recompute() {
         long newNow = newMessages.getAsLong();
-        long oldNow = oldMessages.sum();
-        long came = newNow - newBefore;
-        long left = oldNow - oldBefore;
-        newBefore = newNow;
-        oldBefore = oldNow;
+        long oldNow = backlogReadCount.sum();
+        long came = newNow - lastNewMessageCount;
+        long left = oldNow - lastBacklogReadCount;
+        lastNewMessageCount = newNow;
+        lastBacklogReadCount = oldNow;
         double load = cpuLoad.getAsDouble();
-        double wanted = came == 0 || left < GAIN_MIN * came * readers.getAsLong()
+        double wanted = came == 0 || left < CATCH_UP_RATIO_MIN * came * readers.getAsLong()
                 ? 0
-                : REST_MAX * Math.max(0, load - EASY_LOAD) / (1 - EASY_LOAD);
+                : PAUSE_FACTOR_MAX * Math.max(0, load - CPU_LOAD_THRESHOLD) / (1 - CPU_LOAD_THRESHOLD);
         // Smooth the pause-to-work ratio by averaging it with its previous value. Otherwise the throttle would
         // oscillate between never pausing and hardly working.
-        restFactor = (restFactor + wanted) / 2;
+        pauseFactor = (pauseFactor + wanted) / 2;
     }
 }

@@ -62,7 +62,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
     private final ExecutorService diskWorkers;
     private final BacklogReadThrottle throttle;
     private final ParkedFetchRegistry waiters = new ParkedFetchRegistry();
-    private final LogIndexLruCache<LogEntry> sharedEntries = FetchDiskReader.newCache();
+    private final LogIndexLruCache<LogEntry> entryCache = FetchDiskReader.newCache();
     private final Set<ReadSession> sessions = ConcurrentHashMap.newKeySet();
 
     /** @param cpuLoad the machine's CPU load since the last call, from 0 to 1; negative if unknown */
@@ -81,9 +81,9 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
         this.nanoClock = nanoClock;
         tailWorkers = newFixedThreadPool(THREADS_PER_POOL, DaemonThreads.numbered(threadPrefix + "-tail"));
         diskWorkers = newFixedThreadPool(THREADS_PER_POOL, DaemonThreads.numbered(threadPrefix + "-disk"));
-        LongSupplier diskSessions =
-                () -> sessions.stream().filter(session -> session.onDisk).count();
-        throttle = new BacklogReadThrottle(cpuLoad, state.queues()::appended, diskSessions, nanoClock);
+        LongSupplier diskSessions = () ->
+                sessions.stream().filter(session -> session.lastReadFromDisk).count();
+        throttle = new BacklogReadThrottle(cpuLoad, state.queues()::appendedCount, diskSessions, nanoClock);
         state.queues().onAdvance(waiters);
         state.topics().onChange(change -> {
             if (change instanceof TopicCatalog.Change.Deleted) {
@@ -106,7 +106,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
 
     @Override
     public boolean isPaused(String group) {
-        return consumeService.pause(group).isPresent();
+        return consumeService.pauseOf(group).isPresent();
     }
 
     @Override
@@ -131,13 +131,13 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
     private final class ReadSession implements Session {
 
         /** Whether the last read needed the disk, so that the next task runs on a disk thread. */
-        volatile boolean onDisk;
+        volatile boolean lastReadFromDisk;
         /** The moving average of a range's size in a response, to estimate how many ranges the next read needs. */
-        int rangeBytes = 16 << 10;
+        int averageRangeBytes = 16 << 10;
 
         @Override
         public void execute(Runnable task) {
-            if (!onDisk) {
+            if (!lastReadFromDisk) {
                 submit(tailWorkers, task);
                 return;
             }
@@ -191,18 +191,18 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
                 String text = RecreatedTopicOffsetGuard.recreatedText(clientTopic, offset, bounds.minOffset());
                 return error(ErrorCode.PRECONDITION_FAILED, text, bounds.minOffset(), bounds);
             }
-            position.read(offset, offset);
+            position.recordRead(offset, offset);
             // Only the leader rejects an offset past the end of the queue, because a follower may simply not have
             // applied the newest messages yet.
             boolean leading =
-                    reader.consumeService.dependencies().leadership().view().self();
+                    reader.consumeService.dependencies().leadership().view().isLeader();
             if (offset < bounds.minOffset() || (leading && offset > bounds.maxOffset())) {
                 return outOfRange(bounds);
             }
             if (offset >= bounds.maxOffset()) {
                 return Optional.of(new Result(Optional.empty(), offset, bounds, false));
             }
-            int rangesMax = RANGES_MIN + Math.min(RANGES_MAX - RANGES_MIN, bytesMax / session.rangeBytes);
+            int rangesMax = RANGES_MIN + Math.min(RANGES_MAX - RANGES_MIN, bytesMax / session.averageRangeBytes);
             var ranges = reader.state.queues().locate(topicId, queueId, offset, Integer.MAX_VALUE, rangesMax);
             if (ranges.isEmpty() || ranges.get(0).baseOffset() > offset) {
                 return outOfRange(bounds()); // The messages were trimmed meanwhile.
@@ -222,7 +222,7 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
 
         private Optional<Result> load(List<ConsecutiveMessageRange> ranges, int bytesMax, Sink sink, Bounds bounds) {
             var disk = new FetchDiskReader(
-                    ranges, reader.sharedEntries, indexes -> reader.log.readScattered(indexes, READ_BUFFER.get()));
+                    ranges, reader.entryCache, indexes -> reader.log.readScattered(indexes, READ_BUFFER.get()));
             var saved = new SavedRowCursor(reader.state.saved(), topicId, queueId, ranges, bytesMax);
             boolean neededDisk = false;
             int count = 0;
@@ -231,8 +231,8 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
                 ConsecutiveMessageRange range = ranges.get(count);
                 Function<LogEntry, MessageEntry> view = stored -> MessageEntry.of(stored, range.firstOrdinal());
                 Optional<MessageEntry> entry =
-                        reader.log.cached(range.logIndex()).map(view);
-                if (entry.isEmpty() && session.onDisk) {
+                        reader.log.cachedEntry(range.logIndex()).map(view);
+                if (entry.isEmpty() && session.lastReadFromDisk) {
                     neededDisk = true;
                     entry = saved.rowOf(range).map(row -> MessageEntry.of(row.payload()));
                     entry = entry.isPresent() ? entry : disk.entryOf(count).map(view);
@@ -242,22 +242,22 @@ public final class BatchReadService implements BatchReader, AutoCloseable {
                 }
                 bytes += sink.add(range, entry.get());
             }
-            session.onDisk = neededDisk || count == 0;
+            session.lastReadFromDisk = neededDisk || count == 0;
             if (count == 0) {
                 return Optional.empty(); // The first entry is not in memory, and this thread must not read the disk.
             }
-            session.rangeBytes = Math.max(1, (3 * session.rangeBytes + bytes / count) / 4);
+            session.averageRangeBytes = Math.max(1, (3 * session.averageRangeBytes + bytes / count) / 4);
             long nextOffset = ranges.get(count - 1).endOffset();
             if (neededDisk) {
-                reader.throttle.sent(nextOffset - offset);
+                reader.throttle.recordSent(nextOffset - offset);
             }
-            position.read(offset, nextOffset);
+            position.recordRead(offset, nextOffset);
             return Optional.of(new Result(Optional.empty(), nextOffset, bounds, neededDisk));
         }
 
         @Override
         public Runnable awaitAppend(Runnable callback) {
-            session.onDisk = false; // The next messages will be in the tail cache.
+            session.lastReadFromDisk = false; // The next messages will be in the tail cache.
             Runnable cancel = reader.waiters.add(topicId, queueId, callback);
             // A message may have arrived since the read.
             if (reader.state.queues().maxOffset(topicId, queueId) > offset || reader.isDeleted(topicId)) {

@@ -87,7 +87,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param responseBytes the limit on memory held by responses, shared with all other client reads
      * @param memory the limit on memory for tracking in-flight messages and backlogs while this replica is the leader
      * @param retainsFilters whether the feature level allows consumers' filters to be replicated
-     * @param usersNamed whether the feature level allows log entries to contain a client's user name
+     * @param supportsUserNames whether the feature level allows log entries to contain a client's user name
      */
     public record Dependencies(
             RaftNode raft,
@@ -103,7 +103,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             LeaderMemoryBudget memory,
             RetryFeatures attempts,
             BooleanSupplier retainsFilters,
-            BooleanSupplier usersNamed,
+            BooleanSupplier supportsUserNames,
             InstantSource clock) {}
 
     /**
@@ -130,7 +130,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private final EventLoop loop;
     private final ProgressReplicator replicator;
     private final LeaderSubscriptions term;
-    private final ReceiveAndAckService leaseCalls;
+    private final ReceiveAndAckService receiveService;
     private final DeadLetterMover deadLetters;
     private final PullService pulls;
     private final StartOffsetResolver starts = new StartOffsetResolver(this);
@@ -139,13 +139,13 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     private final DeliverySettingsResolver policies;
     private final LeaseContext leases;
     /** Whether any consumer has requested messages yet. Until then, the event loop is not notified of new messages. */
-    private volatile boolean consumed;
+    private volatile boolean hasHadConsumers;
 
     /**
      * Tests whether a consumer group is reading a topic through remoting, RocketMQ's older TCP protocol. If so, the
      * group's members that use other protocols receive nothing from that topic.
      */
-    private volatile BiPredicate<String, String> readElsewhere = (group, topic) -> false;
+    private volatile BiPredicate<String, String> readViaRemoting = (group, topic) -> false;
 
     private volatile RemotingPullCoordinator remoting = RemotingPullCoordinator.NONE;
 
@@ -155,21 +155,21 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Limits the number of concurrently waiting long-poll requests. Despite the type's name, it counts requests, not
      * bytes.
      */
-    private final ByteBudget parkingSlots;
+    private final ByteBudget longPollSlots;
 
     /**
      * Returns the name under which a consumer is recorded as the holder of the messages that it receives. The name is
      * the user plus the client ID. The user is omitted while the cluster's feature level does not support it.
      */
     String leaseHolder(Caller caller) {
-        return dependencies.usersNamed().getAsBoolean() ? caller.client() : caller.clientId();
+        return dependencies.supportsUserNames().getAsBoolean() ? caller.client() : caller.clientId();
     }
 
     ConsumeService(Dependencies dependencies, ConsumeConfig config, QueueMessageSource queueMessages, EventLoop loop) {
         this.dependencies = dependencies;
         this.brokerGroup = HandleBrokerGroupParser.groupHash(dependencies.brokerGroup());
 
-        this.parkingSlots = new ByteBudget(config.parkedMax(), 0);
+        this.longPollSlots = new ByteBudget(config.longPollsMax(), 0);
 
         this.loop = loop;
         this.replicator = new ProgressReplicator(dependencies.proposer(), loop, dependencies.clock());
@@ -202,18 +202,18 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 new DeadLetterMover(leases, term, dependencies.attempts().dlqRetention());
 
         this.pulls = new PullService(this);
-        this.leaseCalls = new ReceiveAndAckService(this, new MissingTopicWaiters(this));
-        term.onEnd(pulls::termEnded);
+        this.receiveService = new ReceiveAndAckService(this, new MissingTopicWaiters(this));
+        term.onEnd(pulls::onTermEnded);
         replicator.onLost(() -> term.restart(dependencies.leadership().view()));
-        loop.onTurnEnd(() -> {
-            term.flush();
+        loop.onIterationEnd(() -> {
+            term.flushReadIndex();
             replicator.flush();
         });
         dependencies
                 .leadership()
                 .onChange(() -> loop.execute(
                         () -> term.onLeadershipChanged(dependencies.leadership().view())));
-        dependencies.liveness().onGone(clientId -> loop.execute(() -> release(clientId)));
+        dependencies.liveness().onGone(clientId -> loop.execute(() -> releaseLeases(clientId)));
         dependencies.liveness().onDisconnected(clientId -> loop.execute(() -> term.onDisconnected(clientId)));
         dependencies.topics().onChange(change -> {
             if (change instanceof TopicCatalog.Change.Deleted) {
@@ -257,11 +257,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param moveClock advances the wall clock; runs on the event loop, so that the clock and the redelivery times
      *     change atomically
      */
-    public CompletableFuture<Void> skipTime(Duration time, Runnable moveClock) {
+    public CompletableFuture<Void> advanceTime(Duration time, Runnable moveClock) {
         return CompletableFuture.runAsync(
                 () -> {
                     moveClock.run();
-                    term.skipTime(time);
+                    term.advanceTime(time);
                 },
                 loop::execute);
     }
@@ -274,7 +274,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         remotePlacements = places;
     }
 
-    List<TopicQueues> elsewhere(String topic) {
+    List<TopicQueues> remoteQueuesOf(String topic) {
         return remotePlacements.apply(topic);
     }
 
@@ -282,15 +282,15 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Sets the predicate that tells whether a consumer group is reading a topic through remoting, RocketMQ's older TCP
      * protocol. If so, the group's members that use other protocols receive nothing from that topic.
      */
-    public void yieldToRemoting(BiPredicate<String, String> others) {
-        readElsewhere = others;
+    public void setRemotingReadCheck(BiPredicate<String, String> others) {
+        readViaRemoting = others;
     }
 
     /**
      * Sets the coordinator that is consulted on each pull and offset commit of a consumer that uses RocketMQ's remoting
      * protocol.
      */
-    public void track(RemotingPullCoordinator consumers) {
+    public void setPullCoordinator(RemotingPullCoordinator consumers) {
         remoting = consumers;
     }
 
@@ -298,8 +298,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return remoting;
     }
 
-    boolean isReadElsewhere(String group, String topic) {
-        return readElsewhere.test(group, topic);
+    boolean isReadViaRemoting(String group, String topic) {
+        return readViaRemoting.test(group, topic);
     }
 
     /**
@@ -309,7 +309,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * <p>A RocketMQ SimpleConsumer polls the cluster's broker groups one at a time, so its first poll may arrive here
      * late. Without this call, it would miss the messages that were stored before that poll.
      */
-    public void fixStartOffsets(String group, Set<String> topics) {
+    public void storeStartOffsets(String group, Set<String> topics) {
         if (!policies.startsAtLatest(group)) {
             return;
         }
@@ -319,7 +319,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                     .topic(name)
                     .filter(topic -> !dependencies.groupTable().hasProgress(group, topic.topicId()))
                     .ifPresent(topic -> {
-                        consumed = true;
+                        hasHadConsumers = true;
                         term.executeAsLeader(
                                 () -> term.withSubscription(group, topic, subscription -> {}, () -> {}), () -> {});
                     });
@@ -403,7 +403,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     public ReceiveAndAckApi leases() {
-        return leaseCalls;
+        return receiveService;
     }
 
     public PullByOffsetApi pulls() {
@@ -421,7 +421,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     public AtomicAckClaimer ackClaimer() {
         AtomicSendLeaseExtender claims = new AtomicSendLeaseExtender(this);
         return (inputs, context, callback) -> {
-            consumed = true;
+            hasHadConsumers = true;
             claims.claim(inputs, context, callback);
         };
     }
@@ -450,7 +450,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     /** @param untilMillis the time until which the deletion can be undone; 0 if it is permanent */
     public void deleteGroup(String group, long untilMillis, Consumer<Outcome<?>> callback) {
-        replaceGroup(
+        deleteOrRestoreGroup(
                 group,
                 nonce -> new DeleteConsumerGroup(dependencies.clock().millis(), group, nonce, untilMillis),
                 callback);
@@ -462,7 +462,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      */
     public void undeleteGroup(int groupId, String name, UndoWindow.Action step, Consumer<Outcome<?>> callback) {
         long now = dependencies.clock().millis();
-        replaceGroup(
+        deleteOrRestoreGroup(
                 name,
                 nonce -> RestoreOrPurgeDeleted.ofGroup(
                         now, groupId, step, now + UndoWindow.DELETION.toMillis(), nonce, name),
@@ -476,13 +476,13 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param command builds the log command, given a new lease ID (the increasing number that is embedded in receipt
      *     handles)
      */
-    private void replaceGroup(String group, LongFunction<Command> command, Consumer<Outcome<?>> callback) {
-        asLeader(callback, () -> {
-            if (term.isWaitedFor(group)) {
+    private void deleteOrRestoreGroup(String group, LongFunction<Command> command, Consumer<Outcome<?>> callback) {
+        runAsLeader(callback, () -> {
+            if (term.hasWaiters(group)) {
                 callback.accept(retryLater("a consumer of group " + group + " is waiting for messages: stop it first"));
                 return;
             }
-            term.groupDeleted(group);
+            term.onGroupDeleted(group);
             replicator.onCommit(outcome -> {
                 if (outcome.isDone()) {
                     proposeReplacement(group, command.apply(term.nextNonce()), callback);
@@ -494,7 +494,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /** Runs an operator's command on the event loop if this replica is the leader, and otherwise fails it. */
-    private void asLeader(Consumer<Outcome<?>> callback, Runnable command) {
+    private void runAsLeader(Consumer<Outcome<?>> callback, Runnable command) {
         term.executeAsLeader(command, () -> callback.accept(ProgressReplicator.NOT_LEADER));
     }
 
@@ -506,10 +506,10 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Deletes a consumer group's offsets in a topic, after the group's outstanding progress updates are committed. The
      * deletion is rejected while a consumer of the group is long polling the topic. Thread-safe.
      */
-    public void forgetTopic(String group, int topicId, Consumer<Outcome<?>> callback) {
+    public void deleteOffsets(String group, int topicId, Consumer<Outcome<?>> callback) {
         GroupTopicKey key = new GroupTopicKey(group, topicId);
-        asLeader(callback, () -> {
-            if (term.isWaitedFor(key) || !term.suspend(key)) {
+        runAsLeader(callback, () -> {
+            if (term.hasWaiters(key) || !term.suspend(key)) {
                 callback.accept(retryLater("a consumer of group " + group
                         + " is waiting for messages of the topic, or a seek is in progress: stop it first"));
                 return;
@@ -519,7 +519,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                     callback.accept(stored);
                     term.resumeOnceStored(key, stored);
                 } else if (term.isSuspended(key)) {
-                    proposeToForget(key, callback);
+                    proposeOffsetDeletion(key, callback);
                 } else {
                     callback.accept(ProgressReplicator.NOT_LEADER); // The leader's term has ended in the meantime.
                 }
@@ -527,7 +527,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         });
     }
 
-    private void proposeToForget(GroupTopicKey key, Consumer<Outcome<?>> callback) {
+    private void proposeOffsetDeletion(GroupTopicKey key, Consumer<Outcome<?>> callback) {
         dependencies
                 .proposer()
                 .propose(
@@ -548,7 +548,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     public void seek(
             String group, int topicId, ResetMode move, Map<Integer, Long> offsets, Consumer<Outcome<?>> callback) {
         GroupTopicKey key = new GroupTopicKey(group, topicId);
-        asLeader(callback, () -> {
+        runAsLeader(callback, () -> {
             if (!term.suspend(key)) {
                 callback.accept(retryLater("another seek or skip of this group is in progress: try again in a moment"));
                 return;
@@ -589,7 +589,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             QueueProgress known = before.get(queueId);
             List<ProgressChange> changes;
             if (known == null && !received) {
-                changes = place.firstChanges(!before.isEmpty());
+                changes = place.initialChanges(!before.isEmpty());
             } else if (known != null && inOrder) {
                 changes = place.changes(known, nowMillis());
             } else {
@@ -623,7 +623,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     @Override
     public void deadLetter(String group, String topic, int queueId, long offset, Consumer<MoveResult> callback) {
-        consumed = true;
+        hasHadConsumers = true;
         ManualDeadLetterMove.start(deadLetters, group, topic, queueId, offset, callback);
     }
 
@@ -634,12 +634,12 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * @param deleted the affected queues of each consumer group, each with the first offset that retention keeps
      * @param full tests whether the log has no space for dead-letter messages
      */
-    public void expire(Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
+    public void deadLetterExpiring(Map<GroupQueueKey, Long> deleted, BooleanSupplier full, Runnable then) {
         if (deleted.isEmpty() || !policies.limitsAttempts()) {
             then.run();
             return;
         }
-        consumed = true;
+        hasHadConsumers = true;
         RetentionDeadLetterJob.begin(deadLetters, deleted, full, then);
     }
 
@@ -648,7 +648,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * in effect for a while after its last consumer has left, so that the messages that match it are not skipped.
      * Thread-safe.
      */
-    public void absentFilters(String group, Consumer<List<OfflineFilterBacklog>> callback) {
+    public void listOfflineFilters(String group, Consumer<List<OfflineFilterBacklog>> callback) {
         OfflineFilterBacklogCounter.count(leases, group, callback);
     }
 
@@ -656,8 +656,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Returns how many of the consumer group's message filters for the topic are still in effect although no connected
      * consumer uses them. Thread-safe.
      */
-    public int countAbsentFilters(String group, TopicView topic) {
-        return OfflineFilterBacklogCounter.filters(leases, group, topic);
+    public int countOfflineFilters(String group, TopicView topic) {
+        return OfflineFilterBacklogCounter.countFilters(leases, group, topic);
     }
 
     /**
@@ -678,7 +678,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                         outcome -> loop.execute(() -> {
                             // Discard the consumer group's in-memory state a second time. A consumer that arrived while
                             // the command was being replicated may have reloaded the deleted group's offsets.
-                            term.groupDeleted(group);
+                            term.onGroupDeleted(group);
                             callback.accept(outcome);
                         }));
     }
@@ -688,12 +688,12 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * needed, so every request handler must call this before it reads a queue.
      */
     void watchQueues() {
-        consumed = true;
+        hasHadConsumers = true;
     }
 
     /** Notifies waiting consumers that a queue has new messages. Called on the thread that applies Raft log entries. */
     void onAppended(int topicId, int queueId, long maxOffset) {
-        if (!consumed) {
+        if (!hasHadConsumers) {
             // No consumer has asked this replica for messages, as is usual on a follower. Skip the notification,
             // because waking the event loop would cost more than applying the message batch did.
             return;
@@ -717,8 +717,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     /**
      * Returns the details of the pause if an operator has paused the consumer group, and otherwise empty. Thread-safe.
      */
-    Optional<Pause> pause(String group) {
-        return policies.pause(group, nowMillis());
+    Optional<Pause> pauseOf(String group) {
+        return policies.pauseOf(group, nowMillis());
     }
 
     /**
@@ -739,7 +739,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     /** Returns whether this is the last delivery attempt that the consumer group allows. Thread-safe. */
     public boolean isLastAttempt(String group, int attempt) {
-        return policies.isLast(group, attempt);
+        return policies.isLastAttempt(group, attempt);
     }
 
     /**
@@ -785,8 +785,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     /** Returns the counter that limits how many long-polling requests the caller's user may have waiting. */
-    ByteBudget parkingSlots(Caller caller) {
-        return parkingSlots.of(caller.identity().user());
+    ByteBudget longPollSlots(Caller caller) {
+        return longPollSlots.forUser(caller.identity().user());
     }
 
     /**
@@ -795,7 +795,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      */
     ResponseMemoryReservation responseMemory(Caller caller) {
         return new ResponseMemoryReservation(
-                dependencies.responseBytes().of(caller.identity().user()));
+                dependencies.responseBytes().forUser(caller.identity().user()));
     }
 
     // ---- on the event loop ----
@@ -805,13 +805,13 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 subscription, queue, offset, lease, reason, DeadLetterMover.MoveMode.THERE, problem -> {}));
     }
 
-    private void release(String clientId) {
+    private void releaseLeases(String clientId) {
         long now = dependencies.clock().millis();
         long visibleAtMillis = now + ConsumeConfig.RELEASE_DELAY.toMillis();
         term.consumers().onDisconnected(clientId);
         for (ActiveSubscription subscription : List.copyOf(term.subscriptions())) {
-            subscription.subscription.leases.followClock(now);
-            subscription.subscription.release(clientId, visibleAtMillis);
+            subscription.subscription.leases.adjustForClockJump(now);
+            subscription.subscription.releaseClient(clientId, visibleAtMillis);
             subscription.wake();
         }
     }
@@ -827,10 +827,10 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 .forEach(subscription -> clients.addAll(subscription.subscription.leases.autoRenewingClients()));
         for (String client : clients) {
             if (!dependencies.liveness().alive(client)) {
-                release(client);
+                releaseLeases(client);
             }
         }
-        term.consumers().forgetEnded();
+        term.consumers().evictDisconnected();
         term.confirmOldLeases();
         term.refreshBackoffs();
         loop.scheduleAt(loop.nanoTime() + SWEEP_NANOS, this::sweep);
@@ -842,8 +842,8 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         gone.addAll(pulls.waitingTopics());
         gone.removeIf(topicId -> dependencies.topics().topic(topicId).isPresent());
         gone.forEach(topicId -> {
-            term.topicDeleted(topicId);
-            pulls.topicDeleted(topicId);
+            term.onTopicDeleted(topicId);
+            pulls.onTopicDeleted(topicId);
         });
     }
 }

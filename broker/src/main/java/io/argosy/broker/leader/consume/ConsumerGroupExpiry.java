@@ -45,42 +45,42 @@ public final class ConsumerGroupExpiry {
     private final ConsumerGroupTable groups;
     private final BooleanSupplier active;
     private final Function<String, List<String>> clients;
-    private final Consumer<String> deletion;
+    private final Consumer<String> groupDeleter;
     private final InstantSource clock;
     private final LongSupplier nanoClock;
     private final Map<String, LastActivity> lastActivity = new HashMap<>();
-    private final Set<String> expired = ConcurrentHashMap.newKeySet();
-    private long checkedNanos;
+    private final Set<String> expiredGroups = ConcurrentHashMap.newKeySet();
+    private long lastCheckNanos;
     private long notActiveNanos;
 
     /**
      * @param expiry the inactivity period; zero disables expiry
      * @param active whether this replica is the leader and the feature level allows consumer groups to be deleted
      * @param clients returns the live clients of a consumer group
-     * @param deletion deletes a consumer group
+     * @param groupDeleter deletes a consumer group
      */
     public ConsumerGroupExpiry(
             Duration expiry,
             ConsumerGroupTable groups,
             BooleanSupplier active,
             Function<String, List<String>> clients,
-            Consumer<String> deletion,
+            Consumer<String> groupDeleter,
             InstantSource clock,
             LongSupplier nanoClock) {
         this.expiry = expiry;
         this.groups = groups;
         this.active = active;
         this.clients = clients;
-        this.deletion = deletion;
+        this.groupDeleter = groupDeleter;
         this.clock = clock;
         this.nanoClock = nanoClock;
-        this.checkedNanos = nanoClock.getAsLong() - CHECK_NANOS;
+        this.lastCheckNanos = nanoClock.getAsLong() - CHECK_NANOS;
         this.notActiveNanos = nanoClock.getAsLong();
     }
 
     /** Returns whether the consumer group has been inactive for the configured expiry period. Thread-safe. */
     public boolean isExpired(String group) {
-        return expired.contains(group);
+        return expiredGroups.contains(group);
     }
 
     /**
@@ -91,28 +91,29 @@ public final class ConsumerGroupExpiry {
         long now = nanoClock.getAsLong();
         if (!active.getAsBoolean()) {
             notActiveNanos = now;
-            expired.clear();
+            expiredGroups.clear();
         }
-        if (expiry.isZero() || now - checkedNanos < CHECK_NANOS) {
+        if (expiry.isZero() || now - lastCheckNanos < CHECK_NANOS) {
             return;
         }
-        checkedNanos = now;
-        // A new leader needs some time (ClientRegistry.GRACE) to learn which clients are connected to other replicas.
+        lastCheckNanos = now;
+        // A new leader needs some time (ClientRegistry.NEW_LEADER_GRACE) to learn which clients are connected to other
+        // replicas.
         // Until then, do not expire any consumer group, because an active group could look idle.
-        boolean knowsClients = now - notActiveNanos >= ClientRegistry.GRACE.toNanos();
+        boolean knowsClients = now - notActiveNanos >= ClientRegistry.NEW_LEADER_GRACE.toNanos();
         // Exclude the internal consumer groups that track redrives (re-publishing of dead-letter messages). They must
         // never expire, because their offsets record which messages were already redriven.
         List<String> names = groups.groups().stream()
                 .filter(name -> !name.startsWith(ResourceNames.REDRIVE_PREFIX))
                 .toList();
         lastActivity.keySet().retainAll(names);
-        expired.retainAll(names);
+        expiredGroups.retainAll(names);
         for (String group : names) {
             long changes = groups.changes(group);
             LastActivity last = lastActivity.get(group);
             if (last == null || last.changes != changes || !clients.apply(group).isEmpty()) {
                 lastActivity.put(group, new LastActivity(changes, now));
-                expired.remove(group);
+                expiredGroups.remove(group);
             } else if (knowsClients && now - last.nanos >= expiry.toNanos()) {
                 expire(group);
             }
@@ -120,18 +121,18 @@ public final class ConsumerGroupExpiry {
     }
 
     private void expire(String group) {
-        if (expired.add(group)) {
+        if (expiredGroups.add(group)) {
             log.info(
                     "a consumer group is inactive; full topics no longer retain messages for it group={} days={}",
                     group,
                     expiry.toDays());
         }
-        if (!groups.settings(group).hasEffect(clock.millis()) && !groups.consumedRetained(group)) {
+        if (!groups.settings(group).hasEffect(clock.millis()) && !groups.hasReadRetainedMessages(group)) {
             log.info("removing an inactive consumer group that has no retained messages left group={}", group);
             // Restart the consumer group's inactivity period, in case the deletion below fails because a consumer has
             // just connected.
             lastActivity.remove(group);
-            deletion.accept(group);
+            groupDeleter.accept(group);
         }
     }
 }

@@ -40,7 +40,7 @@ public final class ConsumerMetadataReplicator {
      * The metadata changes that were made in Raft term {@link #pendingTerm} and are not yet in the replicated state,
      * oldest first.
      */
-    private final Map<UUID, UpdateConsumerMetadata.Change> pending = new LinkedHashMap<>();
+    private final Map<UUID, UpdateConsumerMetadata.Change> pendingChanges = new LinkedHashMap<>();
 
     private long pendingTerm;
     private boolean proposing;
@@ -64,7 +64,7 @@ public final class ConsumerMetadataReplicator {
      * Returns whether the cluster's feature level allows consumer metadata to be replicated. If not, it is lost at the
      * next leader change.
      */
-    boolean isReplicated() {
+    boolean isEnabled() {
         return featureOn.getAsBoolean();
     }
 
@@ -75,7 +75,7 @@ public final class ConsumerMetadataReplicator {
     /** Returns the value of a record, or 0 if it does not exist. */
     public synchronized long get(UUID digest) {
         dropChangesOfEarlierTerm();
-        UpdateConsumerMetadata.Change change = pending.get(digest);
+        UpdateConsumerMetadata.Change change = pendingChanges.get(digest);
         return change != null ? change.value() : records.get(digest);
     }
 
@@ -91,11 +91,11 @@ public final class ConsumerMetadataReplicator {
      */
     public void put(String user, UUID digest, long value) {
         synchronized (this) {
-            if (get(digest) == value || !leadership.view().self()) {
+            if (get(digest) == value || !leadership.view().isLeader()) {
                 return;
             }
-            pending.put(digest, new UpdateConsumerMetadata.Change(user, digest, value));
-            if (pending.size() > PENDING_MAX) {
+            pendingChanges.put(digest, new UpdateConsumerMetadata.Change(user, digest, value));
+            if (pendingChanges.size() > PENDING_MAX) {
                 dropOldChangesOfBusiestUser();
             }
         }
@@ -105,7 +105,7 @@ public final class ConsumerMetadataReplicator {
     /** Returns whether all changes are replicated. */
     public synchronized boolean isIdle() {
         dropChangesOfEarlierTerm();
-        return pending.isEmpty();
+        return pendingChanges.isEmpty();
     }
 
     /**
@@ -115,11 +115,11 @@ public final class ConsumerMetadataReplicator {
     public void flush() {
         List<UpdateConsumerMetadata.Change> changes;
         synchronized (this) {
-            if (proposing || isIdle() || !isReplicated()) {
+            if (proposing || isIdle() || !isEnabled()) {
                 return;
             }
             proposing = true;
-            changes = pending.values().stream()
+            changes = pendingChanges.values().stream()
                     .limit(UpdateConsumerMetadata.CHANGES_MAX)
                     .toList();
         }
@@ -129,7 +129,7 @@ public final class ConsumerMetadataReplicator {
                 if (!outcome.isDone()) {
                     return;
                 }
-                changes.forEach(change -> pending.remove(change.digest(), change));
+                changes.forEach(change -> pendingChanges.remove(change.digest(), change));
             }
             workers.execute(this::flush);
         });
@@ -141,18 +141,18 @@ public final class ConsumerMetadataReplicator {
      */
     private void dropOldChangesOfBusiestUser() {
         List<UpdateConsumerMetadata.Change> changes = Collections.max(
-                pending.values().stream()
+                pendingChanges.values().stream()
                         .collect(Collectors.groupingBy(UpdateConsumerMetadata.Change::owner))
                         .values(),
                 Comparator.comparingInt(List::size));
-        changes.subList(0, (changes.size() + 1) / 2).forEach(change -> pending.remove(change.digest()));
+        changes.subList(0, (changes.size() + 1) / 2).forEach(change -> pendingChanges.remove(change.digest()));
     }
 
     private void dropChangesOfEarlierTerm() {
         long term = term();
         if (term != pendingTerm) {
             pendingTerm = term;
-            pending.clear();
+            pendingChanges.clear();
         }
     }
 }

@@ -30,10 +30,10 @@ final class FetchDiskReader {
     private final LogIndexLruCache<LogEntry> cache;
     private final Function<long[], List<LogEntry>> log;
 
-    private List<LogEntry> lastRead = List.of();
+    private List<LogEntry> lastReadEntries = List.of();
     private int nextInLastRead;
     private boolean bufferInUse;
-    private int sharedRuns;
+    private int sharedRangeCount;
 
     /**
      * @param log reads log entries by index: always the first requested entry, and as many further ones as fit into the
@@ -65,12 +65,12 @@ final class FetchDiskReader {
      */
     Optional<LogEntry> entryOf(int position) {
         ConsecutiveMessageRange range = ranges.get(position);
-        if (!range.sharesEntry()) {
+        if (!range.isMultiQueue()) {
             Optional<LogEntry> entry = load(position);
             bufferInUse = true;
             return entry;
         }
-        if (++sharedRuns > SHARED_RUNS_MAX) {
+        if (++sharedRangeCount > SHARED_RUNS_MAX) {
             return Optional.empty();
         }
         return cache.get(range.logIndex()).or(() -> {
@@ -82,16 +82,16 @@ final class FetchDiskReader {
 
     private Optional<LogEntry> load(int position) {
         long logIndex = ranges.get(position).logIndex();
-        for (; nextInLastRead < lastRead.size(); nextInLastRead++) {
-            if (lastRead.get(nextInLastRead).index() == logIndex) {
-                return Optional.of(lastRead.get(nextInLastRead));
+        for (; nextInLastRead < lastReadEntries.size(); nextInLastRead++) {
+            if (lastReadEntries.get(nextInLastRead).index() == logIndex) {
+                return Optional.of(lastReadEntries.get(nextInLastRead));
             }
         }
         if (bufferInUse) {
             return Optional.empty();
         }
         try {
-            lastRead = log.apply(indexesFrom(position));
+            lastReadEntries = log.apply(indexesFrom(position));
         } catch (CorruptEntryException e) {
             if (position == 0) {
                 throw e;
@@ -99,7 +99,7 @@ final class FetchDiskReader {
             return Optional.empty(); // The next request starts at the corrupt entry, and gets the error.
         }
         nextInLastRead = 0;
-        return Optional.of(lastRead.get(0));
+        return Optional.of(lastReadEntries.get(0));
     }
 
     /**
@@ -110,9 +110,9 @@ final class FetchDiskReader {
         long[] indexes = new long[ranges.size() - position];
         indexes[0] = ranges.get(position).logIndex();
         int count = 1;
-        int shared = sharedRuns;
+        int shared = sharedRangeCount;
         for (ConsecutiveMessageRange range : ranges.subList(position + 1, ranges.size())) {
-            if (range.sharesEntry() && ++shared > SHARED_RUNS_MAX) {
+            if (range.isMultiQueue() && ++shared > SHARED_RUNS_MAX) {
                 break;
             }
             if (indexes[count - 1] != range.logIndex()) {

@@ -61,15 +61,20 @@ final class LeasedMessageLoader {
      */
     CompletableFuture<LeasedMessageLoader> load() {
         int next = loaded.size();
-        if (next == batch.slices().size() || (bytes >= memory.loadBytesMax() && next > 0)) {
+        if (next == batch.ranges().size() || (bytes >= memory.loadBytesMax() && next > 0)) {
             return CompletableFuture.completedFuture(this);
         }
-        LeasedRange slice = batch.slices().get(next);
+        LeasedRange slice = batch.ranges().get(next);
         return queueMessages
-                .read(topicId, slice.queue().ref.queueId(), slice.first(), slice.count(), memory.loadBytesMax() - bytes)
+                .read(
+                        topicId,
+                        slice.queue().key.queueId(),
+                        slice.firstOffset(),
+                        slice.count(),
+                        memory.loadBytesMax() - bytes)
                 .thenCompose(messages -> {
                     List<StoredMessage> own = messages.stream()
-                            .filter(message -> message.offset() < slice.first() + slice.count())
+                            .filter(message -> message.offset() < slice.firstOffset() + slice.count())
                             .toList();
                     boolean first = loaded.stream().allMatch(List::isEmpty);
                     List<StoredMessage> together = batchablePrefix(own, first);

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps receive requests waiting while their topic does not exist yet. When topics are auto-created by their first
  * message, consumers often start earlier; they then long-poll for the topic as they would for a message. Runs on the
- * event loop, except for {@link #mayAppear}.
+ * event loop, except for {@link #canBeAutoCreated}.
  */
 final class MissingTopicWaiters {
 
@@ -29,7 +29,7 @@ final class MissingTopicWaiters {
      * The broker logs once per topic that a consumer is waiting for a nonexistent topic, because nothing else would
      * reveal a mistyped name. This is the maximum number of topics that it logs.
      */
-    private static final int NAMED_MAX = 1000;
+    private static final int LOGGED_TOPICS_MAX = 1000;
 
     private static final class WaitingReceive {
 
@@ -63,7 +63,7 @@ final class MissingTopicWaiters {
      * Returns whether the topic would be created automatically when a message is first written to it. This is always
      * true for a dead-letter topic. Thread-safe.
      */
-    boolean mayAppear(String topic) {
+    boolean canBeAutoCreated(String topic) {
         return ResourceNames.isDlqTopic(topic)
                 || (service.config().autoCreateTopics() && ResourceNames.isAutoCreatable(topic));
     }
@@ -75,7 +75,7 @@ final class MissingTopicWaiters {
             retry.run();
             return;
         }
-        if (reportedTopics.size() < NAMED_MAX && reportedTopics.add(topic)) {
+        if (reportedTopics.size() < LOGGED_TOPICS_MAX && reportedTopics.add(topic)) {
             log.info(
                     "a consumer group is waiting for a topic that will be created by its first message"
                             + " topic={} group={}",

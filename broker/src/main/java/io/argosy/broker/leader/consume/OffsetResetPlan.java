@@ -25,10 +25,10 @@ import java.util.TreeMap;
  *               base
  * </pre>
  *
- * @param handlesFrom the lowest receipt handle nonce (a counter value) that is valid after a seek; older handles are
+ * @param minHandleNonce the lowest receipt handle nonce (a counter value) that is valid after a seek; older handles are
  *     rejected
  */
-record OffsetResetPlan(ResetMode mode, long offset, long handlesFrom) {
+record OffsetResetPlan(ResetMode mode, long offset, long minHandleNonce) {
 
     /**
      * An offset reset may skip messages that consumers are still processing. This is the maximum number of them that
@@ -58,13 +58,13 @@ record OffsetResetPlan(ResetMode mode, long offset, long handlesFrom) {
      *     messages. If so, the first change is an offset commit, so that lag is computed in the same way for all
      *     queues.
      */
-    List<ProgressChange> firstChanges(boolean pulled) {
+    List<ProgressChange> initialChanges(boolean pulled) {
         ProgressChange commit = new ProgressChange.PullCommitted(offset);
         return pulled ? List.of(commit, change()) : List.of(change(), commit);
     }
 
     private ProgressChange changeTo(long base) {
-        return mode == SEEK ? new ProgressChange.OffsetReset(base, handlesFrom) : new ProgressChange.Skipped(base);
+        return mode == SEEK ? new ProgressChange.OffsetReset(base, minHandleNonce) : new ProgressChange.Skipped(base);
     }
 
     /**
@@ -85,7 +85,7 @@ record OffsetResetPlan(ResetMode mode, long offset, long handlesFrom) {
         for (Map.Entry<Long, Lease> held : skipped.entrySet()) {
             addAcked(changes, next, held.getKey());
             changes.add(
-                    new ProgressChange.Leased(held.getKey(), 1, held.getValue().stale(false)));
+                    new ProgressChange.Leased(held.getKey(), 1, held.getValue().asStale(false)));
             next = held.getKey() + 1;
         }
         addAcked(changes, next, offset);
@@ -95,7 +95,7 @@ record OffsetResetPlan(ResetMode mode, long offset, long handlesFrom) {
         }
         if (mode == SEEK) {
             inWork.tailMap(offset, true)
-                    .forEach((at, lease) -> changes.add(new ProgressChange.Leased(at, 1, lease.stale(true))));
+                    .forEach((at, lease) -> changes.add(new ProgressChange.Leased(at, 1, lease.asStale(true))));
         }
         return changes;
     }

@@ -72,7 +72,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
         QueueProgress progress = progressOf(queue);
         long position = progress.opened() ? progress.resumeOffset().orElseThrow() : progress.base();
         if (offset < position) {
-            return new ProgressChange.OffsetReset(offset, progress.handlesFrom());
+            return new ProgressChange.OffsetReset(offset, progress.minValidNonce());
         }
         return progress.opened() ? new ProgressChange.Skipped(offset) : new ProgressChange.PullCommitted(offset);
     }
@@ -88,7 +88,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
             boolean onlyCommits = !progress.opened()
                     || (progress.leases().isEmpty() && progress.pullOffset().orElse(0) >= progress.base());
             if (onlyCommits && offset < progress.base()) {
-                return new ProgressChange.OffsetReset(offset, progress.handlesFrom());
+                return new ProgressChange.OffsetReset(offset, progress.minValidNonce());
             }
         }
         return new ProgressChange.PullCommitted(offset);
@@ -114,28 +114,28 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
     }
 
     @Override
-    public void committed(CallContext context, GroupQueue target, Completion<Long> completion) {
+    public void fetchCommitted(CallContext context, GroupQueue target, Completion<Long> completion) {
         GroupQueueKey queue = authorize(context, target);
         TopicView topic = topicOf(queue);
         if (target.remoting()) {
             consumeService
                     .offsetGuard()
                     .reader(context, topic, queue.queueId(), true)
-                    .forget();
+                    .clear();
         }
-        Runnable respond = () -> completeCommitted(context, queue, target.remoting(), completion);
+        Runnable respond = () -> respondWithOffset(context, queue, target.remoting(), completion);
         consumeService.afterQuorumRound(
                 completion, () -> consumeService.starts().commitIfLatest(queue.group(), topic, completion, respond));
     }
 
-    private void completeCommitted(
+    private void respondWithOffset(
             CallContext context, GroupQueueKey queue, boolean remoting, Completion<Long> completion) {
         ConsumerGroupTable groupTable = consumeService.dependencies().groupTable();
         OptionalLong offset = remoting
                 ? groupTable.copyOf(queue).map(QueueProgress::resumeOffset).orElse(OptionalLong.empty())
                 : groupTable.pullOffset(queue);
         if (offset.isEmpty() && remoting) {
-            offset = consumeService.starts().oldestIfWanted(queue);
+            offset = consumeService.starts().earliestStartOffset(queue);
         }
         if (offset.isPresent()) {
             long resumeOffset =
@@ -148,7 +148,7 @@ record OffsetService(ConsumeService consumeService) implements ConsumerOffsetApi
     }
 
     @Override
-    public void find(CallContext context, OffsetQuery query, Completion<Long> completion) {
+    public void findOffset(CallContext context, OffsetQuery query, Completion<Long> completion) {
         ConsumeValidator.clientId(context);
         String name = query.queue().topic();
         Optional<TopicView> found = consumeService.dependencies().topicAccess().find(context, Use.SETTLE, name);

@@ -13,16 +13,16 @@ import java.util.function.IntPredicate;
  */
 final class ParkedFetchRegistry implements QueueAppendListener {
 
-    private final ConcurrentHashMap<Long, List<Runnable>> byQueue = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Long, List<Runnable>> waitersByQueue = new ConcurrentHashMap<>();
 
     /** Registers a waiter, which runs at most once. Returns the action that removes it. */
     Runnable add(int topicId, int queueId, Runnable waiter) {
-        byQueue.compute(key(topicId, queueId), (key, waiters) -> {
+        waitersByQueue.compute(key(topicId, queueId), (key, waiters) -> {
             List<Runnable> all = waiters == null ? new ArrayList<>(2) : waiters;
             all.add(waiter);
             return all;
         });
-        return () -> byQueue.computeIfPresent(key(topicId, queueId), (key, waiters) -> {
+        return () -> waitersByQueue.computeIfPresent(key(topicId, queueId), (key, waiters) -> {
             waiters.remove(waiter);
             return waiters.isEmpty() ? null : waiters;
         });
@@ -35,7 +35,7 @@ final class ParkedFetchRegistry implements QueueAppendListener {
 
     /** Wakes the waiters of all topics whose ID matches the predicate. */
     void wakeTopics(IntPredicate topics) {
-        for (Long key : Set.copyOf(byQueue.keySet())) {
+        for (Long key : Set.copyOf(waitersByQueue.keySet())) {
             if (topics.test((int) (key >> 32))) {
                 wake(key);
             }
@@ -43,7 +43,7 @@ final class ParkedFetchRegistry implements QueueAppendListener {
     }
 
     private void wake(Long key) {
-        List<Runnable> waiters = byQueue.remove(key);
+        List<Runnable> waiters = waitersByQueue.remove(key);
         if (waiters != null) {
             waiters.forEach(Runnable::run);
         }

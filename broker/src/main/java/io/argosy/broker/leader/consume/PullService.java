@@ -46,7 +46,7 @@ final class PullService implements PullByOffsetApi {
     private record QueueKey(int topicId, int queueId) {}
 
     private final ConsumeService consumeService;
-    private final Map<QueueKey, Set<PendingPull>> waiting = new HashMap<>();
+    private final Map<QueueKey, Set<PendingPull>> pullsByQueue = new HashMap<>();
 
     PullService(ConsumeService consumeService) {
         this.consumeService = consumeService;
@@ -63,8 +63,8 @@ final class PullService implements PullByOffsetApi {
 
     void onAppended(int topicId, int queueId, long maxOffset) {
         List<PendingPull> ready = new ArrayList<>();
-        for (PendingPull pull : waiting.getOrDefault(new QueueKey(topicId, queueId), Set.of())) {
-            if (maxOffset > pull.from) {
+        for (PendingPull pull : pullsByQueue.getOrDefault(new QueueKey(topicId, queueId), Set.of())) {
+            if (maxOffset > pull.nextOffset) {
                 ready.add(pull);
             }
         }
@@ -74,22 +74,23 @@ final class PullService implements PullByOffsetApi {
         });
     }
 
-    void termEnded() {
-        endWaiting(queue -> true, pull -> pull.completion.notLeader());
+    void onTermEnded() {
+        failPendingPulls(queue -> true, pull -> pull.completion.notLeader());
     }
 
     List<Integer> waitingTopics() {
-        return waiting.keySet().stream().map(QueueKey::topicId).toList();
+        return pullsByQueue.keySet().stream().map(QueueKey::topicId).toList();
     }
 
-    void topicDeleted(int topicId) {
-        endWaiting(
+    void onTopicDeleted(int topicId) {
+        failPendingPulls(
                 queue -> queue.topicId == topicId,
                 pull -> pull.completion.reject(TopicAccessChecker.notFound(pull.topic.name())));
     }
 
-    private void endWaiting(Predicate<QueueKey> queues, Consumer<PendingPull> end) {
-        for (PendingPull pull : waiting.values().stream().flatMap(Set::stream).toList()) {
+    private void failPendingPulls(Predicate<QueueKey> queues, Consumer<PendingPull> end) {
+        for (PendingPull pull :
+                pullsByQueue.values().stream().flatMap(Set::stream).toList()) {
             if (queues.test(pull.key())) {
                 pull.unpark();
                 end.accept(pull);
@@ -113,13 +114,13 @@ final class PullService implements PullByOffsetApi {
          */
         private final Optional<RecreatedTopicOffsetGuard.ClientPosition> reader;
 
-        private final long requested;
+        private final long requestedOffset;
 
         /**
          * The next offset to read. It starts at the requested offset, and advances past messages that do not match the
          * consumer's filter. Written by one thread at a time.
          */
-        private volatile long from;
+        private volatile long nextOffset;
 
         private final int messagesMax;
         private final long pollUntilNanos;
@@ -128,7 +129,7 @@ final class PullService implements PullByOffsetApi {
         private Optional<EventLoop.Timer> timeout = Optional.empty();
         private boolean parked;
         /** Whether a quorum has confirmed the leadership since the request arrived. */
-        private volatile boolean confirmed;
+        private volatile boolean leaderConfirmed;
 
         PendingPull(PullRequest request, CallContext context, Completion<PullResult> completion) {
             ConsumeValidator.clientId(context);
@@ -139,10 +140,10 @@ final class PullService implements PullByOffsetApi {
                     .topicAccess()
                     .get(context, Use.READ, request.queue().topic());
             this.queueId = ConsumeValidator.queueId(topic, request.queue());
-            this.filter = request.selector().compile();
+            this.filter = request.filter().compile();
             this.remoting = request.mode() == PullMode.REMOTING_CONSUMER;
-            this.requested = ConsumeValidator.offset(request.offset());
-            this.from = requested;
+            this.requestedOffset = ConsumeValidator.offset(request.offset());
+            this.nextOffset = requestedOffset;
             this.reader = request.mode() != PullMode.LOOKUP && !ResourceNames.isToolGroup(group)
                     ? Optional.of(consumeService.offsetGuard().reader(context, topic, queueId, remoting))
                     : Optional.empty();
@@ -173,7 +174,7 @@ final class PullService implements PullByOffsetApi {
         }
 
         private void load() {
-            Optional<Pause> pause = reader.isPresent() ? consumeService.pause(group) : Optional.empty();
+            Optional<Pause> pause = reader.isPresent() ? consumeService.pauseOf(group) : Optional.empty();
             if (pause.isPresent()) {
                 memory.release();
                 respondPaused(pause.get());
@@ -181,40 +182,41 @@ final class PullService implements PullByOffsetApi {
             }
             long max = consumeService.queueMessages().maxOffset(topic.topicId(), queueId);
             long min = consumeService.queueMessages().minOffset(topic.topicId(), queueId);
-            if (requested > min
-                    && reader.filter(own -> own.isOfDeletedTopic(requested)).isPresent()) {
+            if (requestedOffset > min
+                    && reader.filter(own -> own.isOfDeletedTopic(requestedOffset))
+                            .isPresent()) {
                 memory.release();
                 completion.complete(PullResult.empty(
                         remoting ? ErrorCode.OFFSET_NOT_FOUND : ErrorCode.PRECONDITION_FAILED,
                         RecreatedTopicOffsetGuard.recreatedText(
-                                Namespaces.strip(context.namespace(), topic.name()), requested, min),
+                                Namespaces.stripPrefix(context.namespace(), topic.name()), requestedOffset, min),
                         min));
                 return;
             }
-            reader.ifPresent(own -> own.read(requested, from));
-            if (from > max && !confirmed) {
+            reader.ifPresent(own -> own.recordRead(requestedOffset, nextOffset));
+            if (nextOffset > max && !leaderConfirmed) {
                 // The requested offset is past the end of the queue. Confirm the leadership before reporting that,
                 // because a deposed leader may lack the newest messages and would wrongly make the client rewind.
                 consumeService.afterQuorumRound(completion, () -> {
-                    confirmed = true;
+                    leaderConfirmed = true;
                     load();
                 });
-            } else if (from < min || from > max) {
+            } else if (nextOffset < min || nextOffset > max) {
                 memory.release();
-                long nearest = from < min ? min : max;
+                long nearest = nextOffset < min ? min : max;
                 completion.complete(PullResult.empty(
                         ErrorCode.OFFSET_NOT_FOUND,
-                        "offset " + from + " is outside of [" + min + ", " + max + "]",
+                        "offset " + nextOffset + " is outside of [" + min + ", " + max + "]",
                         nearest));
-            } else if (from == max) {
+            } else if (nextOffset == max) {
                 memory.release();
                 consumeService.loop().execute(this::park);
             } else if (!memory.reserve()) {
                 consumeService.loop().execute(this::awaitMemory);
             } else {
-                CompletableFuture<Void> unused = find(max)
+                CompletableFuture<Void> unused = scanQueue(max)
                         .thenAcceptAsync(
-                                this::found, consumeService.dependencies().workers())
+                                this::onScanned, consumeService.dependencies().workers())
                         .whenComplete((done, failure) -> {
                             if (failure != null) {
                                 failed(failure);
@@ -225,7 +227,7 @@ final class PullService implements PullByOffsetApi {
 
         private void failed(Throwable failure) {
             memory.release();
-            log.error("cannot read topic={} queueId={} offset={}", topic.name(), queueId, from, failure);
+            log.error("cannot read topic={} queueId={} offset={}", topic.name(), queueId, nextOffset, failure);
             completion.reject(ErrorCode.INTERNAL_ERROR, "messages cannot be read now");
         }
 
@@ -245,40 +247,46 @@ final class PullService implements PullByOffsetApi {
                     this::completeEmpty));
         }
 
-        private CompletableFuture<ScanResult> find(long max) {
+        private CompletableFuture<ScanResult> scanQueue(long max) {
             MessageFilter applied =
                     remoting ? consumeService.remoting().filterOfPull(context, group, topic.name(), filter) : filter;
-            return applied.isAll()
+            return applied.matchesAll()
                     ? consumeService
                             .queueMessages()
-                            .read(topic.topicId(), queueId, from, messagesMax, memory.loadBytesMax())
+                            .read(topic.topicId(), queueId, nextOffset, messagesMax, memory.loadBytesMax())
                             .thenApply(messages -> new ScanResult(
                                     messages.isEmpty()
-                                            ? from
+                                            ? nextOffset
                                             : messages.get(messages.size() - 1).offset() + 1,
                                     messages))
                     : consumeService
                             .scanner()
                             .scanQueue(
-                                    topic.topicId(), queueId, applied, from, max, messagesMax, memory.loadBytesMax());
+                                    topic.topicId(),
+                                    queueId,
+                                    applied,
+                                    nextOffset,
+                                    max,
+                                    messagesMax,
+                                    memory.loadBytesMax());
         }
 
-        private void found(ScanResult sight) {
+        private void onScanned(ScanResult sight) {
             List<StoredMessage> messages = ResourceNames.isToolGroup(group)
                     ? sight.matches().stream()
                             .filter(message -> !message.isLost())
                             .toList()
                     : sight.matches().stream()
-                            .filter(message -> message.isFor(group) && !isRetryOfOthers(message))
+                            .filter(message -> message.isVisibleTo(group) && !isRetryOfOthers(message))
                             .toList();
             if (messages.isEmpty()) {
                 // Skip the scanned offsets, because none of their messages is for this consumer. Each one failed the
                 // filter, was just deleted by retention, or was re-published from a dead-letter queue for another
                 // consumer group.
-                from = Math.max(from, sight.end());
+                nextOffset = Math.max(nextOffset, sight.endOffset());
                 if (consumeService.loop().nanoTime() - pollUntilNanos >= 0) {
                     memory.release();
-                    reader.ifPresent(own -> own.read(requested, from));
+                    reader.ifPresent(own -> own.recordRead(requestedOffset, nextOffset));
                     completeEmpty();
                 } else {
                     load();
@@ -293,17 +301,19 @@ final class PullService implements PullByOffsetApi {
                 return;
             }
             List<DeliveredMessage> delivered = new ArrayList<>();
-            String told = Namespaces.strip(context.namespace(), topic.name());
+            String told = Namespaces.stripPrefix(context.namespace(), topic.name());
             for (StoredMessage message : messages) {
                 delivered.add(new DeliveredMessage(
                         message.bytes(),
-                        DeliveryMetadata.pulled(told, queueId, message.offset(), message.timestampMillis())));
+                        DeliveryMetadata.forPull(told, queueId, message.offset(), message.timestampMillis())));
             }
             if (remoting) {
-                consumeService.remoting().onPulled(new GroupQueueKey(group, topic.topicId(), queueId), sight.end());
+                consumeService
+                        .remoting()
+                        .onPulled(new GroupQueueKey(group, topic.topicId(), queueId), sight.endOffset());
             }
-            reader.ifPresent(own -> own.read(requested, sight.end()));
-            completion.complete(new PullResult(delivered, sight.end(), Optional.empty()));
+            reader.ifPresent(own -> own.recordRead(requestedOffset, sight.endOffset()));
+            completion.complete(new PullResult(delivered, sight.endOffset(), Optional.empty()));
             memory.release();
         }
 
@@ -319,7 +329,7 @@ final class PullService implements PullByOffsetApi {
                     pollUntilNanos,
                     completion,
                     this::read,
-                    () -> completion.reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemoryReservation.EXHAUSTED));
+                    () -> completion.reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemoryReservation.EXHAUSTED_TEXT));
         }
 
         private void park() {
@@ -327,7 +337,7 @@ final class PullService implements PullByOffsetApi {
         }
 
         private void parkWhileLeading() {
-            if (consumeService.queueMessages().maxOffset(topic.topicId(), queueId) > from) {
+            if (consumeService.queueMessages().maxOffset(topic.topicId(), queueId) > nextOffset) {
                 read();
                 return;
             }
@@ -335,9 +345,9 @@ final class PullService implements PullByOffsetApi {
                 completeEmpty();
                 return;
             }
-            Set<PendingPull> others = waiting.computeIfAbsent(key(), absent -> new LinkedHashSet<>());
+            Set<PendingPull> others = pullsByQueue.computeIfAbsent(key(), absent -> new LinkedHashSet<>());
             if (others.size() >= consumeService.config().parkedPerKeyMax()
-                    || !consumeService.parkingSlots(context).tryReserve(1)) {
+                    || !consumeService.longPollSlots(context).tryReserve(1)) {
                 completion.reject(ErrorCode.TOO_MANY_REQUESTS, "too many pull requests are waiting for messages");
                 return;
             }
@@ -351,16 +361,16 @@ final class PullService implements PullByOffsetApi {
         }
 
         private void completeEmpty() {
-            completion.complete(
-                    PullResult.empty(ErrorCode.MESSAGE_NOT_FOUND, "no message arrived within the polling time", from));
+            completion.complete(PullResult.empty(
+                    ErrorCode.MESSAGE_NOT_FOUND, "no message arrived within the polling time", nextOffset));
         }
 
         private void unpark() {
             if (parked) {
                 parked = false;
-                consumeService.parkingSlots(context).release(1);
+                consumeService.longPollSlots(context).release(1);
                 timeout.ifPresent(EventLoop.Timer::cancel);
-                waiting.computeIfPresent(key(), (key, pulls) -> {
+                pullsByQueue.computeIfPresent(key(), (key, pulls) -> {
                     pulls.remove(this);
                     return pulls.isEmpty() ? null : pulls;
                 });

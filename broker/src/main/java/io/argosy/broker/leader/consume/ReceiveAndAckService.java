@@ -32,13 +32,13 @@ import java.util.function.Consumer;
  * acknowledgement or lease change completes once it is committed in the Raft log. Receive requests are delegated to
  * {@link ReceiveOperation}.
  */
-record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters absentTopics)
+record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters topicWaiters)
         implements ReceiveAndAckApi {
 
     /** How long a message stays hidden from consumers while it is being moved to the dead-letter queue. */
-    private static final long FORWARD_MILLIS = 60_000;
+    private static final long DLQ_LEASE_MILLIS = 60_000;
 
-    private static final String LOG_BUSY = "the log accepts no entries now";
+    private static final String LOG_BUSY_TEXT = "the log accepts no entries now";
 
     private record Target(String group, TopicView topic) {}
 
@@ -59,7 +59,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters a
                     completion, new ReceiveOperation(consumeService, request, context, completion)::start);
         } catch (BrokerError error) {
             String topic = request.source().topic();
-            if (error.code() != ErrorCode.TOPIC_NOT_FOUND || !absentTopics.mayAppear(topic)) {
+            if (error.code() != ErrorCode.TOPIC_NOT_FOUND || !topicWaiters.canBeAutoCreated(topic)) {
                 completion.reject(error);
                 return;
             }
@@ -67,11 +67,11 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters a
             long sinceNanos = loop.nanoTime();
             long untilNanos = ConsumeValidator.pollUntilNanos(request.waitMax(), context, sinceNanos);
             Runnable again = () -> receive(
-                    context.afterWaiting(context.waitedNanos() + loop.nanoTime() - sinceNanos), request, completion);
-            loop.execute(() -> absentTopics.await(
+                    context.withWaitTime(context.waitedNanos() + loop.nanoTime() - sinceNanos), request, completion);
+            loop.execute(() -> topicWaiters.await(
                     topic,
                     request.source().group(),
-                    consumeService.parkingSlots(context),
+                    consumeService.longPollSlots(context),
                     untilNanos,
                     completion,
                     again));
@@ -92,11 +92,14 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters a
         Target target = authorize(context, change.source());
         long invisibleMillis = ConsumeValidator.invisibleMillis(change.invisibleDuration(), 0);
         withSubscription(
-                target, completion, subscription -> change(change, invisibleMillis, context, subscription, completion));
+                target,
+                completion,
+                subscription -> changeVisibility(change, invisibleMillis, context, subscription, completion));
     }
 
     @Override
-    public void renew(CallContext context, GroupTopic source, List<String> handles, Completion<BitSet> completion) {
+    public void renewLeases(
+            CallContext context, GroupTopic source, List<String> handles, Completion<BitSet> completion) {
         Target target = authorize(context, source);
         int count = handles.size();
         if (count == 0 || count > LeaseRenewalTerms.HANDLES_MAX) {
@@ -178,7 +181,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters a
         };
     }
 
-    private void change(
+    private void changeVisibility(
             VisibilityChange change,
             long invisibleMillis,
             CallContext context,
@@ -221,7 +224,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters a
             if (outcome.isDone()) {
                 callback.run();
             } else if (outcome.isBusy()) {
-                completion.reject(ErrorCode.HA_NOT_AVAILABLE, LOG_BUSY);
+                completion.reject(ErrorCode.HA_NOT_AVAILABLE, LOG_BUSY_TEXT);
             } else {
                 completion.notLeader();
             }
@@ -263,7 +266,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters a
             // Skip the retry delay in two cases. First, after the last delivery attempt, because the message goes
             // straight to the dead-letter queue. Second, while the consumer group fails on every message, because
             // delivery to that group is already slowed down.
-            invisibleMillis = subscription.backoff.isActive() || subscription.subscription.leases.isLast(handle)
+            invisibleMillis = subscription.backoff.isActive() || subscription.subscription.leases.isLastAttempt(handle)
                     ? 0
                     : consumeService
                             .policies()
@@ -296,7 +299,7 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters a
             // Hide the message from other consumers while it moves to the dead-letter queue. Keep its receipt handle,
             // so that the client can retry with that handle after a leader change.
             Lease lease = subscription.subscription.leases.extendLease(
-                    handle, consumeService.leaseHolder(context), now + FORWARD_MILLIS);
+                    handle, consumeService.leaseHolder(context), now + DLQ_LEASE_MILLIS);
             GroupQueueKey queue = new GroupQueueKey(target.group, target.topic.topicId(), handle.queueId());
             Consumer<String> done = problem -> {
                 if (subscription.closed()) {
@@ -322,7 +325,8 @@ record ReceiveAndAckService(ConsumeService consumeService, MissingTopicWaiters a
             // handle, and the next leader would reject a retry with the old handle. So fail the request instead of
             // retrying it.
             completion.reject(
-                    ErrorCode.HA_NOT_AVAILABLE, outcome.isBusy() ? LOG_BUSY : "leadership changed, outcome unknown");
+                    ErrorCode.HA_NOT_AVAILABLE,
+                    outcome.isBusy() ? LOG_BUSY_TEXT : "leadership changed, outcome unknown");
         }
     }
 }

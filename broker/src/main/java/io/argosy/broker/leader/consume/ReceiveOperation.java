@@ -55,14 +55,14 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private static final Logger log = LoggerFactory.getLogger(ReceiveOperation.class);
 
-    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long POLL_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * The maximum long-poll time of a RocketMQ SimpleConsumer while some broker group is being emptied for removal from
      * the cluster. Such a consumer polls the broker groups one at a time. It should not wait long at an empty broker
      * group while another one has a backlog.
      */
-    private static final long DRAINING_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long DRAINING_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final ConsumeService consumeService;
     private final String group;
@@ -73,7 +73,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * Whether the push consumer has announced that it periodically extends the leases of the messages that it is still
      * processing.
      */
-    private final boolean renews;
+    private final boolean clientRenewsLeases;
     /**
      * How long delivered messages stay hidden from other consumers, as requested by a RocketMQ SimpleConsumer; 0 for a
      * push consumer.
@@ -112,11 +112,11 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 .dependencies()
                 .topicAccess()
                 .get(context, Use.READ, request.source().topic());
-        this.filter = request.selector().compile();
+        this.filter = request.filter().compile();
         this.clientId = consumeService.leaseHolder(context);
         this.messagesMax = ConsumeValidator.batchSize(request.messagesMax());
         this.autoRenew = request.mode() != LeaseMode.TIMED;
-        this.renews = request.mode() == LeaseMode.RENEWABLE;
+        this.clientRenewsLeases = request.mode() == LeaseMode.RENEWABLE;
         this.invisibleMillis = autoRenew
                 ? 0
                 : ConsumeValidator.invisibleMillis(
@@ -127,7 +127,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         long askedNanos = consumeService.loop().nanoTime() - context.waitedNanos();
         long untilNanos = ConsumeValidator.pollUntilNanos(
                 request.waitMax(), context, consumeService.loop().nanoTime());
-        long turnNanos = autoRenew ? Long.MAX_VALUE : turnNanos();
+        long turnNanos = autoRenew ? Long.MAX_VALUE : pollLimitNanos();
         this.pollUntilNanos = untilNanos - askedNanos > turnNanos ? askedNanos + turnNanos : untilNanos;
     }
 
@@ -135,14 +135,14 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * Returns how long a RocketMQ SimpleConsumer may long-poll this broker group. If other broker groups also host the
      * topic, the time is limited, because the consumer polls them one at a time and the next one may have messages.
      */
-    private long turnNanos() {
-        List<TopicQueues> others = consumeService.elsewhere(topic.name());
+    private long pollLimitNanos() {
+        List<TopicQueues> others = consumeService.remoteQueuesOf(topic.name());
         if (others.isEmpty()) {
             return Long.MAX_VALUE;
         }
         boolean drains = consumeService.dependencies().topics().stage() != BrokerGroupStage.SERVING
                 || others.stream().anyMatch(place -> place.group().draining());
-        return drains ? DRAINING_TURN_NANOS : TURN_NANOS;
+        return drains ? DRAINING_POLL_NANOS : POLL_LIMIT_NANOS;
     }
 
     /** Starts the request. Must be called on the event loop while this replica is the leader. */
@@ -157,7 +157,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         opened.subscription.leases.expire(consumeService.nowMillis());
         if (consumeService.replicator().overloaded()) {
             reject(ProgressReplicator.overloadError());
-        } else if (!tryAgain()) {
+        } else if (!tryDeliver()) {
             park(opened);
         }
         opened.wake();
@@ -169,7 +169,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             return;
         }
         if (opened.waiters.size() >= consumeService.config().parkedPerKeyMax()
-                || !consumeService.parkingSlots(context).tryReserve(1)) {
+                || !consumeService.longPollSlots(context).tryReserve(1)) {
             reject(ErrorCode.TOO_MANY_REQUESTS, "too many receive requests are waiting for messages");
             return;
         }
@@ -196,13 +196,13 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private void unpark() {
         if (parked) {
             parked = false;
-            consumeService.parkingSlots(context).release(1);
+            consumeService.longPollSlots(context).release(1);
             timeout.ifPresent(EventLoop.Timer::cancel);
         }
     }
 
     @Override
-    public boolean tryAgain() {
+    public boolean tryDeliver() {
         if (finished || completion.cancelled()) {
             unpark();
             memory.release();
@@ -221,8 +221,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         ActiveSubscription opened = active.orElseThrow();
         SubscriptionDispatcher subscription = opened.subscription;
         long now = consumeService.nowMillis();
-        if (consumeService.policies().pause(group, now).isPresent()
-                || consumeService.isReadElsewhere(group, topic.name())) {
+        if (consumeService.policies().pauseOf(group, now).isPresent()
+                || consumeService.isReadViaRemoting(group, topic.name())) {
             opened.retrySoon();
             return false;
         }
@@ -237,20 +237,20 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             delivery = subscription.lease(claim);
         }
         if (delivery.isEmpty()) {
-            if (consumeService.term().consumers().isInTrial(clientId)) {
+            if (consumeService.term().consumers().isInPoisonProbe(clientId)) {
                 // This consumer is already processing a message that is suspected of crashing consumers. It gets only
                 // one such message at a time, so check again soon.
                 opened.retrySoon();
             }
             if (opened.backoff.isActive()) {
-                opened.awaitTrial();
+                opened.scheduleProbe();
             }
             memory.release();
             SubscriptionDispatcher.StallReason shortage = subscription.stallReason();
             if (shortage != SubscriptionDispatcher.StallReason.NONE) {
-                opened.logShortage(shortage);
+                opened.logStall(shortage);
             }
-            if (shortage.isOfMemory()) {
+            if (shortage.isMemoryShortage()) {
                 opened.retrySoon();
             }
             return false;
@@ -275,7 +275,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         if (!autoRenew) {
             kind = Lease.Kind.TIMED;
             leaseMillis = invisibleMillis;
-        } else if (renews && consumeService.policies().hasAckTimeouts()) {
+        } else if (clientRenewsLeases && consumeService.policies().hasAckTimeouts()) {
             kind = Lease.Kind.RENEWABLE;
             leaseMillis = LeaseRenewalTerms.LEASE.toMillis();
         } else {
@@ -295,7 +295,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private void awaitMemory() {
         unpark();
         memory.await(consumeService.loop(), pollUntilNanos, completion, this::onMemoryReserved, () -> {
-            reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemoryReservation.EXHAUSTED);
+            reject(ErrorCode.TOO_MANY_REQUESTS, ResponseMemoryReservation.EXHAUSTED_TEXT);
             active.orElseThrow().wake();
         });
     }
@@ -317,7 +317,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     @Override
-    public void topicDeleted() {
+    public void onTopicDeleted() {
         unpark();
         reject(TopicAccessChecker.notFound(topic.name()));
     }
@@ -328,12 +328,12 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private void rejectEmpty() {
-        Optional<Pause> pause = consumeService.pause(group);
+        Optional<Pause> pause = consumeService.pauseOf(group);
         if (pause.isPresent()) {
             reject(ErrorCode.MESSAGE_NOT_FOUND, pausedText(pause.get()));
             return;
         }
-        if (consumeService.isReadElsewhere(group, topic.name())) {
+        if (consumeService.isReadViaRemoting(group, topic.name())) {
             reject(
                     ErrorCode.MESSAGE_NOT_FOUND,
                     "remoting consumers of the group are reading this topic: stop them before using this client");
@@ -347,7 +347,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                     ErrorCode.MESSAGE_NOT_FOUND,
                     "all messages of this topic delivered to the group have failed since "
                             + Instant.ofEpochMilli(waiting.get().sinceMillis())
-                            + ": the group receives one message every " + FailingConsumerBackoff.TRIAL_MILLIS / 1000
+                            + ": the group receives one message every "
+                            + FailingConsumerBackoff.PROBE_INTERVAL_MILLIS / 1000
                             + " s until one succeeds");
             return;
         }
@@ -383,7 +384,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
 
     private void deliver(LeasedBatch delivery) {
         finished = true;
-        if (active.orElseThrow().subscription.isInOrder()) {
+        if (active.orElseThrow().subscription.isFifo()) {
             deliverOnceStored(delivery);
             return;
         }
@@ -431,19 +432,19 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private void respond(LeasedBatch delivery, LeasedMessageLoader loaded) {
-        if (!loaded.all().allMatch(message -> message.isFor(group))) {
+        if (!loaded.all().allMatch(message -> message.isVisibleTo(group))) {
             // Some of these messages were re-published from a dead-letter queue for another consumer group, and must be
             // skipped. Send nothing yet, and undo the leases (in-flight markers) of the whole batch. Consecutive
             // messages share a lease, so a client that confirms its messages could also confirm skipped ones. After a
             // failover, those could count as in flight, and block their ordering keys until the lease expires.
             memory.release();
-            consumeService.loop().execute(() -> revoke(delivery, Optional.of(loaded), false));
+            consumeService.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), false));
             return;
         }
         List<DeliveredMessage> messages = new ArrayList<>();
-        for (int i = 0; i < delivery.slices().size(); i++) {
+        for (int i = 0; i < delivery.ranges().size(); i++) {
             for (StoredMessage message : loaded.messages(i)) {
-                messages.add(delivered(delivery.slices().get(i), message));
+                messages.add(toDeliveredMessage(delivery.ranges().get(i), message));
             }
         }
         boolean reaches = !messages.isEmpty() && completion.completeUnlessCancelled(messages);
@@ -452,21 +453,21 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         memory.release();
         if (!reaches || messages.size() < delivery.messages()) {
-            consumeService.loop().execute(() -> revoke(delivery, Optional.of(loaded), reaches));
+            consumeService.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), reaches));
         } else {
             consumeService.term().responses().remove(delivery);
         }
     }
 
-    private DeliveredMessage delivered(LeasedRange slice, StoredMessage message) {
+    private DeliveredMessage toDeliveredMessage(LeasedRange slice, StoredMessage message) {
         long groupHash = active.orElseThrow().subscription.leases.groupHash();
-        String handle = ReceiptHandle.of(slice.queue().ref, groupHash, message.offset(), slice.lease())
+        String handle = ReceiptHandle.of(slice.queue().key, groupHash, message.offset(), slice.lease())
                 .encode(consumeService.brokerGroup());
         return new DeliveredMessage(
                 message.bytes(),
                 new DeliveryMetadata(
-                        Namespaces.strip(context.namespace(), topic.name()),
-                        slice.queue().ref.queueId(),
+                        Namespaces.stripPrefix(context.namespace(), topic.name()),
+                        slice.queue().key.queueId(),
                         message.offset(),
                         message.timestampMillis(),
                         Optional.of(handle),
@@ -478,10 +479,10 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      * Releases messages that were reserved for this receive request but never sent, so that they can be delivered
      * again. If the request has not been answered yet, this method then retries or fails it.
      */
-    private void revoke(LeasedBatch delivery, Optional<LeasedMessageLoader> loading, boolean answered) {
+    private void revokeLeases(LeasedBatch delivery, Optional<LeasedMessageLoader> loading, boolean answered) {
         ActiveSubscription opened = active.orElseThrow();
         if (opened.closed()) {
-            reloadSubscription(() -> revoke(delivery, loading, answered), () -> {
+            reloadSubscription(() -> revokeLeases(delivery, loading, answered), () -> {
                 consumeService.term().responses().remove(delivery);
                 if (!answered && !completion.cancelled()) {
                     completion.notLeader();
@@ -492,27 +493,27 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         boolean lost = false;
         boolean skipped = false;
         boolean undone = consumeService.term().responses().remove(delivery);
-        for (int i = 0; i < delivery.slices().size(); i++) {
-            LeasedRange slice = delivery.slices().get(i);
-            int queueId = slice.queue().ref.queueId();
+        for (int i = 0; i < delivery.ranges().size(); i++) {
+            LeasedRange slice = delivery.ranges().get(i);
+            int queueId = slice.queue().key.queueId();
             List<StoredMessage> loaded = loading.isPresent() ? loading.get().messages(i) : List.of();
             List<StoredMessage> sent = answered ? loaded : List.of();
             long min = consumeService.queueMessages().minOffset(topic.topicId(), queueId);
             for (StoredMessage message : loaded) {
-                if (!message.isFor(group)) {
+                if (!message.isVisibleTo(group)) {
                     opened.subscription.leases.skip(queueId, message.offset());
                     skipped = true;
                 }
             }
             if (undone || answered) {
-                long offset = slice.first();
+                long offset = slice.firstOffset();
                 for (StoredMessage message : sent) {
                     releaseOmitted(opened, slice, offset, message.offset(), undone);
                     offset = message.offset() + 1;
                 }
-                releaseOmitted(opened, slice, offset, slice.first() + slice.count(), undone);
+                releaseOmitted(opened, slice, offset, slice.firstOffset() + slice.count(), undone);
             }
-            if (min > slice.first()) {
+            if (min > slice.firstOffset()) {
                 lost = true;
                 opened.subscription.leases.dropBelow(queueId, min);
             }
@@ -525,7 +526,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             }
             if (skipped
                     && consumeService.loop().nanoTime() - pollUntilNanos >= 0
-                    && loading.orElseThrow().all().noneMatch(message -> message.isFor(group))) {
+                    && loading.orElseThrow().all().noneMatch(message -> message.isVisibleTo(group))) {
                 rejectEmpty();
                 opened.wake();
                 return;
@@ -567,16 +568,16 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
      */
     private void releaseOmitted(ActiveSubscription opened, LeasedRange slice, long from, long to, boolean undone) {
         if (undone) {
-            undo(opened, slice, from, to);
+            undoLeases(opened, slice, from, to);
         } else if (from < to) {
             opened.subscription.leases.pushLeases.shortenOmitted(
                     new LeasedRange(slice.queue(), from, (int) (to - from), slice.lease()), consumeService.nowMillis());
         }
     }
 
-    private static void undo(ActiveSubscription opened, LeasedRange slice, long from, long to) {
+    private static void undoLeases(ActiveSubscription opened, LeasedRange slice, long from, long to) {
         if (from < to) {
-            opened.subscription.leases.undo(slice.queue().ref.queueId(), from, (int) (to - from), slice.lease());
+            opened.subscription.leases.undoLeases(slice.queue().key.queueId(), from, (int) (to - from), slice.lease());
         }
     }
 
@@ -591,15 +592,15 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             consumeService.loop().execute(() -> revokeUnsent(delivery));
         } else {
             log.error("cannot deliver group={} topic={}", group, topic.name(), cause);
-            consumeService.loop().execute(() -> revoke(delivery, Optional.empty(), false));
+            consumeService.loop().execute(() -> revokeLeases(delivery, Optional.empty(), false));
         }
     }
 
     private void revokeUnsent(LeasedBatch delivery) {
         ActiveSubscription opened = active.orElseThrow();
         if (consumeService.term().responses().remove(delivery) && !opened.closed()) {
-            for (LeasedRange slice : delivery.slices()) {
-                undo(opened, slice, slice.first(), slice.first() + slice.count());
+            for (LeasedRange slice : delivery.ranges()) {
+                undoLeases(opened, slice, slice.firstOffset(), slice.firstOffset() + slice.count());
             }
             opened.wake();
         }

@@ -31,7 +31,7 @@ public final class RecreatedTopicOffsetGuard {
     private static final long UNKNOWN_OFFSET = Long.MAX_VALUE;
 
     /**
-     * A client's last read of a queue. The client's next read starts between {@code requested} and {@code next},
+     * A client's last read of a queue. The client's next read starts between {@code requestedOffset} and {@code nextOffset},
      * depending on whether the response reached it.
      *
      * @param deletedOffset the client's last offset in a deleted topic of the same name; 0 once the client has passed
@@ -41,10 +41,11 @@ public final class RecreatedTopicOffsetGuard {
      * @param term the Raft term of the read, for a RocketMQ remoting consumer. A position from an earlier term may be
      *     outdated, because the consumer may have read from another leader since.
      */
-    private record Position(int topicId, long requested, long next, long deletedOffset, boolean redirected, long term) {
+    private record Position(
+            int topicId, long requestedOffset, long nextOffset, long deletedOffset, boolean redirected, long term) {
 
         boolean contains(long offset) {
-            return requested <= offset && offset <= next;
+            return requestedOffset <= offset && offset <= nextOffset;
         }
     }
 
@@ -55,7 +56,7 @@ public final class RecreatedTopicOffsetGuard {
      * Sets the component that replicates, for each RocketMQ remoting consumer, the ID of the topic that it last read,
      * so that the next leader knows that ID.
      */
-    public void replicateWith(ConsumerMetadataReplicator consumers) {
+    public void setReplicator(ConsumerMetadataReplicator consumers) {
         recorder = Optional.of(consumers);
     }
 
@@ -84,15 +85,15 @@ public final class RecreatedTopicOffsetGuard {
         private final PerUserLruCache.Key key;
         private final int topicId;
         private final boolean remoting;
-        private final Optional<ConsumerMetadataReplicator> records;
+        private final Optional<ConsumerMetadataReplicator> replicator;
         private final long term;
 
         private ClientPosition(PerUserLruCache.Key key, int topicId, boolean remoting) {
             this.key = key;
             this.topicId = topicId;
             this.remoting = remoting;
-            this.records = recorder.filter(consumers -> remoting && consumers.isReplicated());
-            this.term = records.map(ConsumerMetadataReplicator::term).orElse(0L);
+            this.replicator = recorder.filter(consumers -> remoting && consumers.isEnabled());
+            this.term = replicator.map(ConsumerMetadataReplicator::term).orElse(0L);
         }
 
         /**
@@ -100,7 +101,8 @@ public final class RecreatedTopicOffsetGuard {
          * read was in that topic and ended at this offset.
          */
         boolean isOfDeletedTopic(long offset) {
-            return last().filter(last -> last.topicId != topicId && last.contains(offset))
+            return lastPosition()
+                    .filter(last -> last.topicId != topicId && last.contains(offset))
                     .isPresent();
         }
 
@@ -110,9 +112,10 @@ public final class RecreatedTopicOffsetGuard {
          * it has polled a new message.
          */
         boolean isStaleCommit(long offset) {
-            return last().filter(last -> last.topicId != topicId
-                            ? offset <= last.next
-                            : remoting && last.next < offset && offset <= last.deletedOffset)
+            return lastPosition()
+                    .filter(last -> last.topicId != topicId
+                            ? offset <= last.nextOffset
+                            : remoting && last.nextOffset < offset && offset <= last.deletedOffset)
                     .isPresent();
         }
 
@@ -120,12 +123,14 @@ public final class RecreatedTopicOffsetGuard {
          * Records a read by this client: the offset that it requested, and the next offset that the response tells it
          * to read.
          */
-        void read(long requested, long next) {
-            long deletedOffset = last().map(known -> known.topicId == topicId ? known.deletedOffset : known.next)
+        void recordRead(long requested, long next) {
+            long deletedOffset = lastPosition()
+                    .map(known -> known.topicId == topicId ? known.deletedOffset : known.nextOffset)
                     .filter(offset -> offset > next)
                     .orElse(0L);
             boolean redirected = deletedOffset != 0
-                    && last().filter(known -> known.topicId != topicId || known.redirected)
+                    && lastPosition()
+                            .filter(known -> known.topicId != topicId || known.redirected)
                             .isPresent();
             store(new Position(topicId, requested, next, deletedOffset, redirected, term));
         }
@@ -137,35 +142,36 @@ public final class RecreatedTopicOffsetGuard {
          * had read in the deleted topic.
          */
         void onCommitted(long offset) {
-            last().filter(last -> offset > 0 && last.topicId == topicId && last.redirected)
+            lastPosition()
+                    .filter(last -> offset > 0 && last.topicId == topicId && last.redirected)
                     .ifPresent(last -> {
                         long deletedOffset = last.deletedOffset == UNKNOWN_OFFSET ? 0 : last.deletedOffset;
-                        store(new Position(topicId, last.requested, last.next, deletedOffset, false, term));
+                        store(new Position(topicId, last.requestedOffset, last.nextOffset, deletedOffset, false, term));
                     });
         }
 
         private void store(Position position) {
             positions.put(key, position);
             long value = position.redirected ? topicId + REDIRECTED : topicId;
-            records.ifPresent(consumers -> consumers.put(key.user(), key.digest(), value));
+            replicator.ifPresent(consumers -> consumers.put(key.user(), key.digest(), value));
         }
 
         /**
          * Forgets the client's last read position. Called when the client discards its local offset and restarts from
          * the consumer group's committed offset.
          */
-        void forget() {
+        void clear() {
             positions.remove(key);
-            records.ifPresent(consumers -> consumers.remove(key.digest()));
+            replicator.ifPresent(consumers -> consumers.remove(key.digest()));
         }
 
-        private Optional<Position> last() {
+        private Optional<Position> lastPosition() {
             Optional<Position> local = positions.get(key);
             if (local.filter(position -> position.term == term).isPresent()) {
                 return local;
             }
             long recorded =
-                    records.map(consumers -> consumers.get(key.digest())).orElse(0L);
+                    replicator.map(consumers -> consumers.get(key.digest())).orElse(0L);
             return recorded == 0 ? local : Optional.of(ofRecord(recorded));
         }
 

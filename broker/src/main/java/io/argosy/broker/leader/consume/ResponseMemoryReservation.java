@@ -15,14 +15,14 @@ import java.util.Optional;
 final class ResponseMemoryReservation {
 
     /** The error message for a consumer request that fails because no memory could be reserved for its response. */
-    static final String EXHAUSTED =
+    static final String EXHAUSTED_TEXT =
             "the memory for responses is exhausted by responses that clients have not read; try again";
 
     /**
      * One response initially reserves at most 1/16 of the free response memory, because many responses are loaded
      * concurrently.
      */
-    private static final int FREE_PARTS = 16;
+    private static final int FREE_MEMORY_DIVISOR = 16;
 
     private final ByteBudget budget;
 
@@ -39,8 +39,9 @@ final class ResponseMemoryReservation {
         if (reservedBytes > 0) {
             return true;
         }
-        long bytes =
-                neededBytes > 0 ? neededBytes : budget.suggestedBytes(ConsumeConfig.RESPONSE_BYTES_MAX, FREE_PARTS);
+        long bytes = neededBytes > 0
+                ? neededBytes
+                : budget.suggestedBytes(ConsumeConfig.RESPONSE_BYTES_MAX, FREE_MEMORY_DIVISOR);
         if (!budget.tryReserve(bytes)) {
             // Try a smaller reservation, which suffices if the messages are small.
             bytes = Math.min(bytes, ByteBudget.SMALL_BYTES_MAX);
@@ -93,7 +94,7 @@ final class ResponseMemoryReservation {
      */
     void await(EventLoop loop, long untilNanos, PendingRequest completion, Runnable taken, Runnable over) {
         long bytes = neededBytes;
-        ByteBudget.PendingReservation waiting = budget.await(
+        ByteBudget.PendingReservation waiting = budget.reserveAsync(
                         bytes,
                         () -> loop.execute(() -> {
                             timeout.ifPresent(EventLoop.Timer::cancel);

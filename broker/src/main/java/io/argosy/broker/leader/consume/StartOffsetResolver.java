@@ -42,7 +42,7 @@ final class StartOffsetResolver {
      * The (consumer group, topic) pairs whose start offsets have been proposed to the Raft log but not yet applied, so
      * that they are not proposed twice. Used on the event loop only.
      */
-    private final Set<GroupTopicKey> proposed = new HashSet<>();
+    private final Set<GroupTopicKey> proposedKeys = new HashSet<>();
 
     StartOffsetResolver(ConsumeService service) {
         this.service = service;
@@ -92,12 +92,12 @@ final class StartOffsetResolver {
         if (service.rejectIfOverloaded(completion)) {
             return;
         }
-        if (!service.dependencies().groupTable().hasProgress(key.group(), key.topicId()) && proposed.add(key)) {
+        if (!service.dependencies().groupTable().hasProgress(key.group(), key.topicId()) && proposedKeys.add(key)) {
             for (int queueId = 0; queueId < starts.size(); queueId++) {
                 replicator.now(
                         new GroupQueueKey(key.group(), key.topicId(), queueId), new PullCommitted(starts.get(queueId)));
             }
-            replicator.onCommit(outcome -> proposed.remove(key));
+            replicator.onCommit(outcome -> proposedKeys.remove(key));
         }
         service.whenCommitted(completion, committed);
     }
@@ -109,7 +109,7 @@ final class StartOffsetResolver {
      * @return the oldest retained offset if the consumer must start there; empty if the client's own start setting
      *     applies
      */
-    OptionalLong oldestIfWanted(GroupQueueKey queue) {
+    OptionalLong earliestStartOffset(GroupQueueKey queue) {
         ConsumerGroupTable groupTable = service.dependencies().groupTable();
         QueueMessageSource queues = service.queueMessages();
         long oldest = queues.minOffset(queue.topicId(), queue.queueId());

@@ -28,7 +28,7 @@ public final class BackupFence {
      * The commands that are allowed even while the broker group rejects clients. None of them changes messages, topics
      * or consumer progress.
      */
-    private static final Set<Command.Kind> EXEMPT = EnumSet.of(
+    private static final Set<Command.Kind> EXEMPT_COMMANDS = EnumSet.of(
             Command.Kind.CONFIGURE_BACKUP,
             Command.Kind.BACKUP_PROGRESS,
             Command.Kind.BACKUP_TIMELINE,
@@ -61,7 +61,7 @@ public final class BackupFence {
     }
 
     /** Leaves the fence to the replicated mode again. Call this after a reset has ended a take-over. */
-    public void forgetTakeOver() {
+    public void clearTakeOver() {
         takeOverRead = false;
     }
 
@@ -71,26 +71,26 @@ public final class BackupFence {
     }
 
     /**
-     * Admits a Raft proposal, and counts it as in flight until {@link #leave}. Returns false if proposals are rejected
+     * Admits a Raft proposal, and counts it as in flight until {@link #finishProposal}. Returns false if proposals are rejected
      * because a standby cluster is replacing this broker group.
      */
-    boolean enter() {
+    boolean admitProposal() {
         // Increment the counter before checking whether proposals are allowed. isDrained reads the two values in the
         // opposite order. So either this proposal is rejected, or isDrained sees that it is in flight.
         inFlight.incrementAndGet();
         if (mode().isFenced()) {
-            leave();
+            finishProposal();
             return false;
         }
         return true;
     }
 
-    void leave() {
+    void finishProposal() {
         inFlight.decrementAndGet();
     }
 
     static boolean isExempt(Command.Kind kind) {
-        return EXEMPT.contains(kind);
+        return EXEMPT_COMMANDS.contains(kind);
     }
 
     /**
@@ -130,9 +130,9 @@ public final class BackupFence {
             }
 
             @Override
-            public Optional<BrokerError> reserve(
+            public Optional<BrokerError> reserveQuota(
                     Supplier<AuthenticationResult> identity, Resource resource, String name) {
-                return authorizer.reserve(identity, resource, name);
+                return authorizer.reserveQuota(identity, resource, name);
             }
 
             @Override

@@ -99,7 +99,7 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
             if (this instanceof Done<R> done) {
                 completion.complete(done.result);
             } else {
-                end(completion);
+                failRequest(completion);
             }
         }
 
@@ -107,7 +107,7 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
          * Ends a request whose command did not succeed. Either the client gets an error, or the protocol handler
          * retries at the next leader.
          */
-        default void end(PendingRequest sink) {
+        default void failRequest(PendingRequest sink) {
             Optional<BrokerError> rejection = error();
             if (rejection.isPresent()) {
                 sink.reject(rejection.get());
@@ -141,9 +141,9 @@ public record CommandProposer(RaftNode raft, CommandProposer.Results results, Ba
     public <R> void propose(ByteBuffer payload, Class<R> type, Consumer<Outcome<R>> listener) {
         int crc = LogEntry.crcOf(payload);
         boolean exempt = BackupFence.isExempt(Command.kindOf(payload));
-        if (fence.enter()) {
+        if (fence.admitProposal()) {
             raft.propose(payload, crc, result -> {
-                fence.leave();
+                fence.finishProposal();
                 // The cluster that has taken over meanwhile may lack this entry, so it must not be acknowledged.
                 boolean takenOver = !exempt && fence.mode() == BackupState.Mode.TAKEN_OVER;
                 listener.accept(takenOver ? new Outcome.Unknown<>() : outcome(result, type));

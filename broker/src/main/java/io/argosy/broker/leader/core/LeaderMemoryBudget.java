@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Limits the heap that the leader uses to track in-flight messages and backlogs. Components reserve estimated sizes.
  * When a reservation fails, the component rejects its request, waits or retries later. Thread-safe.
  *
- * <p>The memory is divided into categories ({@link Use}). Each may take at most half of the total, so that it cannot
+ * <p>The memory is divided into categories ({@link Category}). Each may take at most half of the total, so that it cannot
  * starve the others. Within a category, one user may hold at most as many bytes as are still free (ADR 33).
  */
 public final class LeaderMemoryBudget {
@@ -19,10 +19,10 @@ public final class LeaderMemoryBudget {
      * The leader's in-memory state may use a quarter of the maximum heap size. Client requests and responses have a
      * separate limit of another quarter.
      */
-    private static final int HEAP_PARTS = 4;
+    private static final int HEAP_DIVISOR = 4;
 
     /** A category of memory use, with its own limit and metric. */
-    public enum Use {
+    public enum Category {
         /** Messages that were delivered and are not yet acknowledged. */
         HELD_MESSAGES("held_messages"),
         /**
@@ -48,7 +48,7 @@ public final class LeaderMemoryBudget {
         private final String label;
         private final int divisor;
 
-        Use(String label) {
+        Category(String label) {
             this(label, 2);
         }
 
@@ -57,7 +57,7 @@ public final class LeaderMemoryBudget {
          *
          * @param divisor the category may take at most {@code 1/parts} of the total memory
          */
-        Use(String label, int divisor) {
+        Category(String label, int divisor) {
             this.label = label;
             this.divisor = divisor;
         }
@@ -70,24 +70,24 @@ public final class LeaderMemoryBudget {
 
     private final long maxBytes;
     private final AtomicLong usedBytes = new AtomicLong();
-    private final Map<Use, Account> accounts = new EnumMap<>(Use.class);
+    private final Map<Category, Account> accounts = new EnumMap<>(Category.class);
 
     public LeaderMemoryBudget(long maxBytes) {
         this.maxBytes = maxBytes;
-        for (Use use : Use.values()) {
+        for (Category use : Category.values()) {
             accounts.put(use, new Account(maxBytes / use.divisor));
         }
     }
 
     public static LeaderMemoryBudget ofProcess() {
-        return new LeaderMemoryBudget(Runtime.getRuntime().maxMemory() / HEAP_PARTS);
+        return new LeaderMemoryBudget(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
     }
 
     public long maxBytes() {
         return maxBytes;
     }
 
-    public Account of(Use use) {
+    public Account of(Category use) {
         return Objects.requireNonNull(accounts.get(use));
     }
 
@@ -98,7 +98,7 @@ public final class LeaderMemoryBudget {
         private final AtomicLong bytes;
 
         private final long ownMaxBytes;
-        private final Map<String, Account> ofUsers;
+        private final Map<String, Account> accountsByUser;
 
         /**
          * The bytes reserved through this particular account, without those that other users have reserved in the same
@@ -106,20 +106,20 @@ public final class LeaderMemoryBudget {
          */
         private final AtomicLong heldBytes = new AtomicLong();
 
-        private final boolean isShare;
+        private final boolean isUserAccount;
 
         private Account(long ownMaxBytes) {
             this.bytes = new AtomicLong();
             this.ownMaxBytes = ownMaxBytes;
-            this.ofUsers = new ConcurrentHashMap<>();
-            this.isShare = false;
+            this.accountsByUser = new ConcurrentHashMap<>();
+            this.isUserAccount = false;
         }
 
         private Account(Account whole) {
             this.bytes = whole.bytes;
             this.ownMaxBytes = whole.ownMaxBytes;
-            this.ofUsers = whole.ofUsers;
-            this.isShare = true;
+            this.accountsByUser = whole.accountsByUser;
+            this.isUserAccount = true;
         }
 
         /**
@@ -128,8 +128,8 @@ public final class LeaderMemoryBudget {
          *
          * @param user the user name; if it is empty (an anonymous caller), this account itself is returned
          */
-        public Account of(String user) {
-            return user.isEmpty() ? this : ofUsers.computeIfAbsent(user, first -> new Account(this));
+        public Account forUser(String user) {
+            return user.isEmpty() ? this : accountsByUser.computeIfAbsent(user, first -> new Account(this));
         }
 
         /**
@@ -151,7 +151,7 @@ public final class LeaderMemoryBudget {
 
         private boolean exceedsShare(long wanted) {
             long held = heldBytes.get();
-            return isShare && held > 0 && held + wanted > freeBytes() - wanted;
+            return isUserAccount && held > 0 && held + wanted > freeBytes() - wanted;
         }
 
         private long freeBytes() {

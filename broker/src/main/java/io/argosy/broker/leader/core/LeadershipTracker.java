@@ -39,7 +39,7 @@ public final class LeadershipTracker implements LeadershipView {
     }
 
     /** Handles a Raft role change. Called by the Raft event loop. */
-    public void roleChanged(RoleChange change) {
+    public void onRoleChanged(RoleChange change) {
         synchronized (this) {
             if (change.term() < view.term()) {
                 return;
@@ -67,7 +67,7 @@ public final class LeadershipTracker implements LeadershipView {
             }
             appliedTerm = term;
             boolean serving = role == RaftRole.LEADER && view.term() == term;
-            if (!serving || view.self()) {
+            if (!serving || view.isLeader()) {
                 return;
             }
             view = new View(term, Optional.of(self), true);

@@ -23,10 +23,10 @@ public interface LeadershipView {
      *
      * @param leader the leader's ID; empty if no leader is known, or if this replica was elected but is not ready to
      *     serve yet
-     * @param self whether this replica is the leader and is ready to serve, which requires that it has applied an entry
+     * @param isLeader whether this replica is the leader and is ready to serve, which requires that it has applied an entry
      *     of its own term
      */
-    record View(long term, Optional<ReplicaId> leader, boolean self) {
+    record View(long term, Optional<ReplicaId> leader, boolean isLeader) {
 
         public static final View NONE = new View(0, Optional.empty(), false);
     }

@@ -27,7 +27,7 @@ public final class PerUserLruCache<V> {
     public record Key(String user, UUID digest) {}
 
     private final int entriesMax;
-    private final Map<String, Map<UUID, V>> byUser = new HashMap<>();
+    private final Map<String, Map<UUID, V>> entriesByUser = new HashMap<>();
     private int size;
 
     public PerUserLruCache(int entriesMax) {
@@ -44,24 +44,24 @@ public final class PerUserLruCache<V> {
     }
 
     public synchronized Optional<V> get(Key key) {
-        return Optional.ofNullable(byUser.get(key.user)).map(entries -> entries.get(key.digest));
+        return Optional.ofNullable(entriesByUser.get(key.user)).map(entries -> entries.get(key.digest));
     }
 
     /**
      * Returns the values that all users have stored under the given key hash. Takes time linear in the number of users.
      */
     public synchronized List<V> getOfAllUsers(UUID digest) {
-        return byUser.values().stream()
+        return entriesByUser.values().stream()
                 .map(entries -> entries.get(digest))
                 .filter(Objects::nonNull)
                 .toList();
     }
 
     public synchronized void put(Key key, V value) {
-        Map<UUID, V> entries = byUser.computeIfAbsent(key.user, first -> new LinkedHashMap<>(16, 0.75f, true));
+        Map<UUID, V> entries = entriesByUser.computeIfAbsent(key.user, first -> new LinkedHashMap<>(16, 0.75f, true));
         if (entries.put(key.digest, value) == null && ++size > entriesMax) {
             Map.Entry<String, Map<UUID, V>> largest = Collections.max(
-                    byUser.entrySet(),
+                    entriesByUser.entrySet(),
                     Comparator.comparingInt(user -> user.getValue().size()));
             remove(new Key(
                     largest.getKey(), largest.getValue().keySet().iterator().next()));
@@ -69,11 +69,11 @@ public final class PerUserLruCache<V> {
     }
 
     public synchronized void remove(Key key) {
-        Map<UUID, V> entries = byUser.get(key.user);
+        Map<UUID, V> entries = entriesByUser.get(key.user);
         if (entries != null && entries.remove(key.digest) != null) {
             size--;
             if (entries.isEmpty()) {
-                byUser.remove(key.user);
+                entriesByUser.remove(key.user);
             }
         }
     }

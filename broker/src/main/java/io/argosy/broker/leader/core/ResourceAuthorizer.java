@@ -34,11 +34,12 @@ public interface ResourceAuthorizer {
      *
      * @return the error if the user has reached the quota
      */
-    default Optional<BrokerError> reserve(Supplier<AuthenticationResult> identity, Resource resource, String name) {
+    default Optional<BrokerError> reserveQuota(
+            Supplier<AuthenticationResult> identity, Resource resource, String name) {
         return Optional.empty();
     }
 
-    /** Like {@link #reserve}, for a topic that is about to be created with this number of queues, or to grow to it. */
+    /** Like {@link #reserveQuota}, for a topic that is about to be created with this number of queues, or to grow to it. */
     default Optional<BrokerError> reserveQueues(Supplier<AuthenticationResult> identity, String topic, int queueCount) {
         return Optional.empty();
     }

@@ -12,20 +12,20 @@ import java.util.function.Supplier;
 public final class SerialRunner {
 
     private final Object lock;
-    private final Supplier<Optional<Runnable>> next;
+    private final Supplier<Optional<Runnable>> taskSupplier;
 
     /** Whether some thread is currently executing tasks in {@link #run}. Guarded by {@code lock}. */
     private boolean running;
 
     /**
-     * Creates a runner that executes the tasks from {@code next} one at a time.
+     * Creates a runner that executes the tasks from {@code taskSupplier} one at a time.
      *
-     * @param lock the lock that guards the state that {@code next} reads
-     * @param next returns the next task, or empty if there is no work; called with the lock held
+     * @param lock the lock that guards the state that {@code taskSupplier} reads
+     * @param taskSupplier returns the next task, or empty if there is no work; called with the lock held
      */
-    public SerialRunner(Object lock, Supplier<Optional<Runnable>> next) {
+    public SerialRunner(Object lock, Supplier<Optional<Runnable>> taskSupplier) {
         this.lock = lock;
-        this.next = next;
+        this.taskSupplier = taskSupplier;
     }
 
     /**
@@ -60,7 +60,7 @@ public final class SerialRunner {
     private Optional<Runnable> nextStep() {
         synchronized (lock) {
             running = false; // Reset first, in case next.get() throws.
-            Optional<Runnable> step = next.get();
+            Optional<Runnable> step = taskSupplier.get();
             running = step.isPresent();
             return step;
         }

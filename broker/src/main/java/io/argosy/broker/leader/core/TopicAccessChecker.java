@@ -57,7 +57,7 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
         authorizer.require(caller, use.action, Resource.TOPIC, name);
         // This check of the topic's read and write switches must follow the permission check. Otherwise its error would
         // reveal to an unauthorized client that the topic exists.
-        topic.ifPresent(found -> requireOpen(found, use));
+        topic.ifPresent(found -> requireTopicAllows(found, use));
         return topic;
     }
 
@@ -79,7 +79,7 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
      * or to end its transactions. Checks nothing if the topic was permanently deleted.
      */
     public void requirePublish(Caller caller, int topicId) {
-        topics.stored(topicId).map(TopicView::name).ifPresent(name -> {
+        topics.topicOrDeleted(topicId).map(TopicView::name).ifPresent(name -> {
             try {
                 authorizer.require(caller, Action.PUBLISH, Resource.TOPIC, name);
             } catch (BrokerError error) {
@@ -104,14 +104,14 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
             throw new BrokerError(ErrorCode.ILLEGAL_CONSUMER_GROUP, problem);
         });
         authorizer.require(caller, Action.SUBSCRIBE, Resource.GROUP, name);
-        reserve(caller::identity, Resource.GROUP, name).ifPresent(rejection -> {
+        reserveQuota(caller::identity, Resource.GROUP, name).ifPresent(rejection -> {
             throw rejection;
         });
         return name;
     }
 
-    public Optional<BrokerError> reserve(Supplier<AuthenticationResult> identity, Resource resource, String name) {
-        return authorizer.reserve(identity, resource, name);
+    public Optional<BrokerError> reserveQuota(Supplier<AuthenticationResult> identity, Resource resource, String name) {
+        return authorizer.reserveQuota(identity, resource, name);
     }
 
     public Optional<BrokerError> reserveQueues(Supplier<AuthenticationResult> identity, String topic, int queueCount) {
@@ -123,7 +123,7 @@ public record TopicAccessChecker(TopicCatalog topics, ResourceAuthorizer authori
         return new BrokerError(ErrorCode.TOPIC_NOT_FOUND, RouteEncoder.topicNotFoundText(name));
     }
 
-    private static void requireOpen(TopicView topic, Use use) {
+    private static void requireTopicAllows(TopicView topic, Use use) {
         boolean open = switch (use) {
             case READ -> topic.permission().mayRead();
             case WRITE -> topic.permission().mayWrite();

@@ -65,7 +65,7 @@ public record DeadLetterLister(DeadLetterMover deadLetters, String group, Messag
                             .filter(stored -> !gone.isAcked(stored.offset()))
                             .map(stored -> deadLetter(queueId, stored))
                             .toList();
-                    callback.accept(new DeadLetterPage(true, deadLetters, sight.end(), ends, ""));
+                    callback.accept(new DeadLetterPage(true, deadLetters, sight.endOffset(), ends, ""));
                 });
     }
 

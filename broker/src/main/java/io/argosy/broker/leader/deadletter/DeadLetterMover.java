@@ -65,7 +65,7 @@ public final class DeadLetterMover {
 
     private static final String NOT_LEADING = "the leader changed";
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** Whether a message is moved into or out of the dead-letter queue, and what happens if the move fails. */
     public enum MoveMode {
@@ -103,7 +103,7 @@ public final class DeadLetterMover {
      * The error text for an attempt to move a message that another request has just changed, or that
      * retention has deleted. It is passed to {@link MoveRequest#onDone}.
      */
-    static final String CONFLICT = "another request changed this message concurrently";
+    static final String CONFLICT_TEXT = "another request changed this message concurrently";
 
     /**
      * A request to move one message into or out of a dead-letter queue.
@@ -136,25 +136,25 @@ public final class DeadLetterMover {
     final LeaseContext leases;
     final LeaderSubscriptions term;
     private final Duration retention;
-    private final Deque<MoveRequest> waiting = new ArrayDeque<>();
+    private final Deque<MoveRequest> queuedMoves = new ArrayDeque<>();
     private int inFlight;
-    private long loggedNanos;
+    private long lastLogNanos;
 
     public DeadLetterMover(LeaseContext leases, LeaderSubscriptions term, Duration retention) {
         this.leases = leases;
         this.term = term;
         this.retention = retention;
-        this.loggedNanos = leases.loop().nanoTime() - LOG_NANOS;
+        this.lastLogNanos = leases.loop().nanoTime() - LOG_INTERVAL_NANOS;
     }
 
     public void add(MoveRequest move) {
-        waiting.addLast(move);
+        queuedMoves.addLast(move);
         leases.loop().execute(this::startMoves);
     }
 
     private void startMoves() {
-        while (inFlight < IN_FLIGHT_MAX && !waiting.isEmpty()) {
-            MoveRequest next = waiting.removeFirst();
+        while (inFlight < IN_FLIGHT_MAX && !queuedMoves.isEmpty()) {
+            MoveRequest next = queuedMoves.removeFirst();
             if (next.active.closed()) {
                 next.onDone.accept(NOT_LEADING);
                 continue; // The next leader will dead-letter this message instead.
@@ -180,14 +180,14 @@ public final class DeadLetterMover {
      */
     private void finish(MoveRequest move, String problem) {
         inFlight--;
-        if (move.mode == MoveMode.THERE && problem.equals(CONFLICT)) {
+        if (move.mode == MoveMode.THERE && problem.equals(CONFLICT_TEXT)) {
             move.onDone.accept(""); // Nothing is left to retry.
         } else if (move.mode != MoveMode.THERE || problem.isEmpty() || move.active.closed()) {
             move.onDone.accept(problem);
         } else {
             long nowNanos = leases.loop().nanoTime();
-            if (nowNanos - loggedNanos >= LOG_NANOS) {
-                loggedNanos = nowNanos;
+            if (nowNanos - lastLogNanos >= LOG_INTERVAL_NANOS) {
+                lastLogNanos = nowNanos;
                 log.warn(
                         "cannot move a message to the dead-letter queue, retrying group={} topicId={} queueId={}"
                                 + " offset={} reason={}",
@@ -262,7 +262,7 @@ public final class DeadLetterMover {
             leases.loop().execute(() -> deleted(move));
             return;
         }
-        if (!move.mode.isRedrive() && !messages.get(0).isFor(move.queue.group())) {
+        if (!move.mode.isRedrive() && !messages.get(0).isVisibleTo(move.queue.group())) {
             leases.loop().execute(() -> skip(move));
             return;
         }
@@ -291,7 +291,9 @@ public final class DeadLetterMover {
                 finishOnLoop(move, rejection.get());
                 return;
             }
-            release = move.mode.isRedrive() ? toOrigin(move, topic.get(), message) : toDlq(move, topic.get(), message);
+            release = move.mode.isRedrive()
+                    ? redriveCommand(move, topic.get(), message)
+                    : deadLetterCommand(move, topic.get(), message);
         } catch (IOException e) {
             finishOnLoop(move, "it cannot be read: " + e.getMessage());
             return;
@@ -309,12 +311,12 @@ public final class DeadLetterMover {
      * and then failed before skipping it.
      */
     private void skip(MoveRequest move) {
-        update(move, leases -> leases.skip(move.queue.queueId(), move.offset));
+        updateLeases(move, leases -> leases.skip(move.queue.queueId(), move.offset));
         finish(
                 move,
                 move.mode.isManual()
                         ? "the message was redriven to another consumer group; this group skips it"
-                        : CONFLICT);
+                        : CONFLICT_TEXT);
     }
 
     /**
@@ -323,15 +325,16 @@ public final class DeadLetterMover {
      */
     private void deleted(MoveRequest move) {
         int queueId = move.queue.queueId();
-        update(move, held -> held.dropBelow(queueId, leases.queueMessages().minOffset(move.queue.topicId(), queueId)));
-        finish(move, CONFLICT);
+        updateLeases(
+                move, held -> held.dropBelow(queueId, leases.queueMessages().minOffset(move.queue.topicId(), queueId)));
+        finish(move, CONFLICT_TEXT);
     }
 
     /**
      * Applies a change to the consumer group's table of in-flight messages, and wakes up waiting receive requests. Does
      * nothing if that in-memory state was discarded, for example after a leader change.
      */
-    private static void update(MoveRequest move, Consumer<LeaseTable> change) {
+    private static void updateLeases(MoveRequest move, Consumer<LeaseTable> change) {
         if (!move.active.closed()) {
             change.accept(move.active.subscription.leases);
             move.active.wake();
@@ -344,11 +347,11 @@ public final class DeadLetterMover {
             return;
         }
         if (outcome == ConditionalEnqueueApplier.Outcome.DONE) {
-            update(move, leases -> leases.onMoved(move.queue.queueId(), move.offset));
+            updateLeases(move, leases -> leases.onMoved(move.queue.queueId(), move.offset));
         } else {
-            update(move, leases -> leases.onMoved(move.queue.queueId(), move.offset, move.lease.nonce()));
+            updateLeases(move, leases -> leases.onMoved(move.queue.queueId(), move.offset, move.lease.nonce()));
         }
-        finish(move, outcome == ConditionalEnqueueApplier.Outcome.DONE ? "" : CONFLICT);
+        finish(move, outcome == ConditionalEnqueueApplier.Outcome.DONE ? "" : CONFLICT_TEXT);
     }
 
     /**
@@ -382,13 +385,13 @@ public final class DeadLetterMover {
      * properties, and increments the property that counts how often the message was moved back. A non-numeric count is
      * treated as 0.
      */
-    private ConditionalEnqueue toOrigin(MoveRequest move, TopicView origin, EditableMessage deadLetter) {
+    private ConditionalEnqueue redriveCommand(MoveRequest move, TopicView origin, EditableMessage deadLetter) {
         // Consumers read only queue 0 of a retry topic.
         int queueId = ResourceNames.isRetryTopic(origin.name()) ? 0 : number(deadLetter, ORIGIN_QUEUE);
         deadLetter.putProperty(REDRIVES, Integer.toString(number(deadLetter, REDRIVES) + 1));
         DeadLetterProperties.REMOVED_ON_REDRIVE.forEach(deadLetter::removeProperty);
         deadLetter.markRedriven(origin.name());
-        return release(move, origin, Math.min(queueId, origin.queueCount() - 1), deadLetter);
+        return enqueueCommand(move, origin, Math.min(queueId, origin.queueCount() - 1), deadLetter);
     }
 
     private static int number(EditableMessage deadLetter, String property) {
@@ -396,7 +399,7 @@ public final class DeadLetterMover {
         return text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
     }
 
-    private ConditionalEnqueue toDlq(MoveRequest move, TopicView deadLetters, EditableMessage deadLetter) {
+    private ConditionalEnqueue deadLetterCommand(MoveRequest move, TopicView deadLetters, EditableMessage deadLetter) {
         // Prefer the topic's full name from the broker's metadata. The message itself has the name that its producer
         // used, which may lack the namespace.
         String topic =
@@ -418,10 +421,10 @@ public final class DeadLetterMover {
             deadLetter.putProperty(FAILURE, failure).putProperty(FAILURE_KIND, ConsumerFailureText.kind(failure));
         }
         deadLetter.markDeadLettered(deadLetters.name(), topic);
-        return release(move, deadLetters, 0, deadLetter);
+        return enqueueCommand(move, deadLetters, 0, deadLetter);
     }
 
-    private ConditionalEnqueue release(MoveRequest move, TopicView to, int queueId, EditableMessage message) {
+    private ConditionalEnqueue enqueueCommand(MoveRequest move, TopicView to, int queueId, EditableMessage message) {
         ByteBuffer bytes = message.serialize();
         String tag = message.tag();
         long nowMillis = leases.clock().millis();

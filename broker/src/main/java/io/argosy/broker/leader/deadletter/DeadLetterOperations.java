@@ -24,12 +24,12 @@ public interface DeadLetterOperations {
     /**
      * A page of the dead-letter messages in one queue.
      *
-     * @param next the offset at which the next page starts
+     * @param nextOffset the offset at which the next page starts
      * @param endOffsets the end offset of each queue; empty if the consumer group has no dead-letter topic
      * @param problem the reason why the messages could not be read; empty on success
      */
     record DeadLetterPage(
-            boolean leading, List<DeadLetterRef> deadLetters, long next, List<Long> endOffsets, String problem) {}
+            boolean leading, List<DeadLetterRef> deadLetters, long nextOffset, List<Long> endOffsets, String problem) {}
 
     /**
      * Reads one page of a consumer group's dead-letter messages, starting at offset {@code from} of the given queue.
@@ -39,10 +39,10 @@ public interface DeadLetterOperations {
     /**
      * The result of a redrive, which re-publishes dead-letter messages to their original topics.
      *
-     * @param moved the number of re-published messages; 0 if none was left
+     * @param movedCount the number of re-published messages; 0 if none was left
      * @param problem the reason why some messages were not re-published; empty on success
      */
-    record RedriveResult(boolean leading, int moved, String problem) {}
+    record RedriveResult(boolean leading, int movedCount, String problem) {}
 
     /**
      * Checks whether dead-letter messages may be re-published (redriven) to their original topic, and returns the
@@ -92,8 +92,8 @@ public interface DeadLetterOperations {
      * @param problem the reason for a failure; empty on success
      * @param messageGroup the moved message's message group; empty if it has none or the topic is not FIFO
      * @param clientId the client that received the message last; empty if it was never delivered
-     * @param heldOffset the offset of another unacknowledged message that still blocks the message group
-     * @param heldBy the client that last received the message at {@code heldOffset}
+     * @param blockingOffset the offset of another unacknowledged message that still blocks the message group
+     * @param blockingClient the client that last received the message at {@code blockingOffset}
      */
     record MoveResult(
             MoveStatus outcome,
@@ -101,8 +101,8 @@ public interface DeadLetterOperations {
             String messageId,
             String messageGroup,
             String clientId,
-            OptionalLong heldOffset,
-            String heldBy) {
+            OptionalLong blockingOffset,
+            String blockingClient) {
 
         static MoveResult failure(MoveStatus outcome, String problem) {
             return new MoveResult(outcome, problem, "", "", "", OptionalLong.empty(), "");

@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 public final class ManualDeadLetterMove {
 
     private static final String REASON = "moved by an operator";
-    private static final long RESERVED_MILLIS = 60_000;
+    private static final long LEASE_MILLIS = 60_000;
 
     /**
      * The maximum number of attempts to move the message to the dead-letter queue. An attempt fails if a consumer
      * changes the message's lease at the same time.
      */
-    private static final int TRIES = 3;
+    private static final int ATTEMPTS_MAX = 3;
 
     private final LeaseContext leases;
     private final DeadLetterMover deadLetters;
@@ -43,9 +43,9 @@ public final class ManualDeadLetterMove {
 
     private EditableMessage message = EditableMessage.empty();
     private int groupHash;
-    private OptionalLong held = OptionalLong.empty();
-    private String heldBy = "";
-    private int tries;
+    private OptionalLong blockingOffset = OptionalLong.empty();
+    private String blockingClient = "";
+    private int attempts;
 
     private ManualDeadLetterMove(
             DeadLetterMover deadLetters,
@@ -108,10 +108,10 @@ public final class ManualDeadLetterMove {
     private void read() {
         CompletableFuture<?> unused = leases.queueMessages()
                 .read(queue.topicId(), queue.queueId(), offset, 1, 1)
-                .whenCompleteAsync(this::found, leases.workers());
+                .whenCompleteAsync(this::onMessageRead, leases.workers());
     }
 
-    private void found(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
+    private void onMessageRead(@Nullable List<StoredMessage> messages, @Nullable Throwable failure) {
         if (messages == null) {
             fail(MoveStatus.REFUSED, "the message cannot be read now: " + failure);
             return;
@@ -146,24 +146,24 @@ public final class ManualDeadLetterMove {
     private void move(ActiveSubscription active) {
         long now = leases.clock().millis();
         active.subscription.leases.expire(now);
-        held = groupHash == 0
+        blockingOffset = groupHash == 0
                 ? OptionalLong.empty()
-                : active.subscription.leases.otherBlocker(queue.queueId(), offset, groupHash);
-        heldBy = held.isEmpty()
+                : active.subscription.leases.otherBlockingOffset(queue.queueId(), offset, groupHash);
+        blockingClient = blockingOffset.isEmpty()
                 ? ""
                 : active.subscription
                         .leases
                         .progress(queue.queueId())
-                        .flatMap(progress -> progress.lease(held.getAsLong()))
+                        .flatMap(progress -> progress.lease(blockingOffset.getAsLong()))
                         .map(lease -> ClientKey.clientId(lease.clientId()))
                         .orElse("");
         Optional<Lease> lease = active.subscription.leases.forceReserve(
-                queue.queueId(), offset, now + RESERVED_MILLIS, deadLetters.term.nextNonce());
+                queue.queueId(), offset, now + LEASE_MILLIS, deadLetters.term.nextNonce());
         if (lease.isEmpty()) {
             fail(MoveStatus.REFUSED, "consumer group " + queue.group() + " has already finished with this message");
             return;
         }
-        tries++;
+        attempts++;
         Consumer<String> done =
                 problem -> onMoved(active, ClientKey.clientId(lease.get().clientId()), problem);
         deadLetters.add(new DeadLetterMover.MoveRequest(active, queue, offset, lease.get(), REASON, BY_OPERATOR, done));
@@ -173,13 +173,14 @@ public final class ManualDeadLetterMove {
     private void onMoved(ActiveSubscription active, String clientId, String problem) {
         if (active.closed()) {
             notLeader();
-        } else if (problem.equals(DeadLetterMover.CONFLICT) && tries < TRIES) {
+        } else if (problem.equals(DeadLetterMover.CONFLICT_TEXT) && attempts < ATTEMPTS_MAX) {
             move(active);
         } else if (!problem.isEmpty()) {
             fail(MoveStatus.REFUSED, "the message was not moved: " + problem);
         } else {
             String messageGroup = topic.isFifo() ? message.messageGroup() : "";
-            callback.accept(new MoveResult(MoveStatus.DONE, "", message.id(), messageGroup, clientId, held, heldBy));
+            callback.accept(new MoveResult(
+                    MoveStatus.DONE, "", message.id(), messageGroup, clientId, blockingOffset, blockingClient));
         }
     }
 }

@@ -54,8 +54,8 @@ public final class RedriveJob {
 
     private final RedriveOptions options;
     private final Consumer<RedriveResult> callback;
-    private int remaining;
-    private int moved;
+    private int remainingCount;
+    private int movedCount;
     private String problem = "";
 
     public RedriveJob(
@@ -82,10 +82,10 @@ public final class RedriveJob {
      * topics. Can be called on any thread.
      */
     public void start(MessageFilter filter, int max) {
-        find(new DeadLetterLister(deadLetters, owner, filter), max, new ArrayList<>(), 0, 0);
+        collectDeadLetters(new DeadLetterLister(deadLetters, owner, filter), max, new ArrayList<>(), 0, 0);
     }
 
-    private void find(DeadLetterLister list, int max, List<DeadLetterRef> found, int queueId, long from) {
+    private void collectDeadLetters(DeadLetterLister list, int max, List<DeadLetterRef> found, int queueId, long from) {
         list.list(queueId, from, page -> {
             found.addAll(page.deadLetters());
             boolean atItsEnd = isAtItsEnd(page, queueId);
@@ -98,7 +98,8 @@ public final class RedriveJob {
                 found.sort(BY_ORIGIN);
                 start(List.copyOf(found.subList(0, Math.min(max, found.size()))));
             } else {
-                find(list, max, found, atItsEnd ? queueId + 1 : queueId, atItsEnd ? 0 : page.next());
+                collectDeadLetters(
+                        list, max, found, atItsEnd ? queueId + 1 : queueId, atItsEnd ? 0 : page.nextOffset());
             }
         });
     }
@@ -117,7 +118,7 @@ public final class RedriveJob {
 
     private static boolean isAtItsEnd(DeadLetterPage page, int queueId) {
         return queueId >= page.endOffsets().size()
-                || page.next() >= page.endOffsets().get(queueId);
+                || page.nextOffset() >= page.endOffsets().get(queueId);
     }
 
     private void openSubscription(TopicView topic, List<DeadLetterRef> deadLetters) {
@@ -131,7 +132,7 @@ public final class RedriveJob {
     }
 
     private void onSubscriptionReady(ActiveSubscription active, TopicView topic, List<DeadLetterRef> letters) {
-        remaining = letters.size();
+        remainingCount = letters.size();
         active.subscription.leases.expire(deadLetters.leases.clock().millis());
         Map<String, Deque<DeadLetterRef>> byGroup = new HashMap<>();
         Collection<Deque<DeadLetterRef>> lanes = new ArrayList<>();
@@ -144,7 +145,7 @@ public final class RedriveJob {
             }
             lane.addLast(deadLetter);
         }
-        lanes.forEach(lane -> next(active, topic, lane));
+        lanes.forEach(lane -> redriveNext(active, topic, lane));
         active.wake();
     }
 
@@ -152,7 +153,7 @@ public final class RedriveJob {
      * Starts moving the next dead-letter message in {@code lane} back to its original topic, skipping messages that
      * were already moved. A lane lists messages with the same ordering key, which must be moved one at a time.
      */
-    private void next(ActiveSubscription active, TopicView topic, Deque<DeadLetterRef> lane) {
+    private void redriveNext(ActiveSubscription active, TopicView topic, Deque<DeadLetterRef> lane) {
         while (!lane.isEmpty()) {
             DeadLetterRef deadLetter = lane.removeFirst();
             Optional<Lease> lease = lease(active, topic, deadLetter);
@@ -168,10 +169,10 @@ public final class RedriveJob {
                         failure -> onMoveDone(active, topic, lane, failure)));
                 return;
             }
-            remaining--;
+            remainingCount--;
         }
-        if (remaining == 0) {
-            callback.accept(new RedriveResult(!active.closed(), moved, problem));
+        if (remainingCount == 0) {
+            callback.accept(new RedriveResult(!active.closed(), movedCount, problem));
         }
     }
 
@@ -190,14 +191,14 @@ public final class RedriveJob {
     }
 
     private void onMoveDone(ActiveSubscription active, TopicView topic, Deque<DeadLetterRef> lane, String failure) {
-        remaining--;
+        remainingCount--;
         if (failure.isEmpty()) {
-            moved++;
-        } else if (!failure.equals(DeadLetterMover.CONFLICT)) {
+            movedCount++;
+        } else if (!failure.equals(DeadLetterMover.CONFLICT_TEXT)) {
             problem = failure;
-            remaining -= lane.size();
+            remainingCount -= lane.size();
             lane.clear();
         }
-        next(active, topic, lane);
+        redriveNext(active, topic, lane);
     }
 }

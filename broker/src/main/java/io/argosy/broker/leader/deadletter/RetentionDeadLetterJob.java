@@ -62,9 +62,9 @@ public final class RetentionDeadLetterJob {
      * The number of passes over a consumer group's unacknowledged messages, to find those that must be dead-lettered.
      * The second pass finds messages that were delivered, or whose lease was extended, during the first pass.
      */
-    private static final int SCANS = 2;
+    private static final int SCANS_MAX = 2;
 
-    private static final long RESERVED_MILLIS = 60_000;
+    private static final long LEASE_MILLIS = 60_000;
 
     private record QueueOffset(int queueId, long offset) {}
 
@@ -101,11 +101,11 @@ public final class RetentionDeadLetterJob {
     }
 
     private void start() {
-        timeout = leases.loop().scheduleAt(leases.loop().nanoTime() + TIMEOUT_NANOS, this::outOfTime);
-        next();
+        timeout = leases.loop().scheduleAt(leases.loop().nanoTime() + TIMEOUT_NANOS, this::onTimeout);
+        continueIfLeader();
     }
 
-    private void outOfTime() {
+    private void onTimeout() {
         giveUp("moving them takes too long");
     }
 
@@ -115,10 +115,10 @@ public final class RetentionDeadLetterJob {
                         + " those that it deletes are counted as deleted unread begun={}",
                 reason,
                 started);
-        end();
+        finish();
     }
 
-    private void end() {
+    private void finish() {
         if (!finished) {
             finished = true;
             timeout.cancel();
@@ -136,18 +136,18 @@ public final class RetentionDeadLetterJob {
         return !finished && stopReason.isEmpty();
     }
 
-    private void next() {
-        deadLetters.term.whenLeading(this::nextGroup, this::end);
+    private void continueIfLeader() {
+        deadLetters.term.whenLeading(this::nextGroup, this::finish);
     }
 
     private void nextGroup() {
         if (groups.isEmpty() || !mayContinue()) {
-            stopReason.filter(reason -> !finished).ifPresentOrElse(this::giveUp, this::end);
+            stopReason.filter(reason -> !finished).ifPresentOrElse(this::giveUp, this::finish);
             return;
         }
         Map.Entry<GroupTopicKey, Map<Integer, Long>> group = groups.removeFirst();
         GroupTopicKey key = group.getKey();
-        Runnable onFinished = () -> leases.loop().execute(this::next);
+        Runnable onFinished = () -> leases.loop().execute(this::continueIfLeader);
         // Skip dead-letter topics: their messages are deleted at the end of their retention, and not dead-lettered
         // again.
         Optional<TopicView> topic = leases.topics()
@@ -174,29 +174,29 @@ public final class RetentionDeadLetterJob {
 
         private final ActiveSubscription active;
         private final TopicView topic;
-        private final boolean known;
+        private final boolean wasLoaded;
         private final Map<Integer, Long> deleted;
         private final Runnable onFinished;
-        private final Deque<QueueOffset> remaining = new ArrayDeque<>();
+        private final Deque<QueueOffset> remainingOffsets = new ArrayDeque<>();
         private int scans;
         private int inFlight;
-        private int moved;
+        private int movedCount;
         private int failed;
         private String problem = "";
 
         /**
-         * @param known whether the consumer group's delivery state for the topic was already in memory; if not, it was
+         * @param wasLoaded whether the consumer group's delivery state for the topic was already in memory; if not, it was
          *     loaded only for this job and is dropped afterwards
          */
         SubscriptionMoves(
                 ActiveSubscription active,
                 TopicView topic,
                 Map<Integer, Long> deleted,
-                boolean known,
+                boolean wasLoaded,
                 Runnable onFinished) {
             this.active = active;
             this.topic = topic;
-            this.known = known;
+            this.wasLoaded = wasLoaded;
             this.deleted = deleted;
             this.onFinished = onFinished;
         }
@@ -211,10 +211,10 @@ public final class RetentionDeadLetterJob {
             deleted.forEach((queueId, stays) -> active.subscription
                     .leases
                     .unackedOffsets(queueId, stays)
-                    .forEach(offset -> remaining.addLast(new QueueOffset(queueId, offset))));
+                    .forEach(offset -> remainingOffsets.addLast(new QueueOffset(queueId, offset))));
         }
 
-        private boolean continues() {
+        private boolean shouldContinue() {
             return !active.closed() && failed < FAILURES_MAX && RetentionDeadLetterJob.this.mayContinue();
         }
 
@@ -222,20 +222,20 @@ public final class RetentionDeadLetterJob {
             if (inFlight > 0) {
                 return;
             }
-            if (remaining.isEmpty() && scans < SCANS && continues()) {
+            if (remainingOffsets.isEmpty() && scans < SCANS_MAX && shouldContinue()) {
                 scan();
             }
-            while (inFlight < BATCH_MAX && !remaining.isEmpty() && continues()) {
-                move(remaining.removeFirst());
+            while (inFlight < BATCH_MAX && !remainingOffsets.isEmpty() && shouldContinue()) {
+                move(remainingOffsets.removeFirst());
             }
             if (inFlight == 0) {
-                end();
+                finish();
             }
         }
 
         private void move(QueueOffset place) {
             Optional<Lease> lease = active.subscription.leases.reserve(
-                    place.queueId, place.offset, leases.clock().millis() + RESERVED_MILLIS);
+                    place.queueId, place.offset, leases.clock().millis() + LEASE_MILLIS);
             if (lease.isPresent()) {
                 started++;
                 inFlight++;
@@ -248,21 +248,21 @@ public final class RetentionDeadLetterJob {
         private void onMoveDone(String failure) {
             inFlight--;
             if (failure.isEmpty()) {
-                moved++;
-            } else if (!failure.equals(DeadLetterMover.CONFLICT)) {
+                movedCount++;
+            } else if (!failure.equals(DeadLetterMover.CONFLICT_TEXT)) {
                 failed++;
                 problem = failure;
             }
             moveBatch();
         }
 
-        private void end() {
-            if (moved > 0) {
+        private void finish() {
+            if (movedCount > 0) {
                 log.info(
                         "moved old messages to the dead-letter queue before deletion group={} topic={} messages={}",
                         active.key.group(),
                         topic.name(),
-                        moved);
+                        movedCount);
             }
             if (failed > 0) {
                 log.warn(
@@ -274,7 +274,7 @@ public final class RetentionDeadLetterJob {
             }
             boolean inUse = !active.waiters.isEmpty()
                     || active.subscription.leases.nextExpiryMillis().isPresent();
-            if (!known && !inUse && !active.closed()) {
+            if (!wasLoaded && !inUse && !active.closed()) {
                 deadLetters.term.reopen(active.key);
             }
             onFinished.run();

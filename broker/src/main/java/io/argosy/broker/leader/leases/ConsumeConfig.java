@@ -5,17 +5,18 @@ import java.time.Duration;
 /**
  * The limits for serving consumers. They are set per broker process, and apply only while it is the leader.
  *
- * @param spanMax how many offsets beyond a queue's first unacknowledged message delivery may advance once the memory
+ * @param offsetSpanMax how many offsets beyond a queue's first unacknowledged message delivery may advance once the memory
  *     for tracking out-of-order acknowledgements is exhausted (design decision D22)
  * @param leasesMax the maximum number of delivered but unacknowledged messages per consumer group and topic. Each takes
  *     about 300 bytes of heap; a separate memory limit applies to all groups together.
  * @param parkedPerKeyMax the maximum number of long-polling receive requests per consumer group and topic, and of
  *     long-polling pull requests per queue
- * @param parkedMax the maximum total number of long-polling requests
+ * @param longPollsMax the maximum total number of long-polling requests
  * @param autoCreateTopics whether topics are created by their first message; if so, consumers wait for a missing topic
  *     instead of getting an error
  */
-public record ConsumeConfig(int spanMax, int leasesMax, int parkedPerKeyMax, int parkedMax, boolean autoCreateTopics) {
+public record ConsumeConfig(
+        int offsetSpanMax, int leasesMax, int parkedPerKeyMax, int longPollsMax, boolean autoCreateTopics) {
 
     public static final ConsumeConfig DEFAULT = new ConsumeConfig(1 << 20, 200_000, 1024, 100_000, false);
 
@@ -26,7 +27,7 @@ public record ConsumeConfig(int spanMax, int leasesMax, int parkedPerKeyMax, int
     static final Duration LEASE_LINGER = Duration.ofMillis(50);
 
     /** When this many updates of consumer progress are waiting to be replicated, new consumer requests are rejected. */
-    static final int PENDING_MAX = 200_000;
+    static final int PENDING_UPDATES_MAX = 200_000;
 
     /**
      * How long a consumer's acknowledgement waits while the Raft log temporarily rejects new entries. After that, the
@@ -51,6 +52,6 @@ public record ConsumeConfig(int spanMax, int leasesMax, int parkedPerKeyMax, int
     public static final int RESPONSE_BYTES_MAX = 8 << 20;
 
     public ConsumeConfig withAutoCreateTopics(boolean appear) {
-        return new ConsumeConfig(spanMax, leasesMax, parkedPerKeyMax, parkedMax, appear);
+        return new ConsumeConfig(offsetSpanMax, leasesMax, parkedPerKeyMax, longPollsMax, appear);
     }
 }

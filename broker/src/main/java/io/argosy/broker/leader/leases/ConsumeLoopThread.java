@@ -30,8 +30,8 @@ public final class ConsumeLoopThread implements EventLoop {
     private final TreeSet<ScheduledTask> timers =
             new TreeSet<>(Comparator.comparingLong(ScheduledTask::nanoTime).thenComparingLong(ScheduledTask::number));
     private final Thread thread;
-    private Runnable turnEnd = () -> {};
-    private long alarmsGiven;
+    private Runnable afterIteration = () -> {};
+    private long timerSequence;
     private volatile boolean closed;
 
     /** @param onFatal stops the replica, because a leader without its event loop would respond to no consumer */
@@ -55,14 +55,14 @@ public final class ConsumeLoopThread implements EventLoop {
 
     @Override
     public Timer scheduleAt(long nanoTime, Runnable task) {
-        ScheduledTask alarm = new ScheduledTask(nanoTime, alarmsGiven++, task);
+        ScheduledTask alarm = new ScheduledTask(nanoTime, timerSequence++, task);
         timers.add(alarm);
         return () -> timers.remove(alarm);
     }
 
     @Override
-    public void onTurnEnd(Runnable action) {
-        turnEnd = action;
+    public void onIterationEnd(Runnable action) {
+        afterIteration = action;
     }
 
     @Override
@@ -104,7 +104,7 @@ public final class ConsumeLoopThread implements EventLoop {
         while (!timers.isEmpty() && timers.first().nanoTime - now <= 0) {
             timers.pollFirst().task.run();
         }
-        turnEnd.run();
+        afterIteration.run();
     }
 
     private long nanosToNextAlarm() {

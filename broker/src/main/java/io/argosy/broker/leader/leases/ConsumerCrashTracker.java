@@ -19,10 +19,10 @@ public final class ConsumerCrashTracker {
      * How long a consumer is observed after it gets a suspected poison message. The period is short, because a message
      * that crashes its consumer does so quickly.
      */
-    private static final long TRIED_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long POISON_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** How long a disconnected consumer is remembered. This is longer than it takes to detect a crash. */
-    private static final long REMEMBERED_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final long RETENTION_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private static final class ConsumerState {
         int messages;
@@ -35,17 +35,17 @@ public final class ConsumerCrashTracker {
          * The time when the consumer last lost a connection. Responses that were sent shortly before that time may not
          * have arrived.
          */
-        Optional<Long> lostNanos = Optional.empty();
+        Optional<Long> disconnectedNanos = Optional.empty();
         /**
          * The number of unacknowledged messages that the consumer had when it lost its connection. Reset to 0 when it
          * polls again.
          */
-        int hadMessages;
+        int unackedAtDisconnect;
         /**
          * The message that this consumer is processing and that is suspected of crashing consumers. A consumer gets
          * only one suspected message at a time, so that a crash identifies the cause.
          */
-        Optional<UnackedMessage> suspect = Optional.empty();
+        Optional<UnackedMessage> poisonSuspect = Optional.empty();
 
         long trialStartNanos;
     }
@@ -101,21 +101,21 @@ public final class ConsumerCrashTracker {
     public void onPolled(String clientId) {
         ConsumerState consumer = consumer(clientId);
         if (!consumer.polling) {
-            consumer.suspect = Optional.empty(); // The consumer is back, so stop watching it for a crash.
+            consumer.poisonSuspect = Optional.empty(); // The consumer is back, so stop watching it for a crash.
         }
         consumer.polling = true;
-        consumer.hadMessages = 0;
+        consumer.unackedAtDisconnect = 0;
     }
 
     /** Records that the consumer has lost a connection or has terminated. */
     public void onDisconnected(String clientId) {
         ConsumerState consumer = consumer(clientId);
-        if (!isInTrial(clientId)) {
-            consumer.suspect = Optional.empty();
+        if (!isInPoisonProbe(clientId)) {
+            consumer.poisonSuspect = Optional.empty();
         }
         consumer.polling = false;
-        consumer.hadMessages = Math.max(consumer.hadMessages, consumer.messages);
-        consumer.lostNanos = Optional.of(loop.nanoTime());
+        consumer.unackedAtDisconnect = Math.max(consumer.unackedAtDisconnect, consumer.messages);
+        consumer.disconnectedNanos = Optional.of(loop.nanoTime());
     }
 
     /**
@@ -125,7 +125,7 @@ public final class ConsumerCrashTracker {
     Optional<Duration> disconnectedFor(String clientId) {
         return Optional.ofNullable(consumers.get(clientId))
                 .filter(consumer -> !consumer.polling)
-                .flatMap(consumer -> consumer.lostNanos)
+                .flatMap(consumer -> consumer.disconnectedNanos)
                 .map(nanos -> Duration.ofNanos(loop.nanoTime() - nanos));
     }
 
@@ -134,14 +134,14 @@ public final class ConsumerCrashTracker {
      * count of 0 messages alone is not enough: the count also drops to 0 briefly while a consumer group's delivery
      * state is reloaded.
      */
-    public void forgetEnded() {
+    public void evictDisconnected() {
         long nowNanos = loop.nanoTime();
         consumers
                 .values()
                 .removeIf(consumer -> !consumer.polling
                         && consumer.messages <= 0
-                        && consumer.lostNanos
-                                .filter(nanos -> nowNanos - nanos < REMEMBERED_NANOS)
+                        && consumer.disconnectedNanos
+                                .filter(nanos -> nowNanos - nanos < RETENTION_NANOS)
                                 .isEmpty());
     }
 
@@ -151,15 +151,15 @@ public final class ConsumerCrashTracker {
      * Returns whether the consumer has recently received a suspected poison message, and is still being observed for a
      * crash.
      */
-    public boolean isInTrial(String clientId) {
+    public boolean isInPoisonProbe(String clientId) {
         ConsumerState consumer = consumer(clientId);
-        return consumer.suspect.isPresent()
-                && (!consumer.polling || loop.nanoTime() - consumer.trialStartNanos < TRIED_NANOS);
+        return consumer.poisonSuspect.isPresent()
+                && (!consumer.polling || loop.nanoTime() - consumer.trialStartNanos < POISON_PROBE_NANOS);
     }
 
-    void startTrial(String clientId, UnackedMessage suspect) {
+    void startPoisonProbe(String clientId, UnackedMessage suspect) {
         ConsumerState consumer = consumer(clientId);
-        consumer.suspect = Optional.of(suspect);
+        consumer.poisonSuspect = Optional.of(suspect);
         consumer.trialStartNanos = loop.nanoTime();
     }
 
@@ -169,8 +169,8 @@ public final class ConsumerCrashTracker {
      */
     void onResponded(String clientId, UnackedMessage message) {
         ConsumerState consumer = consumer(clientId);
-        if (consumer.suspect.filter(message::equals).isPresent()) {
-            consumer.suspect = Optional.empty();
+        if (consumer.poisonSuspect.filter(message::equals).isPresent()) {
+            consumer.poisonSuspect = Optional.empty();
         }
     }
 
@@ -180,30 +180,30 @@ public final class ConsumerCrashTracker {
      * Determines why a delivered message was not acknowledged before its lease expired: the response was lost, the
      * consumer was too slow, or the consumer terminated.
      */
-    DeliveryFailureKind onExpiry(UnackedMessage message) {
+    DeliveryFailureKind classifyExpiry(UnackedMessage message) {
         ConsumerState consumer = consumer(message.lease.clientId());
-        boolean reconnected = consumer.lostNanos
+        boolean reconnected = consumer.disconnectedNanos
                 .filter(nanos -> nanos - message.leasedNanos >= 0)
                 .isPresent();
         boolean responseLost = message.maybeLost || (consumer.polling && (message.lease.autoRenew() || reconnected));
         return responseLost
                 ? DeliveryFailureKind.ANSWER_LOST
-                : consumer.polling ? DeliveryFailureKind.TIME_OVER : onTermination(message);
+                : consumer.polling ? DeliveryFailureKind.TIME_OVER : classifyTermination(message);
     }
 
     /**
      * Classifies a failed delivery whose consumer terminated without acknowledging the message. The result says whether
      * this message probably crashed the consumer.
      */
-    DeliveryFailureKind onTermination(UnackedMessage message) {
+    DeliveryFailureKind classifyTermination(UnackedMessage message) {
         String clientId = message.lease.clientId();
         ConsumerState consumer = consumer(clientId);
         if (closedGracefully.test(clientId)) {
             return DeliveryFailureKind.TAKEN_BACK;
         }
-        boolean alone = Math.max(consumer.hadMessages, consumer.messages) <= 1;
-        boolean tried =
-                isInTrial(clientId) && consumer.suspect.filter(message::equals).isPresent();
+        boolean alone = Math.max(consumer.unackedAtDisconnect, consumer.messages) <= 1;
+        boolean tried = isInPoisonProbe(clientId)
+                && consumer.poisonSuspect.filter(message::equals).isPresent();
         return alone || tried ? DeliveryFailureKind.CONSUMER_ENDED : DeliveryFailureKind.CONSUMER_ENDED_WITH_SEVERAL;
     }
 
@@ -211,7 +211,7 @@ public final class ConsumerCrashTracker {
      * Moves forward the monotonic clock that is used for lease expiry, so that application tests need not wait for
      * redeliveries.
      */
-    public void skipTime(Duration time) {
+    public void advanceTime(Duration time) {
         advancedMillis += time.toMillis();
     }
 
@@ -219,7 +219,7 @@ public final class ConsumerCrashTracker {
      * Returns the current time in milliseconds on the monotonic clock that is used for lease expiry. Changes of the
      * wall clock do not affect it.
      */
-    long steadyMillis() {
+    long monotonicMillis() {
         return TimeUnit.NANOSECONDS.toMillis(loop.nanoTime()) + advancedMillis;
     }
 

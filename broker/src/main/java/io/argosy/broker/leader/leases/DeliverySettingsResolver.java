@@ -12,21 +12,21 @@ import java.util.function.BooleanSupplier;
  * Resolves the delivery settings of a consumer group from the group's own settings, the defaults and the cluster's
  * feature level. Thread-safe.
  *
- * @param deadLetters whether the feature level supports dead-letter queues
+ * @param dlqEnabled whether the feature level supports dead-letter queues
  * @param filterRetentionOn whether the feature level allows consumers' filters to be replicated
- * @param backoff whether delivery to a consumer group may be slowed down when all its messages fail
- * @param ackTimeouts whether the feature level supports acknowledgement timeouts and renewable leases
+ * @param backoffEnabled whether delivery to a consumer group may be slowed down when all its messages fail
+ * @param ackTimeoutsEnabled whether the feature level supports acknowledgement timeouts and renewable leases
  */
 public record DeliverySettingsResolver(
         ConsumerGroupTable groupTable,
-        BooleanSupplier deadLetters,
+        BooleanSupplier dlqEnabled,
         BooleanSupplier filterRetentionOn,
-        BooleanSupplier backoff,
-        BooleanSupplier ackTimeouts) {
+        BooleanSupplier backoffEnabled,
+        BooleanSupplier ackTimeoutsEnabled) {
 
     /** Returns whether delivery attempts are limited, so that messages can be dead-lettered. */
     public boolean limitsAttempts() {
-        return deadLetters.getAsBoolean();
+        return dlqEnabled.getAsBoolean();
     }
 
     /**
@@ -34,7 +34,7 @@ public record DeliverySettingsResolver(
      * on the cluster's feature level, so any future leader supports both too.
      */
     public boolean hasAckTimeouts() {
-        return ackTimeouts.getAsBoolean();
+        return ackTimeoutsEnabled.getAsBoolean();
     }
 
     /**
@@ -57,12 +57,12 @@ public record DeliverySettingsResolver(
      * Returns how long a consumer group keeps the messages that match a filter after the last consumer with that filter
      * has left.
      */
-    Duration keepFilters(String group) {
-        return groupTable.settings(group).keepFilters().orElse(ConsumerGroupSettings.KEEP_FILTERS_DEFAULT);
+    Duration filterRetention(String group) {
+        return groupTable.settings(group).filterRetention().orElse(ConsumerGroupSettings.KEEP_FILTERS_DEFAULT);
     }
 
     /** Returns whether this is the last delivery attempt that the consumer group allows. */
-    public boolean isLast(String group, int attempt) {
+    public boolean isLastAttempt(String group, int attempt) {
         return limitsAttempts() && attempt >= groupTable.settings(group).effectiveAttempts();
     }
 
@@ -71,7 +71,7 @@ public record DeliverySettingsResolver(
      * See {@link FailingConsumerBackoff}.
      */
     boolean backsOff(String group) {
-        return backoff.getAsBoolean() && groupTable.settings(group).waitsIfAllFail();
+        return backoffEnabled.getAsBoolean() && groupTable.settings(group).waitsIfAllFail();
     }
 
     /**
@@ -102,7 +102,7 @@ public record DeliverySettingsResolver(
      * Returns the details of the pause if an operator has paused delivery to the consumer group and the pause has not
      * ended yet.
      */
-    public Optional<Pause> pause(String group, long nowMillis) {
+    public Optional<Pause> pauseOf(String group, long nowMillis) {
         return groupTable.settings(group).pause().filter(pause -> nowMillis < pause.untilMillis());
     }
 }

@@ -10,7 +10,7 @@ public interface EventLoop extends AutoCloseable {
     Timer scheduleAt(long nanoTime, Runnable task);
 
     /** Sets the action that runs at the end of each iteration, after the ready tasks. */
-    void onTurnEnd(Runnable action);
+    void onIterationEnd(Runnable action);
 
     long nanoTime();
 

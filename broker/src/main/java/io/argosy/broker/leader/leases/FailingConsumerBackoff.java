@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Slows down the delivery of one topic to a consumer group whose consumers fail on every message (docs/adr/0025). Runs
  * on the event loop, except for {@link #status}. The state is not replicated.
  *
- * <p>The backoff starts once {@link #MESSAGES_MIN} messages have failed and none has succeeded for
+ * <p>The backoff starts once {@link #FAILED_MESSAGES_MIN} messages have failed and none has succeeded for
  * {@link #FAILING_MILLIS}. The group then receives only an occasional test message (a trial), which shows whether it
  * has recovered. Failures during the backoff do not count toward a message's attempt limit. The backoff ends with the
  * first acknowledgement, or when an operator disables it.
@@ -27,7 +27,7 @@ public final class FailingConsumerBackoff {
      * The number of distinct messages that must fail in a row before delivery to a consumer group is slowed down. A few
      * poison messages therefore cannot trigger the slowdown.
      */
-    private static final int MESSAGES_MIN = 5;
+    private static final int FAILED_MESSAGES_MIN = 5;
 
     /**
      * How long a consumer group must fail on every message, counted from the first failure, before delivery to it is
@@ -39,15 +39,15 @@ public final class FailingConsumerBackoff {
      * While delivery to a failing consumer group is slowed down, the group gets one message per this interval, to test
      * whether its consumers have recovered.
      */
-    public static final long TRIAL_MILLIS = 10_000;
+    public static final long PROBE_INTERVAL_MILLIS = 10_000;
 
     /**
      * A consumer group that fails on every message gets only an occasional test message. To make its consumers take
      * turns, a consumer that has already had a test message waits this much longer than the others.
      */
-    private static final long KEPT_MILLIS = 1_000;
+    private static final long REPROBE_DELAY_MILLIS = 1_000;
 
-    private static final int ROUND_MAX = 256;
+    private static final int PROBED_CONSUMERS_MAX = 256;
 
     /**
      * A consumer group that fails on every message gets occasional test messages. Each new one stays unacknowledged and
@@ -70,10 +70,10 @@ public final class FailingConsumerBackoff {
     private final String group;
     private final String topic;
     private final BooleanSupplier enabled;
-    private final LongSupplier steadyMillis;
+    private final LongSupplier monotonicMillis;
     private final InstantSource clock;
 
-    /** The messages that have failed since the last success, up to {@link #MESSAGES_MIN}. */
+    /** The messages that have failed since the last success, up to {@link #FAILED_MESSAGES_MIN}. */
     private final Set<FailedMessage> failed = new HashSet<>();
 
     /**
@@ -83,7 +83,7 @@ public final class FailingConsumerBackoff {
     private final Set<String> probedConsumers = new HashSet<>();
 
     private boolean anotherIsPolling;
-    private long firstMillis;
+    private long firstFailureMillis;
     private long nextTrialMillis;
     private long nextNewMillis;
     private boolean nacked;
@@ -91,11 +91,11 @@ public final class FailingConsumerBackoff {
 
     /** @param enabled whether the consumer group's settings allow delivery to be slowed down while all messages fail */
     FailingConsumerBackoff(
-            String group, String topic, BooleanSupplier enabled, LongSupplier steadyMillis, InstantSource clock) {
+            String group, String topic, BooleanSupplier enabled, LongSupplier monotonicMillis, InstantSource clock) {
         this.group = group;
         this.topic = topic;
         this.enabled = enabled;
-        this.steadyMillis = steadyMillis;
+        this.monotonicMillis = monotonicMillis;
         this.clock = clock;
     }
 
@@ -105,9 +105,9 @@ public final class FailingConsumerBackoff {
      */
     void failed(int queueId, long offset, DeliveryFailureKind end) {
         if (failed.isEmpty()) {
-            firstMillis = steadyMillis.getAsLong();
+            firstFailureMillis = monotonicMillis.getAsLong();
         }
-        if (failed.size() < MESSAGES_MIN) {
+        if (failed.size() < FAILED_MESSAGES_MIN) {
             failed.add(new FailedMessage(queueId, offset));
         }
         nacked = end == DeliveryFailureKind.REFUSED;
@@ -127,21 +127,21 @@ public final class FailingConsumerBackoff {
      * messages have been failing for long enough, and ends it if the group's settings disable it.
      */
     public boolean isActive() {
-        if (failed.size() < MESSAGES_MIN) {
+        if (failed.size() < FAILED_MESSAGES_MIN) {
             return false;
         }
-        long failingMillis = steadyMillis.getAsLong() - firstMillis;
+        long failingMillis = monotonicMillis.getAsLong() - firstFailureMillis;
         if (failingMillis < FAILING_MILLIS || !enabled.getAsBoolean()) {
             deactivate("its settings disable the backoff");
         } else if (status.isEmpty()) {
             long sinceMillis = clock.millis() - failingMillis;
             status = Optional.of(new BackoffStatus(sinceMillis, nacked));
-            nextTrialMillis = steadyMillis.getAsLong();
+            nextTrialMillis = monotonicMillis.getAsLong();
             nextNewMillis = nextTrialMillis;
             log.warn(
                     "all messages of a topic are failing in a consumer group: delivering one message every {}"
                             + " s until one succeeds group={} topic={} since={}",
-                    TRIAL_MILLIS / 1000,
+                    PROBE_INTERVAL_MILLIS / 1000,
                     group,
                     topic,
                     Instant.ofEpochMilli(sinceMillis));
@@ -170,10 +170,10 @@ public final class FailingConsumerBackoff {
      * Returns whether a consumer that polls during the backoff may now get one message, to test whether it has
      * recovered.
      */
-    boolean mayTry(String clientId) {
+    boolean mayProbe(String clientId) {
         boolean hadOne = probedConsumers.contains(clientId);
         anotherIsPolling |= !hadOne;
-        return steadyMillis.getAsLong() >= nextTrialMillis + (hadOne && anotherIsPolling ? KEPT_MILLIS : 0);
+        return monotonicMillis.getAsLong() >= nextTrialMillis + (hadOne && anotherIsPolling ? REPROBE_DELAY_MILLIS : 0);
     }
 
     /**
@@ -181,7 +181,7 @@ public final class FailingConsumerBackoff {
      * recovered. That message is delivered even if the group has reached its limit of unacknowledged messages.
      */
     boolean mayHoldOneMore() {
-        return steadyMillis.getAsLong() >= nextNewMillis;
+        return monotonicMillis.getAsLong() >= nextNewMillis;
     }
 
     /**
@@ -190,32 +190,32 @@ public final class FailingConsumerBackoff {
      *
      * @param isNew whether the message is delivered for the first time
      */
-    void startTrial(String clientId, boolean isNew) {
+    void startProbe(String clientId, boolean isNew) {
         if (isNew) {
-            long nowMillis = steadyMillis.getAsLong();
-            nextNewMillis = nowMillis + (nowMillis - firstMillis) / NEW_TRIAL_PARTS;
+            long nowMillis = monotonicMillis.getAsLong();
+            nextNewMillis = nowMillis + (nowMillis - firstFailureMillis) / NEW_TRIAL_PARTS;
         }
-        if (probedConsumers.contains(clientId) || probedConsumers.size() == ROUND_MAX) {
+        if (probedConsumers.contains(clientId) || probedConsumers.size() == PROBED_CONSUMERS_MAX) {
             probedConsumers.clear();
         }
         probedConsumers.add(clientId);
         anotherIsPolling = false;
-        nextTrialMillis = steadyMillis.getAsLong() + TRIAL_MILLIS;
+        nextTrialMillis = monotonicMillis.getAsLong() + PROBE_INTERVAL_MILLIS;
     }
 
     /**
      * Records that a message selected for delivery was not sent after all. It may have been the occasional test message
      * for a failing consumer group, so allow the next test immediately.
      */
-    void trialUnused() {
-        nextTrialMillis = Math.min(nextTrialMillis, steadyMillis.getAsLong() - KEPT_MILLIS);
+    void cancelProbe() {
+        nextTrialMillis = Math.min(nextTrialMillis, monotonicMillis.getAsLong() - REPROBE_DELAY_MILLIS);
     }
 
     /**
      * Returns the time until the failing consumer group may get its next test message; zero or negative if it may get
      * one now.
      */
-    long untilTrialMillis() {
-        return nextTrialMillis - steadyMillis.getAsLong();
+    long millisUntilProbe() {
+        return nextTrialMillis - monotonicMillis.getAsLong();
     }
 }

@@ -23,11 +23,11 @@ import java.util.function.LongPredicate;
  * message group is blocked while one of its messages is with a consumer or in a retry delay. Once the group is
  * unblocked, its lowest offsets are delivered next. Runs on the event loop.
  *
- * <p>The queue's index is scanned for message groups once, up to {@link #end}, and only as far as needed to find
+ * <p>The queue's index is scanned for message groups once, up to {@link #scanEndOffset}, and only as far as needed to find
  * unblocked groups. Each group keeps only its next few undelivered offsets in memory (field {@code window}). Its other
- * messages are only counted (field {@code later}), and are found by a rescan from offset {@code more} when those
+ * messages are only counted (field {@code uncachedCount}), and are found by a rescan from offset {@code refillOffset} when those
  * offsets are used up. A blocked group thus takes constant memory and does not delay other groups. For each undelivered
- * offset of a group below {@code end}:
+ * offset of a group below {@code scanEndOffset}:
  * <pre>
  * offset &lt; more:   the offset is in the window
  * offset >= more:  the offset is counted in later; later can be too high, never too low
@@ -50,7 +50,7 @@ final class FifoDeliveryScheduler {
     /**
      * The scheduler stops reading ahead in the queue once this many ordering keys have a message ready for delivery.
      */
-    private static final int FREE_ENOUGH = 1024;
+    private static final int READY_GROUPS_TARGET = 1024;
 
     /**
      * The number of message groups (ordering keys) that can always be tracked per queue, even if the leader's memory
@@ -69,8 +69,8 @@ final class FifoDeliveryScheduler {
      */
     private static final int GROUP_BYTES = 144;
 
-    private static final int OUT_BYTES = 64;
-    private static final long[] NONE = {};
+    private static final int IN_FLIGHT_BYTES = 64;
+    private static final long[] NO_OFFSETS = {};
 
     /**
      * A range of queue offsets for which the message group (ordering key) of each message must be looked up in the
@@ -88,15 +88,15 @@ final class FifoDeliveryScheduler {
          * The next offsets to deliver for this message group, in ascending order, at array indexes {@code head} to
          * {@code tail - 1}. Offsets are removed lazily, so some may already be acknowledged or in flight.
          */
-        private long[] window = NONE;
+        private long[] window = NO_OFFSETS;
 
         private int head;
         private int tail;
-        private long more;
-        private long later;
-        private int out;
-        private boolean listed;
-        private boolean forgotten;
+        private long refillOffset;
+        private long uncachedCount;
+        private int inFlightCount;
+        private boolean inReadyQueue;
+        private boolean removed;
 
         private PendingGroup(int hash) {
             this.hash = hash;
@@ -107,7 +107,7 @@ final class FifoDeliveryScheduler {
         }
 
         /** Returns the lowest offsets of this message group that await delivery, at most {@code max} of them. */
-        List<Long> next(int max) {
+        List<Long> nextOffsets(int max) {
             List<Long> next = new ArrayList<>();
             for (int i = head; i < tail && next.size() < max; i++) {
                 if (!isNotPending(window[i])) {
@@ -155,7 +155,7 @@ final class FifoDeliveryScheduler {
             if (head == tail) {
                 head = 0;
                 tail = 0;
-                resize(NONE);
+                resize(NO_OFFSETS);
             }
         }
 
@@ -169,27 +169,27 @@ final class FifoDeliveryScheduler {
 
     private final LongPredicate acked;
     private final MemoryCharge memory;
-    private final Map<Integer, PendingGroup> byHash = new HashMap<>();
+    private final Map<Integer, PendingGroup> groupsByHash = new HashMap<>();
     /**
      * The messages that are with a consumer or in a retry delay, by offset. Each maps to its message group (ordering
      * key), whose later messages it blocks.
      */
-    private final NavigableMap<Long, PendingGroup> out = new TreeMap<>();
+    private final NavigableMap<Long, PendingGroup> inFlight = new TreeMap<>();
     /**
      * The offsets of in-flight messages whose message group (ordering key) has not been looked up yet. Nothing is
      * delivered until it has been, because such a message could block any group.
      */
-    private final NavigableSet<Long> unclassified = new TreeSet<>();
+    private final NavigableSet<Long> unclassifiedOffsets = new TreeSet<>();
 
     private final Deque<PendingGroup> readyGroups = new ArrayDeque<>();
     /**
      * The ordering keys that have more undelivered messages, but none of whose offsets is in memory. Their next offsets
      * must be read from the queue's index.
      */
-    private final Set<PendingGroup> drained = new LinkedHashSet<>();
+    private final Set<PendingGroup> groupsToRefill = new LinkedHashSet<>();
 
     private int trackedCount;
-    private long end;
+    private long scanEndOffset;
     private Optional<ScanRange> scan = Optional.empty();
     private boolean rescanned;
     /**
@@ -201,7 +201,7 @@ final class FifoDeliveryScheduler {
     private long windowBytes;
 
     FifoDeliveryScheduler(long begin, LongPredicate acked, MemoryCharge memory) {
-        this.end = begin;
+        this.scanEndOffset = begin;
         this.acked = acked;
         this.memory = memory;
     }
@@ -210,8 +210,8 @@ final class FifoDeliveryScheduler {
      * Returns the offset up to which the message group (ordering key) of every message has been looked up at least
      * once.
      */
-    long end() {
-        return end;
+    long scanEndOffset() {
+        return scanEndOffset;
     }
 
     /**
@@ -219,7 +219,7 @@ final class FifoDeliveryScheduler {
      * consumer's filter.
      */
     private boolean isNotPending(long offset) {
-        return acked.test(offset) || out.containsKey(offset);
+        return acked.test(offset) || inFlight.containsKey(offset);
     }
 
     // ---- scanning ----
@@ -230,7 +230,9 @@ final class FifoDeliveryScheduler {
      */
     boolean needsScan(long limit) {
         return scan.isEmpty()
-                && (!unclassified.isEmpty() || !drained.isEmpty() || (end < limit && readyGroups.size() < FREE_ENOUGH));
+                && (!unclassifiedOffsets.isEmpty()
+                        || !groupsToRefill.isEmpty()
+                        || (scanEndOffset < limit && readyGroups.size() < READY_GROUPS_TARGET));
     }
 
     /**
@@ -239,7 +241,7 @@ final class FifoDeliveryScheduler {
      */
     void skipTo(long offset) {
         if (scan.isEmpty()) {
-            end = Math.max(end, offset);
+            scanEndOffset = Math.max(scanEndOffset, offset);
         }
     }
 
@@ -260,19 +262,22 @@ final class FifoDeliveryScheduler {
         if (scan.isPresent()) {
             return Optional.empty();
         }
-        end = Math.max(end, base);
-        boolean ahead = end < limit && (further || readyGroups.size() < FREE_ENOUGH) && hasMemory();
-        if (!unclassified.isEmpty()) {
-            long first = unclassified.first();
-            Long last = unclassified.lower(first + SCAN_MESSAGES);
+        scanEndOffset = Math.max(scanEndOffset, base);
+        boolean ahead = scanEndOffset < limit && (further || readyGroups.size() < READY_GROUPS_TARGET) && hasMemory();
+        if (!unclassifiedOffsets.isEmpty()) {
+            long first = unclassifiedOffsets.first();
+            Long last = unclassifiedOffsets.lower(first + SCAN_MESSAGES);
             scan = Optional.of(new ScanRange(first, (last == null ? first : last) + 1));
-        } else if (!drained.isEmpty() && !(ahead && rescanned)) {
-            drained.forEach(group -> group.more = Math.max(group.more, base));
-            long from = drained.stream().mapToLong(group -> group.more).min().orElse(end);
-            scan = Optional.of(new ScanRange(from, end));
+        } else if (!groupsToRefill.isEmpty() && !(ahead && rescanned)) {
+            groupsToRefill.forEach(group -> group.refillOffset = Math.max(group.refillOffset, base));
+            long from = groupsToRefill.stream()
+                    .mapToLong(group -> group.refillOffset)
+                    .min()
+                    .orElse(scanEndOffset);
+            scan = Optional.of(new ScanRange(from, scanEndOffset));
             rescanned = true;
         } else if (ahead) {
-            scan = Optional.of(new ScanRange(end, limit));
+            scan = Optional.of(new ScanRange(scanEndOffset, limit));
             rescanned = false;
         }
         return scan;
@@ -293,10 +298,10 @@ final class FifoDeliveryScheduler {
         }
         int windowMax = memory.isFull() ? WINDOW : WINDOW_MAX;
         long to = Math.max(from, first + hashes.size());
-        boolean ahead = from <= end;
-        for (long offset : List.copyOf(unclassified.subSet(first, to))) {
-            unclassified.remove(offset);
-            memory.release(OUT_BYTES);
+        boolean ahead = from <= scanEndOffset;
+        for (long offset : List.copyOf(unclassifiedOffsets.subSet(first, to))) {
+            unclassifiedOffsets.remove(offset);
+            memory.release(IN_FLIGHT_BYTES);
             PendingGroup group = group(hashes.get((int) (offset - first)));
             markInFlight(group, offset);
             reclassify(group);
@@ -306,19 +311,19 @@ final class FifoDeliveryScheduler {
             if (isNotPending(offset)) {
                 continue;
             }
-            if (offset < end) {
+            if (offset < scanEndOffset) {
                 refillWindow(hashes.get(i), offset, from, windowMax);
             } else if (ahead) {
-                found(group(hashes.get(i)), offset);
+                addScannedOffset(group(hashes.get(i)), offset);
             }
         }
         if (ahead) {
-            end = Math.max(end, to);
+            scanEndOffset = Math.max(scanEndOffset, to);
         }
-        for (PendingGroup group : List.copyOf(drained)) {
-            if (from <= group.more && group.more <= to && group.size() < windowMax) {
-                group.more = to;
-                group.later = to >= end ? 0 : group.later;
+        for (PendingGroup group : List.copyOf(groupsToRefill)) {
+            if (from <= group.refillOffset && group.refillOffset <= to && group.size() < windowMax) {
+                group.refillOffset = to;
+                group.uncachedCount = to >= scanEndOffset ? 0 : group.uncachedCount;
             }
             reclassify(group);
         }
@@ -329,20 +334,20 @@ final class FifoDeliveryScheduler {
      * offset. This is needed when a new consumer filter may match messages that were passed over before.
      */
     void reset(long base) {
-        unclassified.addAll(out.keySet());
-        out.clear();
-        byHash.clear();
+        unclassifiedOffsets.addAll(inFlight.keySet());
+        inFlight.clear();
+        groupsByHash.clear();
         readyGroups.clear();
-        drained.clear();
+        groupsToRefill.clear();
         memory.release((long) GROUP_BYTES * trackedCount + windowBytes);
         trackedCount = 0;
         windowBytes = 0;
-        end = base;
+        scanEndOffset = base;
         scanIsStale = scan.isPresent();
     }
 
     private PendingGroup group(int hash) {
-        return hash == 0 ? newGroup(hash) : byHash.computeIfAbsent(hash, this::newGroup);
+        return hash == 0 ? newGroup(hash) : groupsByHash.computeIfAbsent(hash, this::newGroup);
     }
 
     private PendingGroup newGroup(int hash) {
@@ -351,25 +356,25 @@ final class FifoDeliveryScheduler {
         return new PendingGroup(hash);
     }
 
-    private void forget(PendingGroup group) {
-        if (!group.forgotten) {
-            group.forgotten = true;
+    private void removeGroup(PendingGroup group) {
+        if (!group.removed) {
+            group.removed = true;
             trackedCount--;
             memory.release(GROUP_BYTES);
-            byHash.remove(group.hash, group);
+            groupsByHash.remove(group.hash, group);
         }
     }
 
-    private void found(PendingGroup group, long offset) {
-        if (group.later == 0 && group.size() < WINDOW) {
+    private void addScannedOffset(PendingGroup group, long offset) {
+        if (group.uncachedCount == 0 && group.size() < WINDOW) {
             group.append(offset);
-            list(group);
+            enqueueIfReady(group);
             return;
         }
-        if (group.later == 0) {
-            group.more = offset;
+        if (group.uncachedCount == 0) {
+            group.refillOffset = offset;
         }
-        group.later++;
+        group.uncachedCount++;
     }
 
     /**
@@ -380,15 +385,15 @@ final class FifoDeliveryScheduler {
      *     because messages in between could be missed.
      */
     private void refillWindow(int hash, long offset, long from, int windowMax) {
-        PendingGroup group = byHash.get(hash);
+        PendingGroup group = groupsByHash.get(hash);
         if (group != null
-                && group.later > 0
-                && from <= group.more
-                && group.more <= offset
+                && group.uncachedCount > 0
+                && from <= group.refillOffset
+                && group.refillOffset <= offset
                 && group.size() < windowMax) {
             group.append(offset);
-            group.more = offset + 1;
-            group.later--;
+            group.refillOffset = offset + 1;
+            group.uncachedCount--;
         }
     }
 
@@ -398,19 +403,19 @@ final class FifoDeliveryScheduler {
      * Returns whether the message group (ordering key) of every in-flight message is known. Until then nothing may be
      * delivered, because it is unknown which groups are blocked.
      */
-    boolean knowsBlockers() {
-        return unclassified.isEmpty();
+    boolean areInFlightGroupsKnown() {
+        return unclassifiedOffsets.isEmpty();
     }
 
-    boolean hasFree() {
+    boolean hasReadyGroup() {
         while (!readyGroups.isEmpty()) {
             PendingGroup first = readyGroups.peekFirst();
             first.prune();
-            if (isFree(first)) {
+            if (isReady(first)) {
                 return true;
             }
             readyGroups.pollFirst();
-            first.listed = false;
+            first.inReadyQueue = false;
             reclassify(first);
         }
         return false;
@@ -418,14 +423,14 @@ final class FifoDeliveryScheduler {
 
     /**
      * Removes and returns the next message group (ordering key) that has a message ready for delivery. The caller must
-     * either deliver a message from the group or return it with {@code putBack}.
+     * either deliver a message from the group or return it with {@code requeue}.
      */
-    Optional<PendingGroup> pollFree() {
-        if (!hasFree()) {
+    Optional<PendingGroup> pollReadyGroup() {
+        if (!hasReadyGroup()) {
             return Optional.empty();
         }
         PendingGroup next = readyGroups.pollFirst();
-        next.listed = false;
+        next.inReadyQueue = false;
         return Optional.of(next);
     }
 
@@ -434,9 +439,9 @@ final class FifoDeliveryScheduler {
      * deliverable if it is the next one for its ordering key and that key is not blocked. The key moves to the front of
      * the delivery order.
      */
-    OptionalLong newestFirst(LongPredicate such) {
+    OptionalLong selectNewest(LongPredicate such) {
         Optional<PendingGroup> newest = readyGroups.stream()
-                .filter(group -> isFree(group) && such.test(group.window[group.head]))
+                .filter(group -> isReady(group) && such.test(group.window[group.head]))
                 .max(Comparator.comparingLong(group -> group.window[group.head]));
         if (newest.isEmpty()) {
             return OptionalLong.empty();
@@ -448,27 +453,27 @@ final class FifoDeliveryScheduler {
     }
 
     /**
-     * Puts message groups back in line for delivery after the caller took them with {@link #pollFree} but delivered
+     * Puts message groups back in line for delivery after the caller took them with {@link #pollReadyGroup} but delivered
      * nothing from them.
      */
-    void putBack(List<PendingGroup> groups) {
-        groups.forEach(this::list);
+    void requeue(List<PendingGroup> groups) {
+        groups.forEach(this::enqueueIfReady);
     }
 
-    private static boolean isFree(PendingGroup group) {
-        return group.out == 0 && group.size() > 0;
+    private static boolean isReady(PendingGroup group) {
+        return group.inFlightCount == 0 && group.size() > 0;
     }
 
-    private void list(PendingGroup group) {
-        if (!group.listed && isFree(group)) {
-            group.listed = true;
+    private void enqueueIfReady(PendingGroup group) {
+        if (!group.inReadyQueue && isReady(group)) {
+            group.inReadyQueue = true;
             readyGroups.addLast(group);
         }
     }
 
     /**
      * Records that a message was handed to a consumer, which blocks the rest of its message group (ordering key). The
-     * offset must come from {@link PendingGroup#next}.
+     * offset must come from {@link PendingGroup#nextOffsets}.
      */
     void onDelivered(PendingGroup group, long offset) {
         group.remove(offset);
@@ -477,20 +482,20 @@ final class FifoDeliveryScheduler {
     }
 
     private void markInFlight(PendingGroup group, long offset) {
-        group.out++;
-        out.put(offset, group);
-        memory.charge(OUT_BYTES);
+        group.inFlightCount++;
+        inFlight.put(offset, group);
+        memory.charge(IN_FLIGHT_BYTES);
     }
 
     /**
      * Returns the lowest offset, other than {@code offset}, of an in-flight message that blocks the message group
      * (ordering key) with this hash.
      */
-    OptionalLong otherBlocker(long offset, int hash) {
-        PendingGroup group = byHash.get(hash);
-        return group == null || group.out == 0
+    OptionalLong otherBlockingOffset(long offset, int hash) {
+        PendingGroup group = groupsByHash.get(hash);
+        return group == null || group.inFlightCount == 0
                 ? OptionalLong.empty()
-                : out.entrySet().stream()
+                : inFlight.entrySet().stream()
                         .filter(entry -> entry.getValue() == group)
                         .mapToLong(Map.Entry::getKey)
                         .filter(held -> held != offset)
@@ -502,8 +507,8 @@ final class FifoDeliveryScheduler {
      * must wait.
      */
     void block(long offset) {
-        if (!out.containsKey(offset) && unclassified.add(offset)) {
-            memory.charge(OUT_BYTES);
+        if (!inFlight.containsKey(offset) && unclassifiedOffsets.add(offset)) {
+            memory.charge(IN_FLIGHT_BYTES);
         }
     }
 
@@ -512,20 +517,20 @@ final class FifoDeliveryScheduler {
      * delivered again, starting with this message.
      */
     void unblock(long offset) {
-        PendingGroup group = out.remove(offset);
+        PendingGroup group = inFlight.remove(offset);
         if (group != null) {
-            memory.release(OUT_BYTES);
-            group.out--;
-            if (offset < end && (group.later == 0 || offset < group.more)) {
+            memory.release(IN_FLIGHT_BYTES);
+            group.inFlightCount--;
+            if (offset < scanEndOffset && (group.uncachedCount == 0 || offset < group.refillOffset)) {
                 group.insert(offset);
-            } else if (offset < end) {
-                group.later++;
+            } else if (offset < scanEndOffset) {
+                group.uncachedCount++;
             }
             reclassify(group);
-        } else if (unclassified.remove(offset)) {
+        } else if (unclassifiedOffsets.remove(offset)) {
             // The ordering key of this in-flight message was never looked up, so there is no key to unblock. Only
             // release the memory. If an earlier scan of the queue found the message, it is still listed for delivery.
-            memory.release(OUT_BYTES);
+            memory.release(IN_FLIGHT_BYTES);
         }
     }
 
@@ -534,17 +539,17 @@ final class FifoDeliveryScheduler {
      * no longer block later messages with the same ordering key. They are removed lazily from the lists of offsets to
      * deliver.
      */
-    void done(long first, long limit) {
-        NavigableMap<Long, PendingGroup> over = out.subMap(first, true, limit, false);
-        NavigableSet<Long> unknownOver = unclassified.subSet(first, true, limit, false);
+    void onAcked(long first, long limit) {
+        NavigableMap<Long, PendingGroup> over = inFlight.subMap(first, true, limit, false);
+        NavigableSet<Long> unknownOver = unclassifiedOffsets.subSet(first, true, limit, false);
         if (!unknownOver.isEmpty()) {
-            memory.release((long) OUT_BYTES * unknownOver.size());
+            memory.release((long) IN_FLIGHT_BYTES * unknownOver.size());
             unknownOver.clear();
         }
         while (!over.isEmpty()) {
             PendingGroup group = over.pollFirstEntry().getValue();
-            memory.release(OUT_BYTES);
-            group.out--;
+            memory.release(IN_FLIGHT_BYTES);
+            group.inFlightCount--;
             reclassify(group);
         }
     }
@@ -557,14 +562,14 @@ final class FifoDeliveryScheduler {
     private void reclassify(PendingGroup group) {
         group.prune();
         if (group.size() > 0) {
-            drained.remove(group);
-            list(group);
-        } else if (group.later > 0) {
-            drained.add(group);
+            groupsToRefill.remove(group);
+            enqueueIfReady(group);
+        } else if (group.uncachedCount > 0) {
+            groupsToRefill.add(group);
         } else {
-            drained.remove(group);
-            if (group.out == 0) {
-                forget(group);
+            groupsToRefill.remove(group);
+            if (group.inFlightCount == 0) {
+                removeGroup(group);
             }
         }
     }

@@ -8,7 +8,7 @@ import java.util.OptionalLong;
 
 /**
  * The offsets in one queue whose messages match one consumer filter. Covers the part of the queue that has been scanned
- * so far ({@link #end}). Acknowledged offsets are dropped to save memory. Used on the event loop only.
+ * so far ({@link #scanEndOffset}). Acknowledged offsets are dropped to save memory. Used on the event loop only.
  *
  * <p>A filter stays in effect for a while after its last consumer has left. Its matches then only keep messages from
  * being skipped, and are dropped once that decision is made.
@@ -22,10 +22,10 @@ final class FilterMatchOffsets {
 
     private final MemoryCharge memory;
     private final OffsetSet matching = new OffsetSet();
-    private long countedBytes;
+    private long chargedBytes;
     private boolean dropped;
     private long startOffset;
-    private long end;
+    private long scanEndOffset;
     /**
      * The offset below which every message that matches the filter has been delivered at least once. Redeliveries of
      * those messages are tracked elsewhere, in the lease table.
@@ -35,13 +35,13 @@ final class FilterMatchOffsets {
     FilterMatchOffsets(MessageFilter filter, long startOffset, MemoryCharge memory) {
         this.filter = filter;
         this.startOffset = startOffset;
-        this.end = filter.isAll() ? Long.MAX_VALUE : startOffset;
+        this.scanEndOffset = filter.matchesAll() ? Long.MAX_VALUE : startOffset;
         this.cursor = startOffset;
         this.memory = memory;
     }
 
-    long end() {
-        return end;
+    long scanEndOffset() {
+        return scanEndOffset;
     }
 
     boolean isDropped() {
@@ -49,11 +49,11 @@ final class FilterMatchOffsets {
     }
 
     boolean matches(long offset) {
-        return filter.isAll() || matching.contains(offset);
+        return filter.matchesAll() || matching.contains(offset);
     }
 
     /** Returns the lowest matching offset that has not been delivered to a client with this filter. */
-    OptionalLong next() {
+    OptionalLong nextUndelivered() {
         return matching.next(cursor);
     }
 
@@ -66,7 +66,7 @@ final class FilterMatchOffsets {
      * no such offset below {@code limit}.
      */
     long nextMatch(long from, long limit) {
-        return from < startOffset || filter.isAll()
+        return from < startOffset || filter.matchesAll()
                 ? Math.min(from, limit)
                 : Math.min(matching.next(from).orElse(limit), limit);
     }
@@ -75,15 +75,15 @@ final class FilterMatchOffsets {
      * Returns the highest offset below {@code limit} whose message matches the filter and was never delivered. Uses
      * binary search, because there may be millions of matches.
      */
-    OptionalLong newestUntouched(QueueProgress progress, long limit) {
+    OptionalLong newestUndelivered(QueueProgress progress, long limit) {
         OptionalLong newest = OptionalLong.empty();
-        long low = Math.max(cursor, progress.next());
-        long high = Math.min(end, limit);
+        long low = Math.max(cursor, progress.nextOffset());
+        long high = Math.min(scanEndOffset, limit);
         while (low < high) {
             long middle = low + (high - low) / 2;
             long found = nextMatch(middle, high);
-            while (found < high && progress.nextUntouched(found) != found) {
-                found = nextMatch(progress.nextUntouched(found), high);
+            while (found < high && progress.nextUndelivered(found) != found) {
+                found = nextMatch(progress.nextUndelivered(found), high);
             }
             if (found < high) {
                 newest = OptionalLong.of(found);
@@ -99,7 +99,7 @@ final class FilterMatchOffsets {
         scanning = false;
         if (!dropped) {
             found.forEach(offset -> matching.add(offset, offset + 1));
-            end = Math.max(end, upTo);
+            scanEndOffset = Math.max(scanEndOffset, upTo);
             count();
         }
     }
@@ -108,16 +108,16 @@ final class FilterMatchOffsets {
      * Forgets the leading matching offsets that are already acknowledged. This frees their memory even while an earlier
      * message that does not match this filter is still unacknowledged.
      */
-    void forgetDone(QueueProgress progress) {
-        forgetBelow(progress.base());
-        if (!filter.isAll()) {
+    void removeAcked(QueueProgress progress) {
+        removeBelow(progress.base());
+        if (!filter.matchesAll()) {
             // Move the scan position past acknowledged messages, which need not be tested against the filter.
-            end = progress.nextUnacked(end);
+            scanEndOffset = progress.nextUnacked(scanEndOffset);
         }
-        long first = lowest();
+        long first = lowestMatch();
         long next = first;
-        while (next < end && progress.isAcked(next)) {
-            next = matching.next(next + 1).orElse(end);
+        while (next < scanEndOffset && progress.isAcked(next)) {
+            next = matching.next(next + 1).orElse(scanEndOffset);
         }
         if (next > first) {
             matching.removeBelow(next);
@@ -129,17 +129,17 @@ final class FilterMatchOffsets {
      * Returns the lowest offset that matches the filter and has not been forgotten yet, or the end of the scanned range
      * if there is none.
      */
-    long lowest() {
-        return matching.next(startOffset).orElse(end);
+    long lowestMatch() {
+        return matching.next(startOffset).orElse(scanEndOffset);
     }
 
     /** Forgets the matching offsets below {@code offset}, to free their memory once they are no longer needed. */
-    void forgetBelow(long offset) {
+    void removeBelow(long offset) {
         if (offset <= startOffset) {
             return;
         }
         startOffset = offset;
-        end = Math.max(end, startOffset);
+        scanEndOffset = Math.max(scanEndOffset, startOffset);
         cursor = Math.max(cursor, startOffset);
         matching.removeBelow(startOffset);
         count();
@@ -156,7 +156,7 @@ final class FilterMatchOffsets {
     }
 
     private void count() {
-        memory.charge(matching.bytes() - countedBytes);
-        countedBytes = matching.bytes();
+        memory.charge(matching.bytes() - chargedBytes);
+        chargedBytes = matching.bytes();
     }
 }

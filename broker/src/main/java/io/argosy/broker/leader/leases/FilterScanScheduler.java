@@ -39,7 +39,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
 
     private final LeaseContext context;
     private final EventLoop loop;
-    private final OfflineFilterTracker absentFilters;
+    private final OfflineFilterTracker offlineFilters;
     private final String group;
     private final TopicView topic;
     private Optional<LeaderSubscriptions.ActiveSubscription> subscription = Optional.empty();
@@ -56,7 +56,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
     FilterScanScheduler(LeaseContext context, String group, TopicView topic) {
         this.context = context;
         this.loop = context.loop();
-        this.absentFilters = new OfflineFilterTracker(context, group, topic.topicId());
+        this.offlineFilters = new OfflineFilterTracker(context, group, topic.topicId());
         this.group = group;
         this.topic = topic;
         this.audienceUntilNanos = loop.nanoTime();
@@ -68,7 +68,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
 
     @Override
     public void onUnfilteredUse() {
-        absentFilters.onUnfilteredUse();
+        offlineFilters.onUnfilteredUse();
     }
 
     @Override
@@ -86,7 +86,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
             Optional<Set<MessageFilter>> living = context.liveness().filters(group, topic.name());
             Set<MessageFilter> present = new HashSet<>(living.orElse(Set.of()));
             present.addAll(requestedFilters);
-            Set<MessageFilter> absent = absentFilters.update(present, living.isPresent());
+            Set<MessageFilter> absent = offlineFilters.update(present, living.isPresent());
             activeFilters = living.map(known -> new SubscriptionFilters.ActiveFilters(present, absent));
             audienceUntilNanos = loop.nanoTime() + FILTER_CACHE_NANOS;
         }
@@ -102,8 +102,8 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
             scheduled = true;
             loop.scheduleAt(loop.nanoTime() + REEVALUATE_NANOS, () -> {
                 scheduled = false;
-                whileOpen(opened -> {
-                    opened.subscription.reevaluate();
+                runIfOpen(opened -> {
+                    opened.subscription.reapplyFilters();
                     opened.wake();
                 });
             });
@@ -112,7 +112,7 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
 
     @Override
     public void scan(int queueId, FilterMatchOffsets matches, long limit) {
-        long from = matches.end();
+        long from = matches.scanEndOffset();
         context.workers().execute(() -> {
             CompletableFuture<ScanResult> sight;
             try {
@@ -133,8 +133,9 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
         context.workers().execute(() -> {
             try {
                 FilterScanner.GroupHashes sight = context.scanner().groups(topic.topicId(), queueId, from, limit);
-                loop.execute(() -> whileOpen(opened -> {
-                    opened.subscription.groupsScanned(queueId, sight.minOffset(), sight.first(), sight.hashes());
+                loop.execute(() -> runIfOpen(opened -> {
+                    opened.subscription.onGroupsScanned(
+                            queueId, sight.minOffset(), sight.firstOffset(), sight.hashes());
                     opened.wake();
                 }));
             } catch (StoreClosedException e) {
@@ -146,12 +147,12 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
                         queueId,
                         e);
                 loop.execute(() -> loop.scheduleAt(
-                        loop.nanoTime() + RETRY_NANOS, () -> whileOpen(opened -> scanGroups(queueId, from, limit))));
+                        loop.nanoTime() + RETRY_NANOS, () -> runIfOpen(opened -> scanGroups(queueId, from, limit))));
             }
         });
     }
 
-    private void whileOpen(Consumer<LeaderSubscriptions.ActiveSubscription> action) {
+    private void runIfOpen(Consumer<LeaderSubscriptions.ActiveSubscription> action) {
         subscription.filter(opened -> !opened.closed()).ifPresent(action);
     }
 
@@ -193,13 +194,13 @@ final class FilterScanScheduler implements SubscriptionFilters.FilterEnvironment
                     group,
                     topic.name(),
                     queueId,
-                    matches.end(),
+                    matches.scanEndOffset(),
                     failure);
-            loop.scheduleAt(loop.nanoTime() + RETRY_NANOS, () -> whileOpen(still -> scan(queueId, matches, limit)));
+            loop.scheduleAt(loop.nanoTime() + RETRY_NANOS, () -> runIfOpen(still -> scan(queueId, matches, limit)));
             return;
         }
         List<Long> offsets = found.matches().stream().map(StoredMessage::offset).toList();
-        opened.subscription.onScanned(queueId, matches, found.end(), offsets);
+        opened.subscription.onScanned(queueId, matches, found.endOffset(), offsets);
         opened.wake();
     }
 }

@@ -18,21 +18,21 @@ import org.jspecify.annotations.Nullable;
  */
 public record FilterScanner(QueueMessageSource queueMessages, Executor workers) {
 
-    private static final int INDEX_MESSAGES = 4096;
+    private static final int INDEX_BATCH_SIZE = 4096;
     private static final int SCAN_MESSAGES_MAX = 65_536;
-    private static final int READ_MESSAGES = 1024;
+    private static final int READ_BATCH_SIZE = 1024;
     private static final long READ_BYTES = 1 << 20;
     private static final long SCAN_BYTES_MAX = 8 << 20;
 
     /**
      * The result of a scan.
      *
-     * @param end the offset below which all messages were evaluated
+     * @param endOffset the offset below which all messages were evaluated
      * @param matches the matching messages, in offset order
      */
-    public record ScanResult(long end, List<StoredMessage> matches) {}
+    public record ScanResult(long endOffset, List<StoredMessage> matches) {}
 
-    private record Range(long first, long end) {}
+    private record Range(long firstOffset, long endOffset) {}
 
     /**
      * Searches a queue for messages that match the filter, from offset {@code from} up to {@code limit}. Must be called
@@ -54,9 +54,9 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
      * The hashes of the message groups (ordering keys) of consecutive messages in a queue.
      *
      * @param minOffset the queue's oldest retained offset
-     * @param first the offset of the message that the first hash belongs to
+     * @param firstOffset the offset of the message that the first hash belongs to
      */
-    record GroupHashes(long minOffset, long first, List<Integer> hashes) {}
+    record GroupHashes(long minOffset, long firstOffset, List<Integer> hashes) {}
 
     /**
      * Reads the hash of each message's message group (ordering key) from the queue index, for a range of offsets. Must
@@ -65,7 +65,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
     GroupHashes groups(int topicId, int queueId, long from, long limit) {
         long first = Math.max(from, queueMessages.minOffset(topicId, queueId));
         List<Integer> hashes = new ArrayList<>();
-        int maxCount = (int) Math.min(Math.max(0, limit - first), INDEX_MESSAGES);
+        int maxCount = (int) Math.min(Math.max(0, limit - first), INDEX_BATCH_SIZE);
         long end = queueMessages.groups(topicId, queueId, first, maxCount, (offset, hash) -> hashes.add(hash));
         // Compute the first offset backward from the end, because retention may have deleted the first messages of the
         // range in the meantime.
@@ -81,7 +81,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         private final long limit;
         private final int matchesMax;
         private final long bytesMax;
-        private final ProtoMessageValidator scan = new ProtoMessageValidator();
+        private final ProtoMessageValidator validator = new ProtoMessageValidator();
         private final List<StoredMessage> matches = new ArrayList<>();
         private final Deque<Range> candidates = new ArrayDeque<>();
         private long start;
@@ -115,11 +115,15 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
                 }
                 Range next = candidates.peekFirst();
                 if (matches.size() >= matchesMax || matchedBytes >= bytesMax || readBytes >= SCAN_BYTES_MAX) {
-                    result.complete(new ScanResult(next.first, matches));
+                    result.complete(new ScanResult(next.firstOffset, matches));
                     return;
                 }
                 CompletableFuture<List<StoredMessage>> read = queueMessages.read(
-                        topicId, queueId, next.first, (int) Math.min(next.end - next.first, READ_MESSAGES), READ_BYTES);
+                        topicId,
+                        queueId,
+                        next.firstOffset,
+                        (int) Math.min(next.endOffset - next.firstOffset, READ_BATCH_SIZE),
+                        READ_BYTES);
                 if (!read.isDone()) {
                     CompletableFuture<?> unused = read.whenCompleteAsync(this::resume, workers);
                     return;
@@ -150,8 +154,8 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
         }
 
         private void findCandidates() {
-            if (!filter.isOfTags()) {
-                long end = Math.min(limit, scannedOffset + READ_MESSAGES);
+            if (!filter.isTagFilter()) {
+                long end = Math.min(limit, scannedOffset + READ_BATCH_SIZE);
                 candidates.add(new Range(scannedOffset, end));
                 scannedOffset = end;
                 return;
@@ -160,7 +164,7 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
                     topicId,
                     queueId,
                     scannedOffset,
-                    (int) Math.min(limit - scannedOffset, INDEX_MESSAGES),
+                    (int) Math.min(limit - scannedOffset, INDEX_BATCH_SIZE),
                     (offset, tagHash) -> {
                         if (filter.mayMatch(tagHash)) {
                             add(offset);
@@ -172,9 +176,9 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
 
         private void add(long offset) {
             Range last = candidates.peekLast();
-            if (last != null && last.end == offset) {
+            if (last != null && last.endOffset == offset) {
                 candidates.pollLast();
-                candidates.addLast(new Range(last.first, offset + 1));
+                candidates.addLast(new Range(last.firstOffset, offset + 1));
             } else {
                 candidates.addLast(new Range(offset, offset + 1));
             }
@@ -185,31 +189,31 @@ public record FilterScanner(QueueMessageSource queueMessages, Executor workers) 
             if (range == null) {
                 return;
             }
-            long end = range.first;
+            long end = range.firstOffset;
             if (messages == null || messages.isEmpty()) {
-                end = Math.min(range.end, Math.max(end, queueMessages.minOffset(topicId, queueId)));
-                if (end == range.first) {
+                end = Math.min(range.endOffset, Math.max(end, queueMessages.minOffset(topicId, queueId)));
+                if (end == range.firstOffset) {
                     // The message could not be read although retention has not deleted it, so it is corrupt and awaits
                     // repair. End the scan before this message.
-                    stop(range.first, failure);
+                    stop(range.firstOffset, failure);
                     return;
                 }
             } else {
                 for (StoredMessage message : messages) {
-                    if (message.offset() >= range.end) {
-                        end = range.end; // Retention deleted the range in the meantime.
+                    if (message.offset() >= range.endOffset) {
+                        end = range.endOffset; // Retention deleted the range in the meantime.
                         break;
                     }
                     readBytes += message.bytes().remaining();
                     end = message.offset() + 1;
-                    if (!message.isLost() && scan.scan(message.bytes()) && filter.matches(scan)) {
+                    if (!message.isLost() && validator.scan(message.bytes()) && filter.matches(validator)) {
                         matches.add(message);
                         matchedBytes += message.bytes().remaining();
                     }
                 }
             }
-            if (end < range.end) {
-                candidates.addFirst(new Range(end, range.end));
+            if (end < range.endOffset) {
+                candidates.addFirst(new Range(end, range.endOffset));
             }
         }
     }

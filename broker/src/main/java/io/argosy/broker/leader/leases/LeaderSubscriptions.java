@@ -60,13 +60,13 @@ public final class LeaderSubscriptions {
          * Tries to deliver messages to this long-polling request. Returns true if the request should be removed from
          * the wait list, for example because it was served or cancelled.
          */
-        boolean tryAgain();
+        boolean tryDeliver();
 
         /** Fails the request, because this replica is no longer the leader. */
         void notLeader();
 
         /** Fails the request, because the topic was deleted. */
-        void topicDeleted();
+        void onTopicDeleted();
     }
 
     private enum State {
@@ -83,7 +83,7 @@ public final class LeaderSubscriptions {
      * A consumer request that must wait, either until a new leader is ready to serve, or until an operation on its
      * consumer group (such as an offset reset) has finished.
      */
-    private record DeferredRequest(Runnable leading, Runnable notLeader) {}
+    private record DeferredRequest(Runnable onLeader, Runnable onNotLeader) {}
 
     public record GroupTopicKey(String group, int topicId) {}
 
@@ -99,20 +99,20 @@ public final class LeaderSubscriptions {
         public final SubscriptionDispatcher subscription;
         private final String topicName;
         public final Deque<WaitingRequest> waiters = new ArrayDeque<>();
-        private final Map<Integer, Long> advancedMeanwhile = new HashMap<>();
-        private final List<Runnable> whenOpen = new ArrayList<>();
+        private final Map<Integer, Long> pendingEndOffsets = new HashMap<>();
+        private final List<Runnable> onOpenCallbacks = new ArrayList<>();
         private boolean open;
         private boolean closed;
         private boolean serving;
-        private Optional<EventLoop.Timer> expiry = Optional.empty();
+        private Optional<EventLoop.Timer> expiryTimer = Optional.empty();
         private long expiryMillis = Long.MAX_VALUE;
         /**
          * The consumer group's number of unacknowledged messages when the "delivery suspended" warning was last logged;
          * 0 if it was never logged.
          */
-        private int fullAt;
+        private int unackedAtLastWarning;
 
-        private long loggedNanos;
+        private long lastLogNanos;
         private boolean retryScheduled;
         private final SubscriptionTermState termState;
         public final FailingConsumerBackoff backoff;
@@ -149,13 +149,13 @@ public final class LeaderSubscriptions {
             subscription.leases.expire(clock.millis());
             while (!waiters.isEmpty()
                     && subscription.hasMessages()
-                    && waiters.peekFirst().tryAgain()) {
+                    && waiters.peekFirst().tryDeliver()) {
                 waiters.pollFirst();
             }
-            if (subscription.isSelective() || backoff.isActive()) {
+            if (subscription.hasFilters() || backoff.isActive()) {
                 // Try every waiting request, not only the first. A message that the first request cannot get, for
                 // example because of its filter, may suit another.
-                waiters.removeIf(WaitingRequest::tryAgain);
+                waiters.removeIf(WaitingRequest::tryDeliver);
             }
             serving = false;
             scheduleExpiry();
@@ -166,7 +166,7 @@ public final class LeaderSubscriptions {
          * the next lease expiry, which would otherwise fire too late.
          */
         private void wakeAfterTimePassed() {
-            expiry.ifPresent(EventLoop.Timer::cancel);
+            expiryTimer.ifPresent(EventLoop.Timer::cancel);
             expiryMillis = Long.MAX_VALUE;
             wake();
         }
@@ -181,12 +181,12 @@ public final class LeaderSubscriptions {
             if (nextMillis == expiryMillis) {
                 return;
             }
-            expiry.ifPresent(EventLoop.Timer::cancel);
-            expiry = Optional.empty();
+            expiryTimer.ifPresent(EventLoop.Timer::cancel);
+            expiryTimer = Optional.empty();
             expiryMillis = nextMillis;
             if (next.isPresent()) {
                 long delayNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(0, nextMillis - clock.millis()));
-                expiry = Optional.of(loop.scheduleAt(loop.nanoTime() + delayNanos, () -> {
+                expiryTimer = Optional.of(loop.scheduleAt(loop.nanoTime() + delayNanos, () -> {
                     expiryMillis = Long.MAX_VALUE;
                     wake();
                 }));
@@ -206,8 +206,8 @@ public final class LeaderSubscriptions {
          * retry of the group's waiting receive requests for when the next test message is due. The delay is at most a
          * second, because an operator may restore normal delivery meanwhile.
          */
-        public void awaitTrial() {
-            long nanos = TimeUnit.MILLISECONDS.toNanos(backoff.untilTrialMillis());
+        public void scheduleProbe() {
+            long nanos = TimeUnit.MILLISECONDS.toNanos(backoff.millisUntilProbe());
             retryAfter(nanos > 0 ? Math.min(nanos, RECHECK_NANOS) : RECHECK_NANOS);
         }
 
@@ -225,15 +225,15 @@ public final class LeaderSubscriptions {
          * Logs a warning with the reason why a consumer group gets no new messages. The warning repeats at most once a
          * minute, and only after the group's number of unacknowledged messages has dropped by a tenth.
          */
-        public void logShortage(SubscriptionDispatcher.StallReason shortage) {
-            boolean said = fullAt > 0
-                    && (subscription.leases.count() > fullAt - fullAt / 10
-                            || loop.nanoTime() - loggedNanos < LOG_INTERVAL_NANOS);
+        public void logStall(SubscriptionDispatcher.StallReason shortage) {
+            boolean said = unackedAtLastWarning > 0
+                    && (subscription.leases.count() > unackedAtLastWarning - unackedAtLastWarning / 10
+                            || loop.nanoTime() - lastLogNanos < LOG_INTERVAL_NANOS);
             if (said) {
                 return;
             }
-            fullAt = Math.max(1, subscription.leases.count());
-            loggedNanos = loop.nanoTime();
+            unackedAtLastWarning = Math.max(1, subscription.leases.count());
+            lastLogNanos = loop.nanoTime();
             log.warn(
                     "delivery of new messages to a consumer group is suspended: {} group={} topic={} messages={}",
                     shortage.reason,
@@ -242,14 +242,14 @@ public final class LeaderSubscriptions {
                     subscription.leases.count());
         }
 
-        private void advance(int queueId, long end) {
+        private void advanceEndOffset(int queueId, long end) {
             subscription.onAppended(queueId, end, id -> context.queueMessages().minOffset(key.topicId, id));
         }
 
         private void close() {
             closed = true;
             subscription.close();
-            expiry.ifPresent(EventLoop.Timer::cancel);
+            expiryTimer.ifPresent(EventLoop.Timer::cancel);
         }
     }
 
@@ -259,7 +259,7 @@ public final class LeaderSubscriptions {
     private final ConsumerGroupTable groupTable;
     private final ProgressReplicator replicator;
     private final DeliverySettingsResolver policies;
-    private final ExhaustedListener deadLetters;
+    private final ExhaustedListener exhaustedListener;
 
     private State state = State.FOLLOWING;
     private long term;
@@ -270,13 +270,13 @@ public final class LeaderSubscriptions {
      */
     private long graceEndMillis;
 
-    private long noncesGiven;
-    private final List<DeferredRequest> whenLeading = new ArrayList<>();
+    private long nonceCounter;
+    private final List<DeferredRequest> deferredRequests = new ArrayList<>();
     private Runnable onEnd = () -> {};
     private final ConsumerCrashTracker consumers;
     private final InFlightReceiveResponses responses = new InFlightReceiveResponses();
     private final Map<GroupTopicKey, ActiveSubscription> subscriptions = new LinkedHashMap<>();
-    private final Map<Integer, Set<ActiveSubscription>> byTopic = new HashMap<>();
+    private final Map<Integer, Set<ActiveSubscription>> activeByTopic = new HashMap<>();
     /**
      * The state of each consumer group and topic that must last for the whole Raft term. The map is concurrent because
      * other threads read the backoff status from it.
@@ -288,18 +288,18 @@ public final class LeaderSubscriptions {
      * The consumer groups and topics for which delivery is temporarily suspended, for example during an offset reset,
      * each with the requests that wait for it to resume.
      */
-    private final Map<GroupTopicKey, List<DeferredRequest>> suspended = new HashMap<>();
+    private final Map<GroupTopicKey, List<DeferredRequest>> suspendedRequests = new HashMap<>();
 
     private Optional<CompletableFuture<Void>> confirmation = Optional.empty();
 
-    public LeaderSubscriptions(LeaseContext context, ExhaustedListener deadLetters) {
+    public LeaderSubscriptions(LeaseContext context, ExhaustedListener exhaustedListener) {
         this.context = context;
         this.loop = context.loop();
         this.clock = context.clock();
         this.groupTable = context.groupTable();
         this.replicator = context.replicator();
         this.policies = context.policies();
-        this.deadLetters = deadLetters;
+        this.exhaustedListener = exhaustedListener;
         this.consumers = new ConsumerCrashTracker(loop, context.liveness()::closedCleanly);
     }
 
@@ -312,15 +312,15 @@ public final class LeaderSubscriptions {
     }
 
     public void onLeadershipChanged(LeadershipView.View view) {
-        if (state != State.FOLLOWING && (!view.self() || view.term() != term)) {
+        if (state != State.FOLLOWING && (!view.isLeader() || view.term() != term)) {
             end();
         }
-        if (state == State.FOLLOWING && view.self()) {
+        if (state == State.FOLLOWING && view.isLeader()) {
             state = State.CONFIRMING;
             term = view.term();
             consumers.startTerm(term);
             long confirmed = term;
-            replicator.whenIdle(() -> barrier(confirmed));
+            replicator.whenIdle(() -> awaitReadBarrier(confirmed));
         }
     }
 
@@ -337,7 +337,7 @@ public final class LeaderSubscriptions {
 
     /**
      * Runs the action on the event loop if this replica is the leader, and otherwise runs {@code notLeader}; see
-     * {@link #whenLeading}. Thread-safe.
+     * {@link #deferredRequests}. Thread-safe.
      */
     public void executeAsLeader(Runnable action, Runnable notLeader) {
         loop.execute(() -> whenLeading(action, notLeader));
@@ -351,7 +351,7 @@ public final class LeaderSubscriptions {
         switch (state) {
             case LEADING -> action.run();
             case FOLLOWING -> notLeader.run();
-            case CONFIRMING -> whenLeading.add(new DeferredRequest(action, notLeader));
+            case CONFIRMING -> deferredRequests.add(new DeferredRequest(action, notLeader));
         }
     }
 
@@ -360,7 +360,7 @@ public final class LeaderSubscriptions {
      * term and each term has only one leader.
      */
     public long nextNonce() {
-        return term << 32 | (++noncesGiven & 0xffff_ffffL);
+        return term << 32 | (++nonceCounter & 0xffff_ffffL);
     }
 
     /**
@@ -378,7 +378,7 @@ public final class LeaderSubscriptions {
      * Starts one Raft ReadIndex request for all callers that are waiting in {@link #confirmation} for proof of
      * leadership. Called at the end of each event loop iteration.
      */
-    public void flush() {
+    public void flushReadIndex() {
         long confirmed = term;
         confirmation.ifPresent(waiting -> readIndex(failure -> {
             if (failure.isPresent()) {
@@ -408,7 +408,7 @@ public final class LeaderSubscriptions {
     public void withSubscription(
             String group, TopicView topic, Consumer<ActiveSubscription> action, Runnable notLeader) {
         GroupTopicKey key = new GroupTopicKey(group, topic.topicId());
-        List<DeferredRequest> held = suspended.get(key);
+        List<DeferredRequest> held = suspendedRequests.get(key);
         if (held != null) {
             held.add(new DeferredRequest(() -> withSubscription(group, topic, action, notLeader), notLeader));
             return;
@@ -417,7 +417,7 @@ public final class LeaderSubscriptions {
         if (active.open) {
             action.accept(active);
         } else {
-            active.whenOpen.add(() -> {
+            active.onOpenCallbacks.add(() -> {
                 if (active.closed) {
                     notLeader.run();
                 } else {
@@ -450,10 +450,12 @@ public final class LeaderSubscriptions {
      * this method every few seconds.
      */
     public void confirmOldLeases() {
-        subscriptions.values().forEach(active -> active.subscription.leases.pushLeases.confirmOld());
+        subscriptions.values().forEach(active -> active.subscription.leases.pushLeases.confirmOldLeases());
         termStates.forEach((key, termState) -> {
-            if (!termState.deliveryNanos.isEmpty() && !suspended.containsKey(key) && !subscriptions.containsKey(key)) {
-                openToConfirm(key, termState);
+            if (!termState.deliveryNanos.isEmpty()
+                    && !suspendedRequests.containsKey(key)
+                    && !subscriptions.containsKey(key)) {
+                reloadToConfirmLeases(key, termState);
             }
         });
     }
@@ -463,7 +465,7 @@ public final class LeaderSubscriptions {
      * reset. {@link #confirmOldLeases} needs the state in memory to mark sent messages as received. The next poll would
      * reload it too, but a busy consumer may not poll soon enough.
      */
-    private void openToConfirm(GroupTopicKey key, SubscriptionTermState termState) {
+    private void reloadToConfirmLeases(GroupTopicKey key, SubscriptionTermState termState) {
         boolean hasLeases = groupTable.copyOf(key.group, key.topicId).values().stream()
                 .anyMatch(queue -> !queue.leases().isEmpty());
         context.topics()
@@ -476,11 +478,11 @@ public final class LeaderSubscriptions {
      * Lets message leases expire as if the given time had passed, for application tests. The caller must already have
      * moved the wall clock forward.
      */
-    public void skipTime(Duration time) {
-        consumers.skipTime(time);
-        if (time.compareTo(LeaseRenewalTerms.TOTAL_MAX) < 0) {
+    public void advanceTime(Duration time) {
+        consumers.advanceTime(time);
+        if (time.compareTo(LeaseRenewalTerms.TOTAL_LEASE_MAX) < 0) {
             graceEndMillis += time.toMillis();
-            subscriptions.values().forEach(active -> active.subscription.leases.pushLeases.skipTime(time));
+            subscriptions.values().forEach(active -> active.subscription.leases.pushLeases.advanceTime(time));
         }
         List.copyOf(subscriptions.values()).forEach(ActiveSubscription::wakeAfterTimePassed);
     }
@@ -523,38 +525,38 @@ public final class LeaderSubscriptions {
      * topic.
      */
     public void onAppended(int topicId, int queueId, long maxOffset) {
-        for (ActiveSubscription active : byTopic.getOrDefault(topicId, Set.of())) {
+        for (ActiveSubscription active : activeByTopic.getOrDefault(topicId, Set.of())) {
             if (active.open) {
-                active.advance(queueId, maxOffset);
+                active.advanceEndOffset(queueId, maxOffset);
                 active.wake();
             } else {
-                active.advancedMeanwhile.merge(queueId, maxOffset, Math::max);
+                active.pendingEndOffsets.merge(queueId, maxOffset, Math::max);
             }
         }
     }
 
     public List<GroupTopicKey> keysOf(int topicId) {
-        return byTopic.getOrDefault(topicId, Set.of()).stream()
+        return activeByTopic.getOrDefault(topicId, Set.of()).stream()
                 .map(active -> active.key)
                 .toList();
     }
 
-    public void topicDeleted(int topicId) {
+    public void onTopicDeleted(int topicId) {
         termStates.keySet().removeIf(key -> key.topicId == topicId);
-        Optional.ofNullable(byTopic.remove(topicId)).orElse(Set.of()).forEach(active -> {
+        Optional.ofNullable(activeByTopic.remove(topicId)).orElse(Set.of()).forEach(active -> {
             subscriptions.remove(active.key);
             active.close();
-            active.whenOpen.forEach(Runnable::run);
-            active.waiters.forEach(WaitingRequest::topicDeleted);
+            active.onOpenCallbacks.forEach(Runnable::run);
+            active.waiters.forEach(WaitingRequest::onTopicDeleted);
         });
     }
 
-    public boolean isWaitedFor(String group) {
+    public boolean hasWaiters(String group) {
         return subscriptions.values().stream()
                 .anyMatch(active -> active.key.group.equals(group) && !active.waiters.isEmpty());
     }
 
-    public boolean isWaitedFor(GroupTopicKey key) {
+    public boolean hasWaiters(GroupTopicKey key) {
         ActiveSubscription active = subscriptions.get(key);
         return active != null && !active.waiters.isEmpty();
     }
@@ -563,7 +565,7 @@ public final class LeaderSubscriptions {
      * Discards the leader's in-memory state of a deleted consumer group. A later request for a group of that name loads
      * it afresh from the replicated state.
      */
-    public void groupDeleted(String group) {
+    public void onGroupDeleted(String group) {
         knownGroups.remove(group);
         termStates.keySet().removeIf(key -> key.group.equals(group));
         for (ActiveSubscription active : List.copyOf(subscriptions.values())) {
@@ -580,7 +582,7 @@ public final class LeaderSubscriptions {
      * @return false if delivery is already suspended
      */
     public boolean suspend(GroupTopicKey key) {
-        if (suspended.putIfAbsent(key, new ArrayList<>()) != null) {
+        if (suspendedRequests.putIfAbsent(key, new ArrayList<>()) != null) {
             return false;
         }
         Optional.ofNullable(subscriptions.get(key)).ifPresent(active -> {
@@ -597,7 +599,7 @@ public final class LeaderSubscriptions {
      * loses its leadership.
      */
     public boolean isSuspended(GroupTopicKey key) {
-        return suspended.containsKey(key);
+        return suspendedRequests.containsKey(key);
     }
 
     /**
@@ -605,7 +607,7 @@ public final class LeaderSubscriptions {
      * They reload the group's delivery state from the replicated state.
      */
     public void resume(GroupTopicKey key) {
-        Optional.ofNullable(suspended.remove(key)).ifPresent(held -> held.forEach(call -> call.leading.run()));
+        Optional.ofNullable(suspendedRequests.remove(key)).ifPresent(held -> held.forEach(call -> call.onLeader.run()));
     }
 
     /**
@@ -633,13 +635,13 @@ public final class LeaderSubscriptions {
 
     private void close(ActiveSubscription active) {
         subscriptions.remove(active.key);
-        byTopic.getOrDefault(active.key.topicId, new HashSet<>()).remove(active);
+        activeByTopic.getOrDefault(active.key.topicId, new HashSet<>()).remove(active);
         active.close();
-        active.whenOpen.forEach(Runnable::run);
+        active.onOpenCallbacks.forEach(Runnable::run);
         active.waiters.forEach(WaitingRequest::notLeader);
     }
 
-    private void barrier(long confirmed) {
+    private void awaitReadBarrier(long confirmed) {
         if (state != State.CONFIRMING || term != confirmed) {
             return;
         }
@@ -652,7 +654,7 @@ public final class LeaderSubscriptions {
             } else {
                 // The leadership could not be confirmed. Retry until a quorum responds, or until this replica learns
                 // that it is no longer the leader.
-                loop.scheduleAt(loop.nanoTime() + BARRIER_RETRY_NANOS, () -> barrier(confirmed));
+                loop.scheduleAt(loop.nanoTime() + BARRIER_RETRY_NANOS, () -> awaitReadBarrier(confirmed));
             }
         }));
     }
@@ -673,9 +675,9 @@ public final class LeaderSubscriptions {
         state = State.LEADING;
         startMillis = clock.millis();
         graceEndMillis = startMillis + LeaseRenewalTerms.LEASE.toMillis();
-        List<DeferredRequest> waiting = List.copyOf(whenLeading);
-        whenLeading.clear();
-        waiting.forEach(call -> call.leading.run());
+        List<DeferredRequest> waiting = List.copyOf(deferredRequests);
+        deferredRequests.clear();
+        waiting.forEach(call -> call.onLeader.run());
     }
 
     private void end() {
@@ -684,18 +686,18 @@ public final class LeaderSubscriptions {
         List<ActiveSubscription> closing = List.copyOf(subscriptions.values());
         closing.forEach(ActiveSubscription::close);
         responses.clear();
-        List<DeferredRequest> waiting = new ArrayList<>(whenLeading);
-        suspended.values().forEach(waiting::addAll);
-        suspended.clear();
-        whenLeading.clear();
-        replicator.abandon();
+        List<DeferredRequest> waiting = new ArrayList<>(deferredRequests);
+        suspendedRequests.values().forEach(waiting::addAll);
+        suspendedRequests.clear();
+        deferredRequests.clear();
+        replicator.discardPending();
         subscriptions.clear();
-        byTopic.clear();
+        activeByTopic.clear();
         termStates.clear();
         knownGroups.clear();
-        waiting.forEach(call -> call.notLeader.run());
+        waiting.forEach(call -> call.onNotLeader.run());
         closing.forEach(active -> {
-            active.whenOpen.forEach(Runnable::run);
+            active.onOpenCallbacks.forEach(Runnable::run);
             active.waiters.forEach(WaitingRequest::notLeader);
         });
         onEnd.run();
@@ -728,7 +730,11 @@ public final class LeaderSubscriptions {
         SubscriptionTermState termState = termStates.computeIfAbsent(
                 key,
                 first -> new SubscriptionTermState(new FailingConsumerBackoff(
-                        key.group, topic.name(), () -> policies.backsOff(key.group), consumers::steadyMillis, clock)));
+                        key.group,
+                        topic.name(),
+                        () -> policies.backsOff(key.group),
+                        consumers::monotonicMillis,
+                        clock)));
         SubscriptionDispatcher subscription = new SubscriptionDispatcher(
                 key.group,
                 key.topicId,
@@ -746,7 +752,7 @@ public final class LeaderSubscriptions {
         ends.active = Optional.of(active);
         filterLooks.attach(active);
         subscriptions.put(key, active);
-        byTopic.computeIfAbsent(key.topicId, id -> new LinkedHashSet<>()).add(active);
+        activeByTopic.computeIfAbsent(key.topicId, id -> new LinkedHashSet<>()).add(active);
         boolean latest = progress.isEmpty() && policies.startsAtLatest(key.group);
         // Look up the queues' end offsets on a worker thread, because after a restart this reads from disk.
         context.workers().execute(() -> {
@@ -772,17 +778,17 @@ public final class LeaderSubscriptions {
         }
 
         @Override
-        public boolean isLast(int attempt) {
-            return !ofDeadLetters && policies.isLast(group, attempt);
+        public boolean isLastAttempt(int attempt) {
+            return !ofDeadLetters && policies.isLastAttempt(group, attempt);
         }
 
         @Override
         public void failed(GroupQueueKey queue, long offset, Lease lease, String reason) {
-            deadLetters.accept(active.orElseThrow(), queue, offset, lease, reason);
+            exhaustedListener.accept(active.orElseThrow(), queue, offset, lease, reason);
         }
     }
 
-    private record QueueSnapshot(int queueId, QueueProgress progress, long end, long start) {}
+    private record QueueSnapshot(int queueId, QueueProgress progress, long endOffset, long start) {}
 
     private List<QueueSnapshot> readQueues(TopicView topic, Map<Integer, QueueProgress> progress, boolean latest) {
         List<QueueSnapshot> found = new ArrayList<>();
@@ -808,7 +814,8 @@ public final class LeaderSubscriptions {
         if (active.closed) {
             return;
         }
-        found.forEach(queue -> active.subscription.open(queue.queueId, queue.progress, queue.end, queue.start));
+        found.forEach(
+                queue -> active.subscription.openQueue(queue.queueId, queue.progress, queue.endOffset, queue.start));
         if (latest) {
             openOnceStored(active);
         } else {
@@ -834,10 +841,10 @@ public final class LeaderSubscriptions {
         if (active.closed) {
             return;
         }
-        active.advancedMeanwhile.forEach(active::advance);
-        active.advancedMeanwhile.clear();
+        active.pendingEndOffsets.forEach(active::advanceEndOffset);
+        active.pendingEndOffsets.clear();
         LeaseTable leases = active.subscription.leases;
-        leases.doubtEarlierLeaders(startMillis);
+        leases.markInheritedMaybeLost(startMillis);
         if (!active.termState.leasesAdjusted) {
             active.termState.leasesAdjusted = true;
             leases.pushLeases.adjustInherited(startMillis, graceEndMillis);
@@ -851,8 +858,8 @@ public final class LeaderSubscriptions {
         }
         active.open = true;
         leases.expire(clock.millis());
-        List<Runnable> waiting = List.copyOf(active.whenOpen);
-        active.whenOpen.clear();
+        List<Runnable> waiting = List.copyOf(active.onOpenCallbacks);
+        active.onOpenCallbacks.clear();
         waiting.forEach(Runnable::run);
     }
 }

@@ -20,41 +20,41 @@ import java.util.function.Predicate;
  */
 final class LeaseIndex {
 
-    private static final Comparator<UnackedMessage> BY_TIME = Comparator.comparingLong(
+    private static final Comparator<UnackedMessage> BY_EXPIRY = Comparator.comparingLong(
                     (UnackedMessage delivery) -> delivery.lease.visibleAtMillis())
-            .thenComparingInt(delivery -> delivery.queue.ref.queueId())
+            .thenComparingInt(delivery -> delivery.queue.key.queueId())
             .thenComparingLong(delivery -> delivery.offset);
 
     /** The heap overhead of a string, excluding its characters. */
-    private static final int TEXT_BYTES = 48;
+    private static final int STRING_OVERHEAD_BYTES = 48;
 
     private final MemoryCharge memory;
     private final MemoryCharge failures;
     /** The messages whose lease has not expired, ordered by expiry time. */
-    private final NavigableSet<UnackedMessage> unexpired = new TreeSet<>(BY_TIME);
+    private final NavigableSet<UnackedMessage> activeLeases = new TreeSet<>(BY_EXPIRY);
 
-    private final Map<Long, Set<UnackedMessage>> byAttempt = new HashMap<>();
-    private final Map<String, Integer> autoRenewing = new HashMap<>();
+    private final Map<Long, Set<UnackedMessage>> messagesByAttempt = new HashMap<>();
+    private final Map<String, Integer> autoRenewCounts = new HashMap<>();
     private int count;
 
     LeaseIndex(LeaderMemoryBudget memory) {
-        this.memory = new MemoryCharge(memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES));
-        this.failures = new MemoryCharge(memory.of(LeaderMemoryBudget.Use.FAILURE_TEXTS));
+        this.memory = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES));
+        this.failures = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.FAILURE_TEXTS));
     }
 
     void add(UnackedMessage delivery) {
         Lease lease = delivery.lease;
         count++;
-        memory.charge(LeaseTable.BYTES);
+        memory.charge(LeaseTable.BYTES_PER_LEASE);
         failures.charge(failureBytes(lease));
-        unexpired.add(delivery);
+        activeLeases.add(delivery);
         if (lease.attemptKey() != 0) {
-            byAttempt
-                    .computeIfAbsent(lease.attemptKey(), key -> new TreeSet<>(BY_TIME))
+            messagesByAttempt
+                    .computeIfAbsent(lease.attemptKey(), key -> new TreeSet<>(BY_EXPIRY))
                     .add(delivery);
         }
         if (lease.autoRenew()) {
-            autoRenewing.merge(lease.clientId(), 1, Integer::sum);
+            autoRenewCounts.merge(lease.clientId(), 1, Integer::sum);
         }
     }
 
@@ -65,17 +65,17 @@ final class LeaseIndex {
     void remove(UnackedMessage delivery) {
         Lease lease = delivery.lease;
         count--;
-        memory.release(LeaseTable.BYTES);
+        memory.release(LeaseTable.BYTES_PER_LEASE);
         failures.release(failureBytes(lease));
-        unexpired.remove(delivery);
+        activeLeases.remove(delivery);
         if (lease.attemptKey() != 0) {
-            byAttempt.computeIfPresent(lease.attemptKey(), (key, known) -> {
+            messagesByAttempt.computeIfPresent(lease.attemptKey(), (key, known) -> {
                 known.remove(delivery);
                 return known.isEmpty() ? null : known;
             });
         }
         if (lease.autoRenew()) {
-            autoRenewing.computeIfPresent(lease.clientId(), (client, before) -> before == 1 ? null : before - 1);
+            autoRenewCounts.computeIfPresent(lease.clientId(), (client, before) -> before == 1 ? null : before - 1);
         }
     }
 
@@ -84,7 +84,9 @@ final class LeaseIndex {
      * the leader's lease table and in the replicated state, usually at one byte per character.
      */
     private static int failureBytes(Lease lease) {
-        return lease.failure().isEmpty() ? 0 : 2 * (TEXT_BYTES + lease.failure().length());
+        return lease.failure().isEmpty()
+                ? 0
+                : 2 * (STRING_OVERHEAD_BYTES + lease.failure().length());
     }
 
     /**
@@ -92,28 +94,28 @@ final class LeaseIndex {
      * because its number of delivery attempts must be remembered.
      */
     void onExpired(UnackedMessage delivery) {
-        unexpired.remove(delivery);
+        activeLeases.remove(delivery);
     }
 
     /** Returns the message whose lease expired first, or empty if no lease has expired by {@code nowMillis}. */
     Optional<UnackedMessage> firstExpired(long nowMillis) {
-        return unexpired.isEmpty() || unexpired.first().lease.visibleAtMillis() > nowMillis
+        return activeLeases.isEmpty() || activeLeases.first().lease.visibleAtMillis() > nowMillis
                 ? Optional.empty()
-                : Optional.of(unexpired.first());
+                : Optional.of(activeLeases.first());
     }
 
     OptionalLong nextExpiryMillis() {
-        return unexpired.isEmpty()
+        return activeLeases.isEmpty()
                 ? OptionalLong.empty()
-                : OptionalLong.of(unexpired.first().lease.visibleAtMillis());
+                : OptionalLong.of(activeLeases.first().lease.visibleAtMillis());
     }
 
     /**
      * Returns the unacknowledged messages that were delivered in response to one receive request. The key identifies
      * that request and its retries.
      */
-    List<UnackedMessage> ofAttempt(long attemptKey) {
-        return List.copyOf(byAttempt.getOrDefault(attemptKey, Set.of()));
+    List<UnackedMessage> messagesOfAttempt(long attemptKey) {
+        return List.copyOf(messagesByAttempt.getOrDefault(attemptKey, Set.of()));
     }
 
     /**
@@ -121,16 +123,16 @@ final class LeaseIndex {
      * caller may change leases while it iterates.
      */
     List<UnackedMessage> unexpired(Predicate<UnackedMessage> chosen) {
-        return unexpired.stream().filter(chosen).toList();
+        return activeLeases.stream().filter(chosen).toList();
     }
 
     /** Returns the IDs of the push consumers that have received messages and not acknowledged them yet. */
     Set<String> autoRenewingClients() {
-        return new LinkedHashSet<>(autoRenewing.keySet());
+        return new LinkedHashSet<>(autoRenewCounts.keySet());
     }
 
     boolean hasAutoRenewing(String clientId) {
-        return autoRenewing.containsKey(clientId);
+        return autoRenewCounts.containsKey(clientId);
     }
 
     int count() {

@@ -30,20 +30,20 @@ public final class LeaseTable {
      * The estimated heap bytes per delivered but unacknowledged message, counting both this table and the replicated
      * state.
      */
-    public static final int BYTES = 300;
+    public static final int BYTES_PER_LEASE = 300;
 
     /**
      * The number of failed deliveries per message that are excused because they were not the message's fault, such as a
      * clean consumer shutdown. Further failures count toward the message's attempt limit. Otherwise a message that
      * makes every consumer shut down would never be dead-lettered.
      */
-    private static final int EXCUSED_MAX = 5;
+    private static final int EXCUSED_FAILURES_MAX = 5;
 
     /**
      * The maximum number of times that the same messages are sent again to a client that retries its receive request
      * after a lost response.
      */
-    private static final int REPEATS_MAX = 5;
+    private static final int RESENDS_MAX = 5;
 
     /**
      * A client may retry a receive request many times without ever getting the response. The messages of that response
@@ -55,7 +55,7 @@ public final class LeaseTable {
      * If the wall clock shifts by more than this relative to the monotonic clock, it is considered to have jumped, and
      * lease expiry times are adjusted.
      */
-    private static final long JUMP_MILLIS = 1_000;
+    private static final long CLOCK_JUMP_MILLIS = 1_000;
 
     /**
      * Receives each change of a consumer group's progress, such as a new lease or an acknowledgement, so that it can be
@@ -68,7 +68,7 @@ public final class LeaseTable {
     /** Decides when a message has used up its delivery attempts, and dead-letters it. */
     interface AttemptLimit {
 
-        boolean isLast(int attempt);
+        boolean isLastAttempt(int attempt);
 
         /**
          * Starts moving a message to the dead-letter queue after its last delivery attempt has failed. The message
@@ -106,20 +106,20 @@ public final class LeaseTable {
     private final String group;
     private final int topicId;
     private final int queueCount;
-    private final boolean inOrder;
+    private final boolean fifo;
     private final long groupHash;
     private final LeaseIndex index;
     private final MemoryCharge ackedBytes;
     private final MemoryCharge groupBytes;
     private final ProgressJournal journal;
-    private final AttemptLimit lastAttempts;
+    private final AttemptLimit attemptLimit;
     private final FailingConsumerBackoff backoff;
     private final ConsumerCrashTracker consumers;
     private final AvailabilityListener listener;
     private final Map<Integer, QueueDeliveryState> queues = new HashMap<>();
 
     private boolean closed;
-    private long handlesFrom;
+    private long minHandleNonce;
     /** The last observed difference between the wall clock and the monotonic clock. */
     private OptionalLong clockOffset = OptionalLong.empty();
 
@@ -127,23 +127,23 @@ public final class LeaseTable {
             String group,
             int topicId,
             int queueCount,
-            boolean inOrder,
+            boolean fifo,
             LeaderMemoryBudget memory,
             ProgressJournal journal,
-            AttemptLimit lastAttempts,
+            AttemptLimit attemptLimit,
             FailingConsumerBackoff backoff,
             ConsumerCrashTracker consumers,
             AvailabilityListener listener) {
         this.group = group;
         this.topicId = topicId;
         this.queueCount = queueCount;
-        this.inOrder = inOrder;
+        this.fifo = fifo;
         this.groupHash = HandleBrokerGroupParser.hashOf(group);
         this.index = new LeaseIndex(memory);
-        this.ackedBytes = new MemoryCharge(memory.of(LeaderMemoryBudget.Use.ACKNOWLEDGED_MESSAGES));
-        this.groupBytes = new MemoryCharge(memory.of(LeaderMemoryBudget.Use.MESSAGE_GROUPS));
+        this.ackedBytes = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.ACKNOWLEDGED_MESSAGES));
+        this.groupBytes = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.MESSAGE_GROUPS));
         this.journal = journal;
-        this.lastAttempts = lastAttempts;
+        this.attemptLimit = attemptLimit;
         this.backoff = backoff;
         this.consumers = consumers;
         this.listener = listener;
@@ -154,13 +154,13 @@ public final class LeaseTable {
      * Initializes this table for one queue from the consumer group's replicated progress. Must be called before any
      * other use of that queue.
      */
-    QueueDeliveryState open(int queueId, QueueProgress progress, long end) {
+    QueueDeliveryState openQueue(int queueId, QueueProgress progress, long end) {
         QueueDeliveryState queue = new QueueDeliveryState(
-                new GroupQueueKey(group, topicId, queueId), progress, end, inOrder, groupBytes, consumers);
+                new GroupQueueKey(group, topicId, queueId), progress, end, fifo, groupBytes, consumers);
         queues.put(queueId, queue);
         progress.leases().forEach((offset, lease) -> track(new UnackedMessage(queue, offset, lease)));
         queue.groups.ifPresent(groups -> progress.leases().keySet().forEach(groups::block));
-        countAcked(queue);
+        chargeAckedMemory(queue);
         return queue;
     }
 
@@ -187,7 +187,7 @@ public final class LeaseTable {
         return queues.computeIfAbsent(
                 queueId,
                 id -> new QueueDeliveryState(
-                        new GroupQueueKey(group, topicId, id), new QueueProgress(), 0, inOrder, groupBytes, consumers));
+                        new GroupQueueKey(group, topicId, id), new QueueProgress(), 0, fifo, groupBytes, consumers));
     }
 
     Optional<UnackedMessage> find(int queueId, long offset) {
@@ -242,11 +242,11 @@ public final class LeaseTable {
      *
      * @param nowMillis the current wall clock time
      */
-    public void followClock(long nowMillis) {
-        long offset = nowMillis - consumers.steadyMillis();
+    public void adjustForClockJump(long nowMillis) {
+        long offset = nowMillis - consumers.monotonicMillis();
         long jump = clockOffset.isEmpty() ? 0 : offset - clockOffset.getAsLong();
         clockOffset = OptionalLong.of(offset);
-        if (Math.abs(jump) > JUMP_MILLIS) {
+        if (Math.abs(jump) > CLOCK_JUMP_MILLIS) {
             for (UnackedMessage known : index.unexpired(message -> consumers.isOfThisTerm(message.lease))) {
                 lease(known, known.lease.visibleAt(known.lease.visibleAtMillis() + jump));
             }
@@ -262,43 +262,43 @@ public final class LeaseTable {
      */
     private void endAttempt(UnackedMessage delivery, DeliveryFailureKind end, long visibleAtMillis) {
         if (delivery.lease.isStale()) {
-            endStale(delivery);
+            endStaleLease(delivery);
             return;
         }
         boolean counts = end.usesAttempt;
         if (!counts) {
             delivery.excusedFailures++;
-            delivery.queue.poison.onExcused(delivery);
-            counts = delivery.excusedFailures >= EXCUSED_MAX;
+            delivery.queue.poison.onExcusedFailure(delivery);
+            counts = delivery.excusedFailures >= EXCUSED_FAILURES_MAX;
         }
         if (counts) {
-            backoff.failed(delivery.queue.ref.queueId(), delivery.offset, end);
+            backoff.failed(delivery.queue.key.queueId(), delivery.offset, end);
             counts = !backoff.isActive();
         }
         delivery.outcome = end;
         delivery.maybeLost = false;
         if (!counts || visibleAtMillis != delivery.lease.visibleAtMillis()) {
-            lease(delivery, delivery.lease.released(counts, visibleAtMillis));
+            lease(delivery, delivery.lease.asReleased(counts, visibleAtMillis));
         }
     }
 
     /** Processes the expired leases: each message is queued for redelivery or dead-lettered. */
     public void expire(long nowMillis) {
-        followClock(nowMillis);
+        adjustForClockJump(nowMillis);
         for (Optional<UnackedMessage> next = index.firstExpired(nowMillis);
                 next.isPresent();
                 next = index.firstExpired(nowMillis)) {
             UnackedMessage over = next.get();
             if (over.lease.isStale()) {
-                endStale(over);
+                endStaleLease(over);
                 continue;
             }
             if (!over.lease.clientId().isEmpty()) {
-                endAttempt(over, consumers.onExpiry(over), over.lease.visibleAtMillis());
+                endAttempt(over, consumers.classifyExpiry(over), over.lease.visibleAtMillis());
             }
-            if (lastAttempts.isLast(over.lease.attempt())) {
+            if (attemptLimit.isLastAttempt(over.lease.attempt())) {
                 unlease(over, UnackedMessage.State.TO_LETTERS);
-                lastAttempts.failed(over.queue.ref, over.offset, over.lease, over.outcome.reason());
+                attemptLimit.failed(over.queue.key, over.offset, over.lease, over.outcome.reason());
             } else {
                 requeue(over);
             }
@@ -308,7 +308,7 @@ public final class LeaseTable {
     private void requeue(UnackedMessage delivery) {
         unlease(delivery, UnackedMessage.State.COMES_AGAIN);
         delivery.resends = 0;
-        delivery.queue.due.put(delivery.offset, delivery);
+        delivery.queue.redeliverable.put(delivery.offset, delivery);
         delivery.queue.groups.ifPresent(groups -> groups.unblock(delivery.offset));
         listener.onRedeliverable(delivery);
     }
@@ -318,12 +318,12 @@ public final class LeaseTable {
      * messages with the same ordering key. If the reset skipped the message, it is now acknowledged. Otherwise it is
      * redelivered.
      */
-    void endStale(UnackedMessage delivery) {
-        forget(delivery);
+    void endStaleLease(UnackedMessage delivery) {
+        removeMessage(delivery);
         if (delivery.lease.isSkipped()) {
-            finish(delivery.queue, new ProgressChange.Acked(delivery.offset, 1));
+            ackOrSkip(delivery.queue, new ProgressChange.Acked(delivery.offset, 1));
         } else {
-            requeue(lease(delivery.queue, delivery.offset, 1, delivery.lease.undelivered()));
+            requeue(lease(delivery.queue, delivery.offset, 1, delivery.lease.asUndelivered()));
         }
     }
 
@@ -337,7 +337,7 @@ public final class LeaseTable {
                             known.lease.autoRenew() && known.lease.clientId().equals(clientId))
                     .forEach(known -> endAttempt(
                             known,
-                            consumers.onTermination(known),
+                            consumers.classifyTermination(known),
                             Math.min(visibleAtMillis, known.lease.visibleAtMillis())));
         }
     }
@@ -346,7 +346,7 @@ public final class LeaseTable {
      * Makes messages available again that were leased to a consumer but never sent to it. This does not count as a
      * delivery attempt.
      */
-    public void undo(int queueId, long first, int count, Lease delivered) {
+    public void undoLeases(int queueId, long first, int count, Lease delivered) {
         QueueDeliveryState queue = queue(queueId);
         for (UnackedMessage known :
                 List.copyOf(queue.deliveries.subMap(first, first + count).values())) {
@@ -354,10 +354,10 @@ public final class LeaseTable {
                 continue;
             }
             if (known.lease.isStale()) {
-                endStale(known);
+                endStaleLease(known);
             } else {
                 known.maybeLost = false;
-                lease(known, delivered.undelivered());
+                lease(known, delivered.asUndelivered());
                 requeue(known);
             }
         }
@@ -372,21 +372,21 @@ public final class LeaseTable {
      * have expired since are left out. If the retry asks for fewer messages, the surplus is redelivered separately:
      * immediately for a RocketMQ SimpleConsumer, and after 30 s for a push consumer.
      *
-     * <p>Some clients cannot accept a message of the maximum size and would retry forever. After {@link #REPEATS_MAX}
+     * <p>Some clients cannot accept a message of the maximum size and would retry forever. After {@link #RESENDS_MAX}
      * retries, the delivery is therefore treated as if the messages had crashed the client.
      */
     public LeasedBatch leasesForRetry(SubscriptionDispatcher.LeaseRequest claim, long nowMillis) {
-        followClock(nowMillis);
+        adjustForClockJump(nowMillis);
         LeasedBatch delivery = new LeasedBatch(true);
-        List<UnackedMessage> had = index.ofAttempt(claim.attemptKey()).stream()
+        List<UnackedMessage> had = index.messagesOfAttempt(claim.attemptKey()).stream()
                 .filter(known -> known.lease.visibleAtMillis() > nowMillis)
                 .toList();
-        boolean arrivesNever = had.stream().anyMatch(known -> known.resends >= REPEATS_MAX);
+        boolean arrivesNever = had.stream().anyMatch(known -> known.resends >= RESENDS_MAX);
         DeliveryFailureKind end =
                 had.size() > 1 ? DeliveryFailureKind.CONSUMER_ENDED_WITH_SEVERAL : DeliveryFailureKind.CONSUMER_ENDED;
         for (UnackedMessage known : had) {
             if (known.lease.isStale()) {
-                endStale(known);
+                endStaleLease(known);
             } else if (arrivesNever) {
                 endAttempt(known, end, nowMillis + NEVER_ARRIVED_MILLIS);
             } else if (delivery.messages() < claim.messagesMax()) {
@@ -400,10 +400,10 @@ public final class LeaseTable {
                 pushLeases.shortenOmitted(
                         new LeasedBatch.LeasedRange(known.queue, known.offset, 1, known.lease), nowMillis);
             } else {
-                undo(known.queue.ref.queueId(), known.offset, 1, known.lease);
+                undoLeases(known.queue.key.queueId(), known.offset, 1, known.lease);
             }
         }
-        delivery.slices().forEach(slice -> lease(slice.queue(), slice.first(), slice.count(), slice.lease()));
+        delivery.ranges().forEach(slice -> lease(slice.queue(), slice.firstOffset(), slice.count(), slice.lease()));
         return delivery;
     }
 
@@ -412,17 +412,17 @@ public final class LeaseTable {
      * Each message can be resent in this way only a limited number of times.
      */
     public void onResent(LeasedBatch delivery) {
-        delivery.slices().forEach(slice -> of(slice).forEach(known -> known.resends++));
+        delivery.ranges().forEach(slice -> stillLeased(slice).forEach(known -> known.resends++));
     }
 
     /**
      * Returns the messages in the given offset range that still have the lease with which the range was delivered,
      * omitting those that were acknowledged or redelivered since.
      */
-    List<UnackedMessage> of(LeasedBatch.LeasedRange slice) {
-        return queue(slice.queue().ref.queueId())
+    List<UnackedMessage> stillLeased(LeasedBatch.LeasedRange slice) {
+        return queue(slice.queue().key.queueId())
                 .deliveries
-                .subMap(slice.first(), slice.first() + slice.count())
+                .subMap(slice.firstOffset(), slice.firstOffset() + slice.count())
                 .values()
                 .stream()
                 .filter(known -> known.lease.handleNonce() == slice.lease().nonce())
@@ -433,7 +433,7 @@ public final class LeaseTable {
      * Marks the messages that an earlier leader sent to RocketMQ SimpleConsumers as possibly lost in the leader change.
      * If such a message is not acknowledged in time, that does not count as a failed delivery attempt.
      */
-    void doubtEarlierLeaders(long startMillis) {
+    void markInheritedMaybeLost(long startMillis) {
         index.unexpired(known -> !consumers.isOfThisTerm(known.lease)
                         && !known.lease.autoRenew()
                         && known.lease.visibleAtMillis() > startMillis)
@@ -447,7 +447,7 @@ public final class LeaseTable {
      * consumer group of the same name, and are rejected.
      */
     void handlesFrom(long nonce) {
-        handlesFrom = nonce;
+        minHandleNonce = nonce;
     }
 
     public long groupHash() {
@@ -460,12 +460,12 @@ public final class LeaseTable {
      * counting as in flight.
      */
     public HandleStatus validateHandle(ReceiptHandle handle, long nowMillis) {
-        followClock(nowMillis);
+        adjustForClockJump(nowMillis);
         HandleStatus verdict = validate(handle, nowMillis);
         if (verdict != HandleStatus.VALID && owns(handle)) {
             find(handle.queueId(), handle.offset())
                     .filter(known -> known.lease.isStale() && known.lease.handleNonce() == handle.nonce())
-                    .ifPresent(this::endStale);
+                    .ifPresent(this::endStaleLease);
         }
         return verdict;
     }
@@ -475,7 +475,7 @@ public final class LeaseTable {
                 && handle.topicId() == topicId
                 && handle.queueId() >= 0
                 && handle.queueId() < queueCount
-                && handle.nonce() >= handlesFrom;
+                && handle.nonce() >= minHandleNonce;
     }
 
     /**
@@ -487,7 +487,9 @@ public final class LeaseTable {
             return false;
         }
         QueueDeliveryState queue = queue(handle.queueId());
-        return handle.nonce() >= queue.progress.handlesFrom() && handle.offset() >= 0 && handle.offset() < queue.end;
+        return handle.nonce() >= queue.progress.minValidNonce()
+                && handle.offset() >= 0
+                && handle.offset() < queue.endOffset;
     }
 
     HandleStatus validate(ReceiptHandle handle, long nowMillis) {
@@ -524,13 +526,12 @@ public final class LeaseTable {
             return false;
         }
         Optional<UnackedMessage> redelivered = find(handle.queueId(), handle.offset())
-                .filter(known ->
-                        inOrder && known.state == UnackedMessage.State.OUT && known.lease.isInFlight(nowMillis));
+                .filter(known -> fifo && known.state == UnackedMessage.State.OUT && known.lease.isInFlight(nowMillis));
         if (redelivered.isPresent()) {
             // The message was already redelivered to a second consumer. To preserve ordering, later messages with the
             // same key stay blocked until that consumer has finished too.
             backoff.onSuccess();
-            lease(redelivered.get(), redelivered.get().lease.stale(false));
+            lease(redelivered.get(), redelivered.get().lease.asStale(false));
         } else if (!queue(handle.queueId()).progress.isAcked(handle.offset())) {
             ack(handle);
         }
@@ -544,9 +545,9 @@ public final class LeaseTable {
         QueueDeliveryState queue = queue(handle.queueId());
         find(handle.queueId(), handle.offset()).ifPresent(delivery -> {
             consumers.onResponded(delivery.lease.clientId(), delivery);
-            forget(delivery);
+            removeMessage(delivery);
         });
-        finish(queue, new ProgressChange.Acked(handle.offset(), 1));
+        ackOrSkip(queue, new ProgressChange.Acked(handle.offset(), 1));
     }
 
     /**
@@ -558,8 +559,8 @@ public final class LeaseTable {
     }
 
     /** Returns whether the receipt handle was issued for the last delivery attempt that the consumer group allows. */
-    public boolean isLast(ReceiptHandle handle) {
-        return lastAttempts.isLast(handle.attempt());
+    public boolean isLastAttempt(ReceiptHandle handle) {
+        return attemptLimit.isLastAttempt(handle.attempt());
     }
 
     /**
@@ -640,7 +641,7 @@ public final class LeaseTable {
     public Optional<Lease> reserve(int queueId, long offset, long visibleAtMillis) {
         Optional<UnackedMessage> known = find(queueId, offset);
         known.filter(delivery -> delivery.state == UnackedMessage.State.COMES_AGAIN)
-                .ifPresent(delivery -> lease(delivery, delivery.lease.released(true, visibleAtMillis)));
+                .ifPresent(delivery -> lease(delivery, delivery.lease.asReleased(true, visibleAtMillis)));
         return known.map(delivery -> delivery.lease);
     }
 
@@ -665,10 +666,10 @@ public final class LeaseTable {
      * Returns the offset of an in-flight message, other than the one at {@code offset}, that blocks the message group
      * (ordering key) with the given hash.
      */
-    public OptionalLong otherBlocker(int queueId, long offset, int hash) {
+    public OptionalLong otherBlockingOffset(int queueId, long offset, int hash) {
         return queue(queueId)
                 .groups
-                .map(groups -> groups.otherBlocker(offset, hash))
+                .map(groups -> groups.otherBlockingOffset(offset, hash))
                 .orElse(OptionalLong.empty());
     }
 
@@ -688,7 +689,7 @@ public final class LeaseTable {
      */
     public void markAcked(ReceiptHandle handle) {
         QueueDeliveryState queue = queue(handle.queueId());
-        if (handle.nonce() >= Math.max(handlesFrom, queue.progress.handlesFrom())) {
+        if (handle.nonce() >= Math.max(minHandleNonce, queue.progress.minValidNonce())) {
             backoff.onSuccess();
             onMoved(handle.queueId(), handle.offset());
         }
@@ -701,7 +702,7 @@ public final class LeaseTable {
     public void onMoved(int queueId, long offset) {
         QueueDeliveryState queue = queue(queueId);
         find(queueId, offset).ifPresent(delivery -> {
-            forget(delivery);
+            removeMessage(delivery);
             apply(queue, new ProgressChange.Acked(offset, 1));
         });
         listener.checkQueue(queue);
@@ -714,9 +715,9 @@ public final class LeaseTable {
     public void skip(int queueId, long offset) {
         QueueDeliveryState queue = queue(queueId);
         if (!queue.progress.isAcked(offset)) {
-            backoff.trialUnused();
-            find(queueId, offset).ifPresent(this::forget);
-            finish(queue, new ProgressChange.Acked(offset, 1));
+            backoff.cancelProbe();
+            find(queueId, offset).ifPresent(this::removeMessage);
+            ackOrSkip(queue, new ProgressChange.Acked(offset, 1));
         }
     }
 
@@ -727,8 +728,8 @@ public final class LeaseTable {
     public void dropBelow(int queueId, long minOffset) {
         QueueDeliveryState queue = queue(queueId);
         if (minOffset > queue.progress.base()) {
-            List.copyOf(queue.deliveries.headMap(minOffset, false).values()).forEach(this::forget);
-            finish(queue, new ProgressChange.Advanced(minOffset));
+            List.copyOf(queue.deliveries.headMap(minOffset, false).values()).forEach(this::removeMessage);
+            ackOrSkip(queue, new ProgressChange.Advanced(minOffset));
         }
     }
 
@@ -738,8 +739,8 @@ public final class LeaseTable {
      * Applies and replicates a change that acknowledges or skips messages. Then rechecks the queue, because later
      * messages with the same ordering key may now be deliverable.
      */
-    private void finish(QueueDeliveryState queue, ProgressChange done) {
-        change(queue, done);
+    private void ackOrSkip(QueueDeliveryState queue, ProgressChange done) {
+        applyAndRecord(queue, done);
         listener.checkQueue(queue);
     }
 
@@ -763,7 +764,7 @@ public final class LeaseTable {
             }
             track(last);
         }
-        change(queue, new ProgressChange.Leased(first, count, lease));
+        applyAndRecord(queue, new ProgressChange.Leased(first, count, lease));
         return Objects.requireNonNull(last);
     }
 
@@ -790,31 +791,31 @@ public final class LeaseTable {
         if (delivery.state == UnackedMessage.State.OUT && !closed) {
             consumers.removeLease(delivery.lease.clientId());
         } else if (delivery.state == UnackedMessage.State.COMES_AGAIN) {
-            delivery.queue.due.remove(delivery.offset);
+            delivery.queue.redeliverable.remove(delivery.offset);
         }
         index.remove(delivery);
     }
 
     /** Stops tracking a delivered message, for example because it was acknowledged, skipped or deleted. */
-    void forget(UnackedMessage delivery) {
+    void removeMessage(UnackedMessage delivery) {
         untrack(delivery);
         delivery.queue.deliveries.remove(delivery.offset);
-        delivery.queue.poison.forget(delivery);
+        delivery.queue.poison.removeSuspect(delivery);
     }
 
-    void change(QueueDeliveryState queue, ProgressChange change) {
+    void applyAndRecord(QueueDeliveryState queue, ProgressChange change) {
         apply(queue, change);
-        journal.record(queue.ref, change);
+        journal.record(queue.key, change);
     }
 
     private void apply(QueueDeliveryState queue, ProgressChange change) {
         change.applyTo(queue.progress);
-        countAcked(queue);
+        chargeAckedMemory(queue);
         queue.groups.ifPresent(groups -> {
             if (change instanceof ProgressChange.Acked acked) {
-                groups.done(acked.first(), acked.first() + acked.count());
+                groups.onAcked(acked.first(), acked.first() + acked.count());
             } else if (change instanceof ProgressChange.Advanced advanced) {
-                groups.done(0, advanced.offset());
+                groups.onAcked(0, advanced.offset());
             } else if (change instanceof ProgressChange.Leased given) {
                 for (long offset = given.first(); offset < given.first() + given.count(); offset++) {
                     groups.block(offset);
@@ -823,7 +824,7 @@ public final class LeaseTable {
         });
     }
 
-    private void countAcked(QueueDeliveryState queue) {
+    private void chargeAckedMemory(QueueDeliveryState queue) {
         ackedBytes.charge(queue.progress.ackedBytes() - queue.ackedBytes);
         queue.ackedBytes = queue.progress.ackedBytes();
     }

@@ -11,10 +11,10 @@ import java.util.List;
 public final class LeasedBatch {
 
     /** A range of {@code count} consecutive offsets in a queue that share a lease. */
-    public record LeasedRange(QueueDeliveryState queue, long first, int count, Lease lease) {}
+    public record LeasedRange(QueueDeliveryState queue, long firstOffset, int count, Lease lease) {}
 
     private final boolean resent;
-    private final List<LeasedRange> slices = new ArrayList<>();
+    private final List<LeasedRange> ranges = new ArrayList<>();
     private int messages;
 
     /**
@@ -29,12 +29,12 @@ public final class LeasedBatch {
         return resent;
     }
 
-    public List<LeasedRange> slices() {
-        return slices;
+    public List<LeasedRange> ranges() {
+        return ranges;
     }
 
     public boolean isEmpty() {
-        return slices.isEmpty();
+        return ranges.isEmpty();
     }
 
     public int messages() {
@@ -43,21 +43,23 @@ public final class LeasedBatch {
 
     /** Returns the key that identifies the receive request and its retries; 0 if the client never retries a request. */
     long attemptKey() {
-        return slices.get(0).lease().attemptKey();
+        return ranges.get(0).lease().attemptKey();
     }
 
     void add(LeasedRange range) {
         messages += range.count;
-        int last = slices.size() - 1;
+        int last = ranges.size() - 1;
         if (last >= 0) {
-            LeasedRange before = slices.get(last);
+            LeasedRange before = ranges.get(last);
             if (before.queue == range.queue
-                    && before.first + before.count == range.first
+                    && before.firstOffset + before.count == range.firstOffset
                     && before.lease.equals(range.lease)) {
-                slices.set(last, new LeasedRange(range.queue, before.first, before.count + range.count, range.lease));
+                ranges.set(
+                        last,
+                        new LeasedRange(range.queue, before.firstOffset, before.count + range.count, range.lease));
                 return;
             }
         }
-        slices.add(range);
+        ranges.add(range);
     }
 }

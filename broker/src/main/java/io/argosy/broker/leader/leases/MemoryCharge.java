@@ -21,7 +21,7 @@ final class MemoryCharge {
 
     /** Counts the bytes reserved so far, and all future ones, toward this user's share of the leader's memory limit. */
     void chargeTo(String user) {
-        LeaderMemoryBudget.Account next = parentAccount.of(user);
+        LeaderMemoryBudget.Account next = parentAccount.forUser(user);
         if (!closed) {
             next.forceReserve(bytes);
             account.release(bytes);

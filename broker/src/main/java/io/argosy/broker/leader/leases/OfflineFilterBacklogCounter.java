@@ -46,7 +46,7 @@ public final class OfflineFilterBacklogCounter {
         final RetainedFilter retained;
         final MessageFilter filter;
         final Deque<Integer> queues = new ArrayDeque<>();
-        long from;
+        long nextOffset;
         long messages;
         boolean truncated;
 
@@ -77,7 +77,7 @@ public final class OfflineFilterBacklogCounter {
     public static void count(LeaseContext leases, String group, Consumer<List<OfflineFilterBacklog>> callback) {
         OfflineFilterBacklogCounter retained = new OfflineFilterBacklogCounter(leases, group, callback);
         for (TopicView topic : leases.topics().all()) {
-            retained.counts.addAll(find(leases, group, topic));
+            retained.counts.addAll(findOfflineFilters(leases, group, topic));
         }
         if (retained.counts.isEmpty()) {
             callback.accept(List.of());
@@ -91,12 +91,12 @@ public final class OfflineFilterBacklogCounter {
      * consumer uses them. Returns 0 while the connected consumers' filters are unknown, as after a leader change. Reads
      * no messages. Thread-safe.
      */
-    public static int filters(LeaseContext leases, String group, TopicView topic) {
-        int found = find(leases, group, topic).size();
+    public static int countFilters(LeaseContext leases, String group, TopicView topic) {
+        int found = findOfflineFilters(leases, group, topic).size();
         return found > 0 && leases.liveness().filters(group, topic.name()).isPresent() ? found : 0;
     }
 
-    private static List<FilterCount> find(LeaseContext leases, String group, TopicView topic) {
+    private static List<FilterCount> findOfflineFilters(LeaseContext leases, String group, TopicView topic) {
         List<FilterCount> counts = new ArrayList<>();
         List<RetainedFilter> stored = leases.groupTable().retainedFilters(group, topic.topicId());
         if (stored.isEmpty()) {
@@ -104,12 +104,12 @@ public final class OfflineFilterBacklogCounter {
         }
         Set<MessageFilter> present =
                 leases.liveness().filters(group, topic.name()).orElse(Set.of());
-        long keepMillis = leases.policies().keepFilters(group).toMillis();
+        long keepMillis = leases.policies().filterRetention(group).toMillis();
         long nowMillis = leases.clock().millis();
         for (RetainedFilter retained : stored) {
             OfflineFilterTracker.parse(retained)
                     .filter(filter -> !present.contains(filter)
-                            && !OfflineFilterTracker.isExpired(retained.usedMillis(), nowMillis, keepMillis))
+                            && !OfflineFilterTracker.isExpired(retained.lastUsedMillis(), nowMillis, keepMillis))
                     .ifPresent(filter -> {
                         FilterCount count = new FilterCount(topic, retained, filter);
                         leases.groupTable().group(group).stream()
@@ -152,7 +152,13 @@ public final class OfflineFilterBacklogCounter {
         long end = leases.queueMessages().maxOffset(topicId, queueId);
         CompletableFuture<?> unused = leases.scanner()
                 .scanQueue(
-                        topicId, queueId, count.filter, progress.nextUnacked(count.from), end, MATCHES_MAX, BYTES_MAX)
+                        topicId,
+                        queueId,
+                        count.filter,
+                        progress.nextUnacked(count.nextOffset),
+                        end,
+                        MATCHES_MAX,
+                        BYTES_MAX)
                 .whenComplete((sight, failure) -> {
                     if (sight == null) {
                         log.warn(
@@ -165,11 +171,11 @@ public final class OfflineFilterBacklogCounter {
                         count.messages += sight.matches().stream()
                                 .filter(message -> !progress.isAcked(message.offset()))
                                 .count();
-                        count.from = sight.end();
+                        count.nextOffset = sight.endOffset();
                     }
-                    if (sight == null || sight.end() >= end) {
+                    if (sight == null || sight.endOffset() >= end) {
                         count.queues.pollFirst();
-                        count.from = 0;
+                        count.nextOffset = 0;
                     }
                     countFrom(at);
                 });

@@ -35,7 +35,7 @@ final class OfflineFilterTracker {
      * A message filter expires a configured period after its last use. While the filter is in use, its "last used" time
      * is replicated this many times per period.
      */
-    private static final int REFRESHES = 24;
+    private static final int REFRESHES_PER_PERIOD = 24;
 
     private static final long REFRESH_MILLIS_MIN = TimeUnit.SECONDS.toMillis(10);
 
@@ -47,12 +47,12 @@ final class OfflineFilterTracker {
      * The time when this leader last saw each message filter in use. An entry is removed once it is certain that no
      * client uses the filter.
      */
-    private final Map<MessageFilter, Long> lastUsed = new HashMap<>();
+    private final Map<MessageFilter, Long> lastUsedMillis = new HashMap<>();
     /** For each message filter, the time of its last use, if that time has not been replicated yet. */
-    private final Map<MessageFilter, Long> pending = new HashMap<>();
+    private final Map<MessageFilter, Long> unreplicatedUses = new HashMap<>();
 
     private long nextTryMillis;
-    private long pauseMillis = RETRY_MILLIS;
+    private long backoffMillis = RETRY_MILLIS;
 
     OfflineFilterTracker(LeaseContext context, String group, int topicId) {
         this.context = context;
@@ -61,7 +61,7 @@ final class OfflineFilterTracker {
     }
 
     void onUnfilteredUse() {
-        lastUsed.put(MessageFilter.ALL, context.clock().millis());
+        lastUsedMillis.put(MessageFilter.ALL, context.clock().millis());
     }
 
     /**
@@ -78,7 +78,7 @@ final class OfflineFilterTracker {
      * of {@code keepMillis}, this is once an hour.
      */
     private static long refreshMillis(long keepMillis) {
-        return Math.max(keepMillis / REFRESHES, REFRESH_MILLIS_MIN);
+        return Math.max(keepMillis / REFRESHES_PER_PERIOD, REFRESH_MILLIS_MIN);
     }
 
     /**
@@ -92,34 +92,34 @@ final class OfflineFilterTracker {
         if (!context.policies().retainsFilters()) {
             return Set.of();
         }
-        Map<MessageFilter, Long> used = stored();
-        if (used.isEmpty() && pending.isEmpty() && now.stream().allMatch(MessageFilter::isAll)) {
+        Map<MessageFilter, Long> used = storedFilters();
+        if (used.isEmpty() && unreplicatedUses.isEmpty() && now.stream().allMatch(MessageFilter::matchesAll)) {
             return Set.of();
         }
         long nowMillis = context.clock().millis();
-        long keepMillis = context.policies().keepFilters(group).toMillis();
-        now.forEach(filter -> lastUsed.put(filter, nowMillis));
+        long keepMillis = context.policies().filterRetention(group).toMillis();
+        now.forEach(filter -> lastUsedMillis.put(filter, nowMillis));
         if (complete) {
-            lastUsed.forEach((filter, millis) -> {
+            lastUsedMillis.forEach((filter, millis) -> {
                 if (!now.contains(filter) && millis > used.getOrDefault(filter, 0L)) {
-                    pending.put(filter, millis);
+                    unreplicatedUses.put(filter, millis);
                 }
             });
-            lastUsed.keySet().retainAll(now);
+            lastUsedMillis.keySet().retainAll(now);
         }
         for (MessageFilter filter : now) {
             if (nowMillis - used.getOrDefault(filter, 0L) >= refreshMillis(keepMillis)) {
-                pending.put(filter, nowMillis);
+                unreplicatedUses.put(filter, nowMillis);
             }
         }
         List<MessageFilter> expired = used.keySet().stream()
-                .filter(filter -> !now.contains(filter) && !pending.containsKey(filter))
+                .filter(filter -> !now.contains(filter) && !unreplicatedUses.containsKey(filter))
                 .filter(filter -> isExpired(used.getOrDefault(filter, 0L), nowMillis, keepMillis))
                 .toList();
-        pending.values().removeIf(millis -> isExpired(millis, nowMillis, keepMillis));
+        unreplicatedUses.values().removeIf(millis -> isExpired(millis, nowMillis, keepMillis));
         replicate(nowMillis, complete ? expired : List.of());
         Set<MessageFilter> absent = new HashSet<>(used.keySet());
-        absent.addAll(pending.keySet());
+        absent.addAll(unreplicatedUses.keySet());
         absent.removeAll(now);
         expired.forEach(absent::remove);
         return absent;
@@ -129,21 +129,21 @@ final class OfflineFilterTracker {
      * Returns each of the consumer group's stored message filters with the time when a consumer last used it, according
      * to the replicated state.
      */
-    private Map<MessageFilter, Long> stored() {
+    private Map<MessageFilter, Long> storedFilters() {
         Map<MessageFilter, Long> stored = new HashMap<>();
         for (RetainedFilter kept : context.groupTable().retainedFilters(group, topicId)) {
-            parse(kept).ifPresent(filter -> stored.put(filter, kept.usedMillis()));
+            parse(kept).ifPresent(filter -> stored.put(filter, kept.lastUsedMillis()));
         }
         return stored;
     }
 
     private void replicate(long nowMillis, List<MessageFilter> expired) {
-        if (pending.isEmpty() && expired.isEmpty()) {
-            pauseMillis = RETRY_MILLIS;
+        if (unreplicatedUses.isEmpty() && expired.isEmpty()) {
+            backoffMillis = RETRY_MILLIS;
         } else if (nowMillis >= nextTryMillis || nextTryMillis - nowMillis > RETRY_MILLIS_MAX) {
-            nextTryMillis = nowMillis + pauseMillis;
-            pauseMillis = Math.min(2 * pauseMillis, RETRY_MILLIS_MAX);
-            Map<MessageFilter, Long> told = Map.copyOf(pending);
+            nextTryMillis = nowMillis + backoffMillis;
+            backoffMillis = Math.min(2 * backoffMillis, RETRY_MILLIS_MAX);
+            Map<MessageFilter, Long> told = Map.copyOf(unreplicatedUses);
             List<RetainedFilter> news = new ArrayList<>();
             told.forEach((filter, usedMillis) -> news.add(toRetained(filter, usedMillis)));
             expired.forEach(filter -> news.add(toRetained(filter, 0)));
@@ -152,14 +152,14 @@ final class OfflineFilterTracker {
                 if (outcome.isDone()) {
                     // The filters' times of last use are now replicated, so drop the local copies. Otherwise they would
                     // bring back a filter that an operator removes later.
-                    context.loop().execute(() -> told.forEach(pending::remove));
+                    context.loop().execute(() -> told.forEach(unreplicatedUses::remove));
                 }
             });
         }
     }
 
     private static RetainedFilter toRetained(MessageFilter filter, long usedMillis) {
-        return new RetainedFilter(filter.isOfSql(), filter.expression(), usedMillis);
+        return new RetainedFilter(filter.isSqlFilter(), filter.expression(), usedMillis);
     }
 
     /**

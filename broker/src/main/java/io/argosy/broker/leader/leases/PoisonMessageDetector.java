@@ -18,7 +18,7 @@ final class PoisonMessageDetector {
      * The number of failed deliveries with an unclear cause after which a message is suspected of crashing its
      * consumers. One such failure may be chance, so it does not yet restrict how the message is redelivered.
      */
-    private static final int EXCUSED_MIN = 2;
+    private static final int SUSPECT_FAILURES_MIN = 2;
 
     /**
      * Ranks the messages that are suspected of crashing consumers. The one with the most failed delivery attempts is
@@ -36,17 +36,17 @@ final class PoisonMessageDetector {
     }
 
     private static boolean isSuspect(UnackedMessage delivery) {
-        return delivery.excusedFailures >= EXCUSED_MIN;
+        return delivery.excusedFailures >= SUSPECT_FAILURES_MIN;
     }
 
-    void onExcused(UnackedMessage delivery) {
+    void onExcusedFailure(UnackedMessage delivery) {
         if (isSuspect(delivery)) {
             suspects.add(delivery);
         }
     }
 
     /** Stops suspecting a message of crashing consumers, because it was acknowledged, skipped or deleted. */
-    void forget(UnackedMessage delivery) {
+    void removeSuspect(UnackedMessage delivery) {
         if (isSuspect(delivery)) {
             suspects.remove(delivery);
         }
@@ -56,8 +56,8 @@ final class PoisonMessageDetector {
      * Returns the next message to redeliver to this consumer from among those that are suspected of crashing consumers.
      * Returns empty if there is none, or if the consumer is still being tested with another one.
      */
-    Optional<UnackedMessage> next(String clientId, LongPredicate wanted) {
-        if (suspects.isEmpty() || consumers.isInTrial(clientId)) {
+    Optional<UnackedMessage> nextSuspect(String clientId, LongPredicate wanted) {
+        if (suspects.isEmpty() || consumers.isInPoisonProbe(clientId)) {
             return Optional.empty();
         }
         return suspects.stream()
@@ -70,16 +70,16 @@ final class PoisonMessageDetector {
      * consumers are restricted. Such a message must be the {@code chosen} one, and the consumer must have no other
      * suspect. If it is allowed, the consumer is then watched for a crash.
      *
-     * @param chosen the suspected message that {@link #next} selected for this consumer
+     * @param chosen the suspected message that {@link #nextSuspect} selected for this consumer
      */
-    boolean mayTry(UnackedMessage delivery, String clientId, Optional<UnackedMessage> chosen) {
+    boolean mayDeliver(UnackedMessage delivery, String clientId, Optional<UnackedMessage> chosen) {
         if (!isSuspect(delivery)) {
             return true;
         }
-        if (chosen.filter(delivery::equals).isEmpty() || consumers.isInTrial(clientId)) {
+        if (chosen.filter(delivery::equals).isEmpty() || consumers.isInPoisonProbe(clientId)) {
             return false;
         }
-        consumers.startTrial(clientId, delivery);
+        consumers.startPoisonProbe(clientId, delivery);
         return true;
     }
 }

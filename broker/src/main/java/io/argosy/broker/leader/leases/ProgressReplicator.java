@@ -48,13 +48,13 @@ public final class ProgressReplicator {
     private final EventLoop loop;
     private final InstantSource clock;
 
-    private List<QueueChange> pending = new ArrayList<>();
+    private List<QueueChange> pendingChanges = new ArrayList<>();
     private Set<String> pendingGroups = new LinkedHashSet<>();
     private List<Consumer<Outcome<?>>> pendingListeners = new ArrayList<>();
     private Optional<InFlightEntry> inFlight = Optional.empty();
-    private Optional<EventLoop.Timer> delay = Optional.empty();
+    private Optional<EventLoop.Timer> lingerTimer = Optional.empty();
     private boolean urgent;
-    private Optional<Runnable> whenIdle = Optional.empty();
+    private Optional<Runnable> idleCallback = Optional.empty();
     private Runnable onLost = () -> {};
 
     public ProgressReplicator(CommandProposer proposer, EventLoop loop, InstantSource clock) {
@@ -77,12 +77,12 @@ public final class ProgressReplicator {
      */
     public void enqueue(GroupQueueKey queue, ProgressChange change) {
         add(queue, change);
-        startDelay();
+        startLingerTimer();
     }
 
     void createGroup(String group) {
         pendingGroups.add(group);
-        startDelay();
+        startLingerTimer();
     }
 
     /**
@@ -95,13 +95,14 @@ public final class ProgressReplicator {
     }
 
     private void add(GroupQueueKey queue, ProgressChange change) {
-        int last = pending.size() - 1;
-        Optional<ProgressChange> joined = last >= 0 && pending.get(last).queue().equals(queue)
-                ? pending.get(last).change().merge(change)
-                : Optional.empty();
+        int last = pendingChanges.size() - 1;
+        Optional<ProgressChange> joined =
+                last >= 0 && pendingChanges.get(last).queue().equals(queue)
+                        ? pendingChanges.get(last).change().merge(change)
+                        : Optional.empty();
         joined.ifPresentOrElse(
-                both -> pending.set(last, new QueueChange(queue, both)),
-                () -> pending.add(new QueueChange(queue, change)));
+                both -> pendingChanges.set(last, new QueueChange(queue, both)),
+                () -> pendingChanges.add(new QueueChange(queue, change)));
     }
 
     /**
@@ -110,7 +111,7 @@ public final class ProgressReplicator {
      * the leader changes.
      */
     public void onCommit(Consumer<Outcome<?>> listener) {
-        if (pending.isEmpty() && pendingGroups.isEmpty()) {
+        if (pendingChanges.isEmpty() && pendingGroups.isEmpty()) {
             if (inFlight.isPresent()) {
                 inFlight.get().callbacks.add(listener);
             } else {
@@ -131,7 +132,7 @@ public final class ProgressReplicator {
     }
 
     public boolean overloaded() {
-        return pending.size() >= ConsumeConfig.PENDING_MAX;
+        return pendingChanges.size() >= ConsumeConfig.PENDING_UPDATES_MAX;
     }
 
     /**
@@ -148,12 +149,12 @@ public final class ProgressReplicator {
      * Discards the consumer progress changes that have not been proposed yet, because this replica is no longer the
      * leader.
      */
-    void abandon() {
-        pending = new ArrayList<>();
+    void discardPending() {
+        pendingChanges = new ArrayList<>();
         pendingGroups = new LinkedHashSet<>();
         urgent = false;
-        delay.ifPresent(EventLoop.Timer::cancel);
-        delay = Optional.empty();
+        lingerTimer.ifPresent(EventLoop.Timer::cancel);
+        lingerTimer = Optional.empty();
         inFlight.ifPresent(entry -> entry.abandoned = true);
         takeCallbacks().forEach(callback -> callback.accept(NOT_LEADER));
     }
@@ -166,29 +167,29 @@ public final class ProgressReplicator {
         if (inFlight.isEmpty()) {
             action.run();
         } else {
-            whenIdle = Optional.of(action);
+            idleCallback = Optional.of(action);
         }
     }
 
-    private void startDelay() {
-        if (delay.isEmpty()) {
-            delay = Optional.of(loop.scheduleAt(loop.nanoTime() + ConsumeConfig.LEASE_LINGER.toNanos(), () -> {
-                delay = Optional.empty();
+    private void startLingerTimer() {
+        if (lingerTimer.isEmpty()) {
+            lingerTimer = Optional.of(loop.scheduleAt(loop.nanoTime() + ConsumeConfig.LEASE_LINGER.toNanos(), () -> {
+                lingerTimer = Optional.empty();
                 urgent = true;
             }));
         }
     }
 
     private void propose() {
-        delay.ifPresent(EventLoop.Timer::cancel);
-        delay = Optional.empty();
+        lingerTimer.ifPresent(EventLoop.Timer::cancel);
+        lingerTimer = Optional.empty();
         urgent = false;
-        List<QueueChange> changes = pending;
-        pending = new ArrayList<>();
+        List<QueueChange> changes = pendingChanges;
+        pendingChanges = new ArrayList<>();
         int fitting = countThatFits(changes);
         if (fitting < changes.size()) {
             int end = endOfEntry(changes, fitting);
-            pending.addAll(changes.subList(end, changes.size()));
+            pendingChanges.addAll(changes.subList(end, changes.size()));
             changes = changes.subList(0, end);
             urgent = true;
         }
@@ -197,7 +198,7 @@ public final class ProgressReplicator {
         pendingGroups = new LinkedHashSet<>();
         // If some changes did not fit in this log entry, the commit listeners keep waiting for the later entry that
         // contains the last of them.
-        List<Consumer<Outcome<?>>> callbacks = pending.isEmpty() ? takeCallbacks() : new ArrayList<>();
+        List<Consumer<Outcome<?>>> callbacks = pendingChanges.isEmpty() ? takeCallbacks() : new ArrayList<>();
         InFlightEntry entry = new InFlightEntry(command.encode(), callbacks, loop.nanoTime());
         inFlight = Optional.of(entry);
         send(entry);
@@ -243,8 +244,8 @@ public final class ProgressReplicator {
         if (!entry.abandoned && !outcome.isDone()) {
             onLost.run();
         }
-        Optional<Runnable> waiting = whenIdle;
-        whenIdle = Optional.empty();
+        Optional<Runnable> waiting = idleCallback;
+        idleCallback = Optional.empty();
         waiting.ifPresent(Runnable::run);
     }
 

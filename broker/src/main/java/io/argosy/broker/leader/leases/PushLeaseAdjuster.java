@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
  * because they do not show whether the consumer is still working on the message or never received it.
  *
  * <p>Some consumers cannot renew leases, so their leases are long. To redeliver lost messages sooner, a lease counts as
- * unconfirmed until it is renewed or is older than {@link #UNCONFIRMED}. When a connection of its consumer ends or the
- * leader changes, an unconfirmed lease is cut to {@link #SHORTENED}. A lost message that this rule misses is still
+ * unconfirmed until it is renewed or is older than {@link #UNCONFIRMED_PERIOD}. When a connection of its consumer ends or the
+ * leader changes, an unconfirmed lease is cut to {@link #SHORTENED_LEASE}. A lost message that this rule misses is still
  * redelivered after the acknowledgement timeout.
  *
  * <p>All methods run on the event loop.
@@ -28,13 +28,13 @@ public final class PushLeaseAdjuster {
      * in transit. A dead connection is detected within this time, because each connection is pinged once a minute and
      * has 20 s to respond.
      */
-    static final Duration UNCONFIRMED = Duration.ofSeconds(90);
+    static final Duration UNCONFIRMED_PERIOD = Duration.ofSeconds(90);
 
     /**
      * If the response that carried a message to a push consumer may have been lost, the message is redelivered unless
      * it is acknowledged within this time.
      */
-    static final Duration SHORTENED = Duration.ofSeconds(30);
+    static final Duration SHORTENED_LEASE = Duration.ofSeconds(30);
 
     private final LeaseTable leases;
     private final LeaseIndex index;
@@ -57,7 +57,7 @@ public final class PushLeaseAdjuster {
         if (!handle.autoRenew() || !leases.owns(handle)) {
             return false;
         }
-        leases.followClock(nowMillis);
+        leases.adjustForClockJump(nowMillis);
         long untilMillis = nowMillis + LeaseRenewalTerms.LEASE.toMillis();
         Optional<UnackedMessage> known = leases.find(handle.queueId(), handle.offset())
                 .filter(delivery -> delivery.lease.handleNonce() == handle.nonce());
@@ -86,10 +86,11 @@ public final class PushLeaseAdjuster {
      * noticed. Unlike recently sent messages, they are then not redelivered early if the consumer disconnects. Call
      * this method every few seconds.
      */
-    void confirmOld() {
+    void confirmOldLeases() {
         long nowNanos = consumers.nanoTime();
-        index.unexpired(known -> known.lease.isUnconfirmed() && nowNanos - known.leasedNanos >= UNCONFIRMED.toNanos())
-                .forEach(known -> leases.lease(known, known.lease.confirmed()));
+        index.unexpired(known ->
+                        known.lease.isUnconfirmed() && nowNanos - known.leasedNanos >= UNCONFIRMED_PERIOD.toNanos())
+                .forEach(known -> leases.lease(known, known.lease.asConfirmed()));
     }
 
     /**
@@ -109,7 +110,7 @@ public final class PushLeaseAdjuster {
         index.unexpired(known -> known.lease.isUnconfirmed())
                 .forEach(known ->
                         known.leasedNanos = nanosByNonce.getOrDefault(known.lease.handleNonce(), known.leasedNanos));
-        confirmOld();
+        confirmOldLeases();
     }
 
     /**
@@ -123,7 +124,7 @@ public final class PushLeaseAdjuster {
         if (ago.isEmpty() || !index.hasAutoRenewing(clientId)) {
             return false;
         }
-        leases.followClock(nowMillis);
+        leases.adjustForClockJump(nowMillis);
         index.unexpired(known ->
                         known.lease.isUnconfirmed() && known.lease.clientId().equals(clientId))
                 .forEach(known -> shorten(known, nowMillis - ago.get().toMillis()));
@@ -135,8 +136,8 @@ public final class PushLeaseAdjuster {
      * response to a receive request. The client then retried the request, and they did not fit in the second response.
      */
     public void shortenOmitted(LeasedBatch.LeasedRange slice, long nowMillis) {
-        leases.followClock(nowMillis);
-        leases.of(slice).stream()
+        leases.adjustForClockJump(nowMillis);
+        leases.stillLeased(slice).stream()
                 .filter(known -> known.lease.isUnconfirmed())
                 .forEach(known -> shorten(known, nowMillis));
     }
@@ -164,14 +165,14 @@ public final class PushLeaseAdjuster {
      * Extends renewable leases when a test advances the clock, because their consumers would have renewed them during
      * that time.
      */
-    void skipTime(Duration time) {
+    void advanceTime(Duration time) {
         index.unexpired(known -> known.lease.kind() == Lease.Kind.RENEWABLE)
                 .forEach(known ->
                         leases.lease(known, known.lease.visibleAt(known.lease.visibleAtMillis() + time.toMillis())));
     }
 
     private void shorten(UnackedMessage delivery, long fromMillis) {
-        long untilMillis = fromMillis + SHORTENED.toMillis();
+        long untilMillis = fromMillis + SHORTENED_LEASE.toMillis();
         delivery.maybeLost = true;
         if (delivery.lease.visibleAtMillis() > untilMillis) {
             leases.lease(delivery, delivery.lease.visibleAt(untilMillis));

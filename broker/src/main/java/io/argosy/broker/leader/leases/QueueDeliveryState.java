@@ -15,11 +15,11 @@ import java.util.TreeMap;
  */
 public final class QueueDeliveryState {
 
-    public final GroupQueueKey ref;
+    public final GroupQueueKey key;
     final QueueProgress progress;
     final NavigableMap<Long, UnackedMessage> deliveries = new TreeMap<>();
     /** The messages that are waiting for redelivery. */
-    final NavigableMap<Long, UnackedMessage> due = new TreeMap<>();
+    final NavigableMap<Long, UnackedMessage> redeliverable = new TreeMap<>();
 
     /**
      * The offset of the message that was last redelivered to test whether a failing consumer group has recovered (see
@@ -31,11 +31,11 @@ public final class QueueDeliveryState {
      * The offset of the queue's newest message, if it was just delivered to test whether a failing consumer group has
      * recovered; otherwise -1.
      */
-    long triedNewest = -1;
+    long probedOffset = -1;
 
     final PoisonMessageDetector poison;
     /** The queue's end offset, which is one past the last committed message that this replica has applied. */
-    long end;
+    long endOffset;
     /** Whether this queue is in the dispatcher's round-robin list of queues that may have messages to deliver. */
     boolean scheduled;
     /**
@@ -50,14 +50,14 @@ public final class QueueDeliveryState {
      * ({@link #onlineMatches}). A tested message that matches no filter is set aside, so that it does not block its ordering
      * key.
      */
-    long deferredBelow;
+    long deferredEndOffset;
 
     List<FilterMatchOffsets> onlineMatches = List.of();
     /**
      * The queue's lowest unacknowledged offset when the last search for filter matches started. This prevents a second
      * search from the same offset.
      */
-    long evaluatedAt = -1;
+    long lastFilterScanOffset = -1;
     /**
      * The bytes currently charged to the leader's memory limit for this queue's out-of-order acknowledgements (those
      * after the first unacknowledged offset).
@@ -67,15 +67,15 @@ public final class QueueDeliveryState {
     final Optional<FifoDeliveryScheduler> groups;
 
     QueueDeliveryState(
-            GroupQueueKey ref,
+            GroupQueueKey key,
             QueueProgress progress,
-            long end,
+            long endOffset,
             boolean inOrder,
             MemoryCharge groupBytes,
             ConsumerCrashTracker consumers) {
-        this.ref = ref;
+        this.key = key;
         this.progress = progress;
-        this.end = end;
+        this.endOffset = endOffset;
         this.poison = new PoisonMessageDetector(consumers);
         this.groups = inOrder
                 ? Optional.of(new FifoDeliveryScheduler(
@@ -88,7 +88,7 @@ public final class QueueDeliveryState {
      * not block later messages with the same ordering key.
      */
     private boolean isDeferred(long offset) {
-        if (offset >= deferredBelow) {
+        if (offset >= deferredEndOffset) {
             return false;
         }
         for (FilterMatchOffsets matches : onlineMatches) {
@@ -104,7 +104,7 @@ public final class QueueDeliveryState {
      * matched no connected consumer's filter, but a new filter may match them.
      */
     boolean isDeferredFor(MessageFilter filter) {
-        return deferredBelow > 0
+        return deferredEndOffset > 0
                 && onlineMatches.stream().noneMatch(matches -> matches.filter.equals(filter) && !matches.isDropped());
     }
 
@@ -113,15 +113,15 @@ public final class QueueDeliveryState {
      * delivery again. Call this when a new filter may match them.
      */
     void restoreDeferred() {
-        if (deferredBelow > 0) {
-            deferredBelow = 0;
+        if (deferredEndOffset > 0) {
+            deferredEndOffset = 0;
             groups.ifPresent(known -> known.reset(progress.base()));
         }
     }
 
     /** Returns whether the queue may have a message to deliver, regardless of memory limits. */
     boolean hasMessages() {
-        return groups.map(known -> known.hasFree() || known.needsScan(end))
-                .orElseGet(() -> !due.isEmpty() || progress.next() < end);
+        return groups.map(known -> known.hasReadyGroup() || known.needsScan(endOffset))
+                .orElseGet(() -> !redeliverable.isEmpty() || progress.nextOffset() < endOffset);
     }
 }

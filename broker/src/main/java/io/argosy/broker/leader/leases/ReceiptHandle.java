@@ -40,7 +40,7 @@ public record ReceiptHandle(
 
     private static final byte VERSION = 1;
     private static final int SIZE_BYTES = 50;
-    private static final int CHECKED_BYTES = SIZE_BYTES - 4;
+    private static final int CHECKSUMMED_BYTES = SIZE_BYTES - 4;
     /** The length of every Base64-encoded receipt handle. Text of another length is rejected without decoding it. */
     private static final int TEXT_LENGTH = (SIZE_BYTES * 8 + 5) / 6;
 
@@ -93,7 +93,7 @@ public record ReceiptHandle(
             return Optional.empty();
         }
         ByteBuffer bytes = ByteBuffer.wrap(raw);
-        if (raw.length != SIZE_BYTES || raw[0] != VERSION || bytes.getInt(CHECKED_BYTES) != crcOf(raw)) {
+        if (raw.length != SIZE_BYTES || raw[0] != VERSION || bytes.getInt(CHECKSUMMED_BYTES) != crcOf(raw)) {
             return Optional.empty();
         }
         int madeBy = (int) (bytes.getLong(38) >>> TIME_BITS);
@@ -114,7 +114,7 @@ public record ReceiptHandle(
 
     private static int crcOf(byte[] bytes) {
         CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, CHECKED_BYTES);
+        crc.update(bytes, 0, CHECKSUMMED_BYTES);
         return (int) crc.getValue();
     }
 }

@@ -42,7 +42,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             boolean onePerGroup,
             MessageFilter filter) {
 
-        private LeaseRequest ofOne() {
+        private LeaseRequest forSingleMessage() {
             return new LeaseRequest(1, clientId, attemptKey, visibleAtMillis, nonce, kind, onePerGroup, filter);
         }
     }
@@ -70,7 +70,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     public final LeaseTable leases;
 
-    private final boolean inOrder;
+    private final boolean fifo;
     private final ConsumeConfig config;
     private final MemoryCharge filteredBytes;
     private final FailingConsumerBackoff backoff;
@@ -93,7 +93,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             String group,
             int topicId,
             int queueCount,
-            boolean inOrder,
+            boolean fifo,
             ConsumeConfig config,
             LeaderMemoryBudget memory,
             ProgressJournal journal,
@@ -101,19 +101,19 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             AttemptLimit lastAttempts,
             FailingConsumerBackoff backoff,
             ConsumerCrashTracker consumers) {
-        this.inOrder = inOrder;
+        this.fifo = fifo;
         this.environment = environment;
         this.config = config;
         this.backoff = backoff;
-        this.filteredBytes = new MemoryCharge(memory.of(LeaderMemoryBudget.Use.FILTERED_MESSAGES));
+        this.filteredBytes = new MemoryCharge(memory.of(LeaderMemoryBudget.Category.FILTERED_MESSAGES));
         this.leases = new LeaseTable(
-                group, topicId, queueCount, inOrder, memory, journal, lastAttempts, backoff, consumers, this);
+                group, topicId, queueCount, fifo, memory, journal, lastAttempts, backoff, consumers, this);
         this.filters = new SubscriptionFilters(environment, filteredBytes);
     }
 
     /** Returns whether the topic is FIFO, so that messages with the same ordering key are delivered in order. */
-    public boolean isInOrder() {
-        return inOrder;
+    public boolean isFifo() {
+        return fifo;
     }
 
     /**
@@ -122,8 +122,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      *
      * @param start the offset at which the group starts if it has never read this queue
      */
-    void open(int queueId, QueueProgress progress, long end, long start) {
-        QueueDeliveryState queue = leases.open(queueId, progress, end);
+    void openQueue(int queueId, QueueProgress progress, long end, long start) {
+        QueueDeliveryState queue = leases.openQueue(queueId, progress, end);
         start(queue, id -> start);
         checkQueue(queue);
     }
@@ -131,8 +131,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     /** Records the new end offset of a queue. */
     void onAppended(int queueId, long end, IntToLongFunction startOf) {
         QueueDeliveryState queue = leases.queue(queueId);
-        if (end > queue.end) {
-            queue.end = end;
+        if (end > queue.endOffset) {
+            queue.endOffset = end;
             start(queue, startOf);
             checkQueue(queue);
         }
@@ -167,7 +167,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             if (first == null || !first.lease.isSkipped()) {
                 return;
             }
-            leases.endStale(first);
+            leases.endStaleLease(first);
         }
     }
 
@@ -176,8 +176,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     }
 
     /** Returns whether any member of the consumer group uses a message filter. */
-    boolean isSelective() {
-        return filters.isSelective();
+    boolean hasFilters() {
+        return filters.hasFilters();
     }
 
     /**
@@ -207,7 +207,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
          * Returns whether delivery is stalled because the leader is short of memory. Such a stall can end when other
          * consumer groups release memory.
          */
-        public boolean isOfMemory() {
+        public boolean isMemoryShortage() {
             return this == MEMORY_FOR_HELD || this == MEMORY_FOR_BACKLOG;
         }
     }
@@ -249,7 +249,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * Handles a client that has gone away: removes its message filter and, if it is a push consumer, makes its
      * unacknowledged messages available for redelivery no later than the given time.
      */
-    public void release(String clientId, long visibleAtMillis) {
+    public void releaseClient(String clientId, long visibleAtMillis) {
         filters.onClientGone(clientId);
         leases.release(clientId, visibleAtMillis);
     }
@@ -262,7 +262,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         chargeTo(ClientKey.user(claim.clientId));
         filters.setFilter(claim.clientId, claim.filter);
         backlogLimited = false;
-        if (inOrder) {
+        if (fifo) {
             leases.queues().stream()
                     .filter(queue -> queue.isDeferredFor(claim.filter))
                     .forEach(queue -> {
@@ -270,7 +270,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                         checkQueue(queue);
                     });
         }
-        return backoff.isActive() ? leaseProbe(claim.ofOne()) : lease(claim, Redelivery.LOWEST);
+        return backoff.isActive() ? leaseProbe(claim.forSingleMessage()) : lease(claim, Redelivery.LOWEST);
     }
 
     private void chargeTo(String user) {
@@ -286,7 +286,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * message that was never delivered, because a few poison messages would otherwise be retried forever.
      */
     private LeasedBatch leaseProbe(LeaseRequest claim) {
-        if (!backoff.mayTry(claim.clientId)) {
+        if (!backoff.mayProbe(claim.clientId)) {
             return new LeasedBatch(false);
         }
         int before = leases.count();
@@ -295,7 +295,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             batch = lease(claim, Redelivery.IN_TURN);
         }
         if (!batch.isEmpty()) {
-            backoff.startTrial(claim.clientId, leases.count() > before);
+            backoff.startProbe(claim.clientId, leases.count() > before);
         }
         return batch;
     }
@@ -306,11 +306,11 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             QueueDeliveryState queue = readyQueues.pollFirst();
             queue.scheduled = false;
             if (redelivery == Redelivery.NONE && capacity(redelivery) > 0) {
-                tryNewest(queue, claim, batch);
+                probeWithNewest(queue, claim, batch);
             }
             if (queue.groups.isPresent()) {
                 leaseInOrder(queue, queue.groups.get(), redelivery, claim, batch);
-            } else if (claim.filter.isAll()) {
+            } else if (claim.filter.matchesAll()) {
                 lease(queue, redelivery, claim, batch);
             } else {
                 leaseMatching(queue, redelivery, claim, batch);
@@ -326,37 +326,37 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * following test uses offset order again. In a FIFO topic, this method only chooses which ordering key is delivered
      * next.
      */
-    private void tryNewest(QueueDeliveryState queue, LeaseRequest claim, LeasedBatch batch) {
-        FilterMatchOffsets matches = filters.of(queue, claim.filter);
+    private void probeWithNewest(QueueDeliveryState queue, LeaseRequest claim, LeasedBatch batch) {
+        FilterMatchOffsets matches = filters.matchesOf(queue, claim.filter);
         OptionalLong newest;
-        if (queue.deliveries.containsKey(queue.triedNewest)) {
+        if (queue.deliveries.containsKey(queue.probedOffset)) {
             newest = OptionalLong.empty();
         } else if (queue.groups.isPresent()) {
-            newest = queue.groups.get().newestFirst(offset -> matches.matches(offset) && isUntouched(queue, offset));
+            newest = queue.groups.get().selectNewest(offset -> matches.matches(offset) && isUndelivered(queue, offset));
         } else {
-            newest = matches.newestUntouched(queue.progress, limit(queue));
+            newest = matches.newestUndelivered(queue.progress, limit(queue));
             newest.ifPresent(offset -> grantLease(queue, offset, 1, 1, claim, batch));
         }
-        queue.triedNewest = newest.orElse(-1);
+        queue.probedOffset = newest.orElse(-1);
         scanMore(queue, matches);
     }
 
     private void lease(QueueDeliveryState queue, Redelivery redelivery, LeaseRequest claim, LeasedBatch batch) {
         redeliver(queue, redelivery, offset -> true, claim, batch);
-        while (queue.progress.next() < limit(queue)) {
+        while (queue.progress.nextOffset() < limit(queue)) {
             int room = Math.min(claim.messagesMax - batch.messages(), capacity(redelivery));
             if (room <= 0) {
                 return;
             }
-            long first = queue.progress.next();
+            long first = queue.progress.nextOffset();
             long limit = Math.min(limit(queue), first + room);
             long end = first + 1;
-            while (end < limit && queue.progress.nextUntouched(end) == end) {
+            while (end < limit && queue.progress.nextUndelivered(end) == end) {
                 end++;
             }
             grantLease(queue, first, (int) (end - first), 1, claim, batch);
         }
-        backlogLimited |= queue.progress.next() < queue.end;
+        backlogLimited |= queue.progress.nextOffset() < queue.endOffset;
     }
 
     private void redeliver(
@@ -380,10 +380,11 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      */
     private void redeliverProbe(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch batch) {
         for (Map<Long, UnackedMessage> part : List.of(
-                queue.due.tailMap(queue.lastProbedOffset, false), queue.due.headMap(queue.lastProbedOffset, true))) {
+                queue.redeliverable.tailMap(queue.lastProbedOffset, false),
+                queue.redeliverable.headMap(queue.lastProbedOffset, true))) {
             for (UnackedMessage delivery : part.values()) {
                 if (wanted.test(delivery.offset)
-                        && queue.poison.mayTry(delivery, claim.clientId, Optional.of(delivery))) {
+                        && queue.poison.mayDeliver(delivery, claim.clientId, Optional.of(delivery))) {
                     queue.lastProbedOffset = delivery.offset;
                     grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, claim, batch);
                     return;
@@ -394,21 +395,21 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     /** Adds the queue's messages that are waiting for redelivery to the response, lowest offset first. */
     private void redeliverDue(QueueDeliveryState queue, LongPredicate wanted, LeaseRequest claim, LeasedBatch batch) {
-        Optional<UnackedMessage> suspect = queue.poison.next(claim.clientId, wanted);
-        for (Map.Entry<Long, UnackedMessage> next = queue.due.firstEntry();
+        Optional<UnackedMessage> suspect = queue.poison.nextSuspect(claim.clientId, wanted);
+        for (Map.Entry<Long, UnackedMessage> next = queue.redeliverable.firstEntry();
                 next != null && batch.messages() < claim.messagesMax;
-                next = queue.due.higherEntry(next.getKey())) {
+                next = queue.redeliverable.higherEntry(next.getKey())) {
             UnackedMessage delivery = next.getValue();
-            if (wanted.test(delivery.offset) && queue.poison.mayTry(delivery, claim.clientId, suspect)) {
+            if (wanted.test(delivery.offset) && queue.poison.mayDeliver(delivery, claim.clientId, suspect)) {
                 grantLease(queue, delivery.offset, 1, delivery.lease.attempt() + 1, claim, batch);
             }
         }
     }
 
     private void leaseMatching(QueueDeliveryState queue, Redelivery redelivery, LeaseRequest claim, LeasedBatch batch) {
-        FilterMatchOffsets matches = filters.of(queue, claim.filter);
+        FilterMatchOffsets matches = filters.matchesOf(queue, claim.filter);
         redeliver(queue, redelivery, matches::matches, claim, batch);
-        OptionalLong next = matches.next();
+        OptionalLong next = matches.nextUndelivered();
         while (next.isPresent()) {
             int room = Math.min(claim.messagesMax - batch.messages(), capacity(redelivery));
             if (room <= 0) {
@@ -416,14 +417,14 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             }
             long first = next.getAsLong();
             long end = first;
-            while (end < first + room && matches.matches(end) && isUntouched(queue, end)) {
+            while (end < first + room && matches.matches(end) && isUndelivered(queue, end)) {
                 end++;
             }
             matches.onDelivered(Math.max(first, end - 1));
             if (end > first) {
                 grantLease(queue, first, (int) (end - first), 1, claim, batch);
             }
-            next = matches.next();
+            next = matches.nextUndelivered();
         }
         scanMore(queue, matches);
     }
@@ -439,14 +440,15 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             LeaseRequest claim,
             LeasedBatch batch) {
         forgetSkipped(queue);
-        groups.skipTo(queue.progress.nextUnacked(groups.end()));
-        boolean further = groups.knowsBlockers() && leaseUnblocked(queue, groups, redelivery, claim, batch);
+        groups.skipTo(queue.progress.nextUnacked(groups.scanEndOffset()));
+        boolean further = groups.areInFlightGroupsKnown() && leaseUnblocked(queue, groups, redelivery, claim, batch);
         long limit = limit(queue);
         // While the consumer group fails on every message, keep looking for more ordering keys, because each key found
         // so far may be blocked by a poison message.
         groups.scan(queue.progress.base(), limit, further || backoff.isActive())
-                .ifPresent(range -> environment.scanGroups(queue.ref.queueId(), range.from(), range.limit()));
-        backlogLimited |= groups.end() < queue.end && (groups.end() >= limit || !groups.hasMemory());
+                .ifPresent(range -> environment.scanGroups(queue.key.queueId(), range.from(), range.limit()));
+        backlogLimited |=
+                groups.scanEndOffset() < queue.endOffset && (groups.scanEndOffset() >= limit || !groups.hasMemory());
     }
 
     /**
@@ -462,22 +464,22 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             LeaseRequest claim,
             LeasedBatch batch) {
         Optional<FilterMatchOffsets> ahead =
-                claim.filter.isAll() ? Optional.empty() : Optional.of(filters.of(queue, claim.filter));
+                claim.filter.matchesAll() ? Optional.empty() : Optional.of(filters.matchesOf(queue, claim.filter));
         boolean unwanted = false;
         List<FifoDeliveryScheduler.PendingGroup> aside = new ArrayList<>();
         while (batch.messages() < claim.messagesMax) {
-            Optional<FifoDeliveryScheduler.PendingGroup> next = groups.pollFree();
+            Optional<FifoDeliveryScheduler.PendingGroup> next = groups.pollReadyGroup();
             if (next.isEmpty()) {
                 break;
             }
             int before = batch.messages();
-            for (long offset : next.get().next(claim.onePerGroup ? 1 : claim.messagesMax - before)) {
+            for (long offset : next.get().nextOffsets(claim.onePerGroup ? 1 : claim.messagesMax - before)) {
                 Optional<UnackedMessage> known = Optional.ofNullable(queue.deliveries.get(offset));
                 boolean wanted = ahead.isEmpty() || ahead.get().matches(offset);
                 unwanted |= !wanted;
                 if (!wanted
                         || (known.isEmpty() && capacity(redelivery) <= 0)
-                        || (known.isPresent() && !queue.poison.mayTry(known.get(), claim.clientId, known))) {
+                        || (known.isPresent() && !queue.poison.mayDeliver(known.get(), claim.clientId, known))) {
                     break;
                 }
                 groups.onDelivered(next.get(), offset);
@@ -488,7 +490,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 aside.add(next.get());
             }
         }
-        groups.putBack(aside);
+        groups.requeue(aside);
         boolean isShort = batch.messages() < claim.messagesMax;
         if (isShort) {
             ahead.ifPresent(look -> scanMore(queue, look));
@@ -498,7 +500,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     private void scanMore(QueueDeliveryState queue, FilterMatchOffsets matches) {
         long limit = limit(queue);
-        backlogLimited |= !filters.scanMore(queue, matches, limit) || (matches.end() >= limit && limit < queue.end);
+        backlogLimited |= !filters.scanMore(queue, matches, limit)
+                || (matches.scanEndOffset() >= limit && limit < queue.endOffset);
     }
 
     /**
@@ -509,7 +512,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * @param hashes the message group hash of each message, starting at offset {@code first}; 0 for a message without a
      *     group
      */
-    void groupsScanned(int queueId, long minOffset, long first, List<Integer> hashes) {
+    void onGroupsScanned(int queueId, long minOffset, long first, List<Integer> hashes) {
         QueueDeliveryState queue = leases.queue(queueId);
         FifoDeliveryScheduler groups = queue.groups.orElseThrow();
         leases.dropBelow(queueId, minOffset);
@@ -517,7 +520,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         checkQueue(queue);
     }
 
-    private static boolean isUntouched(QueueDeliveryState queue, long offset) {
+    private static boolean isUndelivered(QueueDeliveryState queue, long offset) {
         return !queue.progress.isAcked(offset) && queue.progress.lease(offset).isEmpty();
     }
 
@@ -527,22 +530,22 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      */
     void onScanned(int queueId, FilterMatchOffsets matches, long end, List<Long> wanted) {
         matches.onScanned(end, wanted);
-        evaluate(leases.queue(queueId));
+        applyFilters(leases.queue(queueId));
     }
 
     /**
      * Checks the backlog of every queue against the consumer group's message filters again. This is needed because the
      * set of filters can change, or become known, without a new message arriving.
      */
-    void reevaluate() {
-        if (filters.isSelective()) {
+    void reapplyFilters() {
+        if (filters.hasFilters()) {
             leases.queues().stream()
-                    .filter(queue -> queue.progress.base() < queue.end)
-                    .forEach(this::evaluate);
+                    .filter(queue -> queue.progress.base() < queue.endOffset)
+                    .forEach(this::applyFilters);
         }
     }
 
-    private void evaluate(QueueDeliveryState queue) {
+    private void applyFilters(QueueDeliveryState queue) {
         filters.matches(queue, limit(queue)).ifPresent(matches -> {
             deferUnmatched(queue, matches);
             if (!matches.acceptsAll()) {
@@ -563,7 +566,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
                 queue.restoreDeferred();
             }
             queue.onlineMatches = matches.online();
-            queue.deferredBelow = Math.max(queue.deferredBelow, matches.decidedByPresent());
+            queue.deferredEndOffset = Math.max(queue.deferredEndOffset, matches.onlineScannedUpTo());
         }
     }
 
@@ -573,7 +576,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             long from = Math.max(queue.filteredUpTo, queue.progress.base());
             skipUnmatched(queue, judges, from, decided);
             queue.filteredUpTo = decided;
-            judges.offline().forEach(matches -> matches.forgetBelow(decided));
+            judges.offline().forEach(matches -> matches.removeBelow(decided));
         }
     }
 
@@ -598,12 +601,12 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * memory for out-of-order acknowledgements is exhausted.
      */
     private void freeMemory(QueueDeliveryState queue, SubscriptionFilters.QueueMatches matches) {
-        long before = Math.min(queue.end - config.spanMax(), matches.decidedByPresent());
+        long before = Math.min(queue.endOffset - config.offsetSpanMax(), matches.onlineScannedUpTo());
         long base = queue.progress.base();
         if (leases.isAckMemoryFull() && base < before && !matches.offline().isEmpty()) {
-            skipUnmatched(queue, matches.withoutAbsent(), base, before);
+            skipUnmatched(queue, matches.withoutOffline(), base, before);
             if (queue.progress.base() > base) {
-                environment.onEvicted(queue.ref.queueId(), before);
+                environment.onEvicted(queue.key.queueId(), before);
             }
         }
     }
@@ -617,9 +620,9 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         for (UnackedMessage delivery :
                 List.copyOf(queue.deliveries.subMap(from, to).values())) {
             long offset = delivery.offset;
-            if (queue.due.containsKey(offset)) {
-                leases.forget(delivery);
-                environment.onDropped(queue.ref.queueId(), offset);
+            if (queue.redeliverable.containsKey(offset)) {
+                leases.removeMessage(delivery);
+                environment.onDropped(queue.key.queueId(), offset);
             } else {
                 skipRange(queue, first, offset);
                 first = offset + 1;
@@ -630,7 +633,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     private void skipRange(QueueDeliveryState queue, long first, long end) {
         if (first < end) {
-            leases.change(queue, new ProgressChange.Acked(first, (int) (end - first)));
+            leases.applyAndRecord(queue, new ProgressChange.Acked(first, (int) (end - first)));
         }
     }
 
@@ -644,7 +647,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
 
     private void start(QueueDeliveryState queue, IntToLongFunction startOf) {
         if (!queue.progress.opened()) {
-            leases.change(queue, new ProgressChange.Opened(startOf.applyAsLong(queue.ref.queueId())));
+            leases.applyAndRecord(queue, new ProgressChange.Opened(startOf.applyAsLong(queue.key.queueId())));
         }
     }
 
@@ -654,7 +657,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             queue.scheduled = true;
             readyQueues.addLast(queue);
         }
-        evaluateMore(queue);
+        resumeFilterScan(queue);
     }
 
     /**
@@ -662,10 +665,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * acknowledged. This does not wait for a receive request, because messages that match no filter must be skipped
      * even while nobody polls.
      */
-    private void evaluateMore(QueueDeliveryState queue) {
+    private void resumeFilterScan(QueueDeliveryState queue) {
         long base = queue.progress.base();
-        if (filters.isSelective() && base >= queue.filteredUpTo && base < queue.end && base != queue.evaluatedAt) {
-            queue.evaluatedAt = base;
+        if (filters.hasFilters()
+                && base >= queue.filteredUpTo
+                && base < queue.endOffset
+                && base != queue.lastFilterScanOffset) {
+            queue.lastFilterScanOffset = base;
             filters.matches(queue, limit(queue));
         }
     }
@@ -676,6 +682,8 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
      * first unacknowledged message.
      */
     private long limit(QueueDeliveryState queue) {
-        return leases.isAckMemoryFull() ? Math.min(queue.end, queue.progress.base() + config.spanMax()) : queue.end;
+        return leases.isAckMemoryFull()
+                ? Math.min(queue.endOffset, queue.progress.base() + config.offsetSpanMax())
+                : queue.endOffset;
     }
 }

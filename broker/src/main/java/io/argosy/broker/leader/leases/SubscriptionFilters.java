@@ -32,15 +32,15 @@ final class SubscriptionFilters {
     record ActiveFilters(Set<MessageFilter> online, Set<MessageFilter> offline) {
 
         ActiveFilters {
-            online = inOrder(online);
-            offline = inOrder(offline);
+            online = orderedCopy(online);
+            offline = orderedCopy(offline);
         }
 
         /**
          * Returns an unmodifiable copy of the set with the same iteration order. {@link Set#copyOf} is not used,
          * because its order differs from one JVM run to the next.
          */
-        private static Set<MessageFilter> inOrder(Set<MessageFilter> filters) {
+        private static Set<MessageFilter> orderedCopy(Set<MessageFilter> filters) {
             return filters.isEmpty() ? Set.of() : Collections.unmodifiableSet(new LinkedHashSet<>(filters));
         }
     }
@@ -70,7 +70,7 @@ final class SubscriptionFilters {
 
         /**
          * Looks up the message group (ordering key) of each message in an offset range. The result is passed
-         * asynchronously to {@link SubscriptionDispatcher#groupsScanned}.
+         * asynchronously to {@link SubscriptionDispatcher#onGroupsScanned}.
          */
         void scanGroups(int queueId, long from, long limit);
 
@@ -93,7 +93,7 @@ final class SubscriptionFilters {
     record QueueMatches(List<FilterMatchOffsets> online, List<FilterMatchOffsets> offline) {
 
         /** Returns the offset up to which the queue has been scanned for all filters of connected consumers. */
-        long decidedByPresent() {
+        long onlineScannedUpTo() {
             return scannedUpTo(online);
         }
 
@@ -107,7 +107,7 @@ final class SubscriptionFilters {
 
         /** Returns whether some connected consumer has no message filter, in which case no message may be skipped. */
         boolean acceptsAll() {
-            return online.stream().anyMatch(matches -> matches.filter.isAll());
+            return online.stream().anyMatch(matches -> matches.filter.matchesAll());
         }
 
         long nextMatch(long from, long limit) {
@@ -121,12 +121,15 @@ final class SubscriptionFilters {
             return wanted;
         }
 
-        QueueMatches withoutAbsent() {
+        QueueMatches withoutOffline() {
             return new QueueMatches(online, List.of());
         }
 
         private static long scannedUpTo(List<FilterMatchOffsets> all) {
-            return all.stream().mapToLong(FilterMatchOffsets::end).min().orElse(Long.MAX_VALUE);
+            return all.stream()
+                    .mapToLong(FilterMatchOffsets::scanEndOffset)
+                    .min()
+                    .orElse(Long.MAX_VALUE);
         }
     }
 
@@ -141,16 +144,16 @@ final class SubscriptionFilters {
     /** The filter of each client's latest receive request. */
     private final Map<String, MessageFilter> filterByClient = new HashMap<>();
 
-    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> lookaheads = new HashMap<>();
+    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> onlineMatches = new HashMap<>();
     /**
      * For each queue ID, the matching offsets of the filters that no connected consumer uses any more. These offsets
      * are needed only to decide which messages to skip, and are then discarded. If such a consumer returns, the queue
      * is searched again.
      */
-    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> offline = new HashMap<>();
+    private final Map<Integer, Map<MessageFilter, FilterMatchOffsets>> offlineMatches = new HashMap<>();
 
-    private ActiveFilters evaluated = new ActiveFilters(Set.of(), Set.of());
-    private int selective;
+    private ActiveFilters evaluatedFilters = new ActiveFilters(Set.of(), Set.of());
+    private int filteringClientCount;
     /**
      * A counter that is incremented whenever the consumer group's set of message filters changes. Each queue's backlog
      * is then checked against the new filters.
@@ -163,14 +166,14 @@ final class SubscriptionFilters {
     }
 
     /** Returns whether any client uses a filter. */
-    boolean isSelective() {
-        return selective > 0;
+    boolean hasFilters() {
+        return filteringClientCount > 0;
     }
 
     void setFilter(String clientId, MessageFilter filter) {
         MessageFilter before = filterByClient.put(clientId, filter);
-        selective += (filter.isAll() ? 0 : 1) - (before == null || before.isAll() ? 0 : 1);
-        if (filter.isAll()) {
+        filteringClientCount += (filter.matchesAll() ? 0 : 1) - (before == null || before.matchesAll() ? 0 : 1);
+        if (filter.matchesAll()) {
             environment.onUnfilteredUse();
         } else {
             // The result is unused: the call records that this filter is in use, which must happen even if the topic
@@ -181,23 +184,23 @@ final class SubscriptionFilters {
 
     void onClientGone(String clientId) {
         MessageFilter before = filterByClient.remove(clientId);
-        if (before != null && !before.isAll()) {
-            selective--;
+        if (before != null && !before.matchesAll()) {
+            filteringClientCount--;
         }
     }
 
     /** Returns the offsets in the queue that are known so far to match the filter. */
-    FilterMatchOffsets of(QueueDeliveryState queue, MessageFilter filter) {
-        return of(lookaheads, queue, filter);
+    FilterMatchOffsets matchesOf(QueueDeliveryState queue, MessageFilter filter) {
+        return matchesOf(onlineMatches, queue, filter);
     }
 
-    private FilterMatchOffsets of(
+    private FilterMatchOffsets matchesOf(
             Map<Integer, Map<MessageFilter, FilterMatchOffsets>> known,
             QueueDeliveryState queue,
             MessageFilter filter) {
-        FilterMatchOffsets matches = known.computeIfAbsent(queue.ref.queueId(), id -> new HashMap<>())
+        FilterMatchOffsets matches = known.computeIfAbsent(queue.key.queueId(), id -> new HashMap<>())
                 .computeIfAbsent(filter, first -> new FilterMatchOffsets(first, queue.progress.base(), memory));
-        matches.forgetDone(queue.progress);
+        matches.removeAcked(queue.progress);
         return matches;
     }
 
@@ -208,15 +211,15 @@ final class SubscriptionFilters {
      * @return false if there is no memory to store more matches
      */
     boolean scanMore(QueueDeliveryState queue, FilterMatchOffsets matches, long limit) {
-        if (matches.scanning || matches.end() >= limit) {
+        if (matches.scanning || matches.scanEndOffset() >= limit) {
             return true;
         }
-        matches.forgetDone(queue.progress);
-        if (memory.isFull() && matches.end() - matches.lowest() >= SCAN_SPAN_MIN) {
+        matches.removeAcked(queue.progress);
+        if (memory.isFull() && matches.scanEndOffset() - matches.lowestMatch() >= SCAN_SPAN_MIN) {
             return false;
         }
         matches.scanning = true;
-        environment.scan(queue.ref.queueId(), matches, limit);
+        environment.scan(queue.key.queueId(), matches, limit);
         return true;
     }
 
@@ -236,10 +239,10 @@ final class SubscriptionFilters {
         if (audience == null) {
             return Optional.empty();
         }
-        if (!audience.equals(evaluated)) {
-            evaluated = audience;
-            lookaheads.values().forEach(known -> retainOnly(known, evaluated.online));
-            offline.values().forEach(known -> retainOnly(known, Set.of()));
+        if (!audience.equals(evaluatedFilters)) {
+            evaluatedFilters = audience;
+            onlineMatches.values().forEach(known -> retainOnly(known, evaluatedFilters.online));
+            offlineMatches.values().forEach(known -> retainOnly(known, Set.of()));
             generation++;
         }
         if (queue.generation != generation) {
@@ -247,21 +250,23 @@ final class SubscriptionFilters {
             queue.filteredUpTo = 0;
         }
         QueueMatches matches = new QueueMatches(
-                audience.online.stream().map(filter -> of(queue, filter)).toList(),
+                audience.online.stream().map(filter -> matchesOf(queue, filter)).toList(),
                 audience.offline.stream()
-                        .map(filter -> of(offline, queue, filter))
+                        .map(filter -> matchesOf(offlineMatches, queue, filter))
                         .toList());
-        if (audience.online.stream().anyMatch(MessageFilter::isAll)) {
+        if (audience.online.stream().anyMatch(MessageFilter::matchesAll)) {
             return Optional.of(matches);
         }
-        long furthest =
-                matches.online.stream().mapToLong(FilterMatchOffsets::end).max().orElse(0);
+        long furthest = matches.online.stream()
+                .mapToLong(FilterMatchOffsets::scanEndOffset)
+                .max()
+                .orElse(0);
         matches.online.stream()
-                .filter(ahead -> ahead.end() < furthest
-                        && (queue.groups.isPresent() || ahead.next().isEmpty()))
+                .filter(ahead -> ahead.scanEndOffset() < furthest
+                        && (queue.groups.isPresent() || ahead.nextUndelivered().isEmpty()))
                 .forEach(ahead -> scanMore(queue, ahead, limit));
         matches.offline.stream()
-                .filter(ahead -> ahead.end() < furthest)
+                .filter(ahead -> ahead.scanEndOffset() < furthest)
                 .forEach(ahead -> scanMore(queue, ahead, limit));
         return Optional.of(matches);
     }

@@ -67,7 +67,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
     @Override
     public void send(CallContext context, AtomicSendRequest request, Completion<List<QueueOffset>> completion) {
         SendOperation sending = new SendOperation(request, context, completion);
-        sending.read().ifPresentOrElse(completion::reject, sending::findTopics);
+        sending.readRequest().ifPresentOrElse(completion::reject, sending::findTopics);
     }
 
     private final class SendOperation {
@@ -84,7 +84,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             this.completion = completion;
         }
 
-        Optional<BrokerError> read() {
+        Optional<BrokerError> readRequest() {
             Optional<String> lacking = features.disabledReason(Feature.ATOMIC_SEND);
             if (lacking.isPresent()) {
                 return error(ErrorCode.UNSUPPORTED, lacking.get());
@@ -138,21 +138,21 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                         names.size() + " topics, at most " + TOPICS_MAX + " are allowed in an atomic send");
                 return;
             }
-            findNext(names.iterator());
+            resolveNextTopic(names.iterator());
         }
 
-        private void findNext(Iterator<String> names) {
+        private void resolveNextTopic(Iterator<String> names) {
             if (!names.hasNext()) {
                 chooseQueues();
                 return;
             }
             String name = names.next();
-            resolver.find(context, name, TopicType.NORMAL, found -> {
+            resolver.resolve(context, name, TopicType.NORMAL, found -> {
                 if (found instanceof Outcome.Done<TopicView> topic) {
                     topics.put(name, topic.result());
-                    findNext(names);
+                    resolveNextTopic(names);
                 } else {
-                    found.end(completion);
+                    found.failRequest(completion);
                 }
             });
         }
@@ -217,7 +217,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
                 if (outcome instanceof Outcome.Done<AtomicSendResult> done) {
                     onCommitted(done.result(), bytes, settled);
                 } else {
-                    outcome.end(completion);
+                    outcome.failRequest(completion);
                 }
             });
         }
@@ -226,7 +226,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             switch (placed.outcome()) {
                 case DONE -> {
                     settled.run();
-                    resolver.gate().respond(messages.get(0).topicId, sizeBytes, () -> stored(placed.slots()));
+                    resolver.gate().respond(messages.get(0).topicId, sizeBytes, () -> onStored(placed.locations()));
                 }
                 case NO_CAUSE ->
                     completion.reject(
@@ -242,7 +242,7 @@ public final class AtomicSendPublisher implements AtomicPublisher {
             }
         }
 
-        private void stored(List<MessageLocation> slots) {
+        private void onStored(List<MessageLocation> slots) {
             QueueOffset[] places = new QueueOffset[slots.size()];
             for (int i = 0; i < places.length; i++) {
                 places[messages.get(i).number] =

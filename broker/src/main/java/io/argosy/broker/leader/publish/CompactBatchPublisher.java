@@ -92,8 +92,8 @@ public record CompactBatchPublisher(
             completion.reject(broken.get());
             return;
         }
-        boolean hasGroups = CompactBatch.of(payload).hasGroups();
-        topics.find(caller, topic, hasGroups ? TopicType.FIFO : TopicType.NORMAL, found -> {
+        boolean hasGroups = CompactBatch.of(payload).hasMessageGroups();
+        topics.resolve(caller, topic, hasGroups ? TopicType.FIFO : TopicType.NORMAL, found -> {
             if (found instanceof Outcome.Done<TopicView> open) {
                 // A FIFO topic requires ordering keys, so reject a batch without them. Whether the keys belong to the
                 // batch's queue is checked later, when its log entry is applied.
@@ -104,7 +104,7 @@ public record CompactBatchPublisher(
                                 completion::reject,
                                 () -> propose(caller, open.result(), bytes, batchAt, payload, completion));
             } else {
-                found.end(completion);
+                found.failRequest(completion);
             }
         });
     }
@@ -145,10 +145,10 @@ public record CompactBatchPublisher(
 
         @Override
         public void publish(byte[] bytes, int batchAt, int batchBytes, Completion<Long> completion) {
-            int partBytes = Math.max(batchBytes, CompactBatch.claimedBodiesBytes(bytes, batchAt, batchBytes));
+            int partBytes = Math.max(batchBytes, CompactBatch.declaredBodiesBytes(bytes, batchAt, batchBytes));
             if (sharedTopic.isEmpty()
                     || partBytes > PART_BYTES_MAX
-                    || !CompactBatch.claimsVersion1(bytes, batchAt, batchBytes)) {
+                    || !CompactBatch.declaresVersion1(bytes, batchAt, batchBytes)) {
                 flush();
                 CompactBatchPublisher.this.publish(caller, topic, bytes, batchAt, batchBytes, completion);
                 return;
@@ -164,7 +164,7 @@ public record CompactBatchPublisher(
             if (sizeBytes + partBytes > MULTI_BYTES_MAX) {
                 flush();
             }
-            CompactBatch.stamp(
+            CompactBatch.stampHeader(
                     bytes, batchAt, timestampMillis, sharedTopic.get().topicId());
             batches.add(CompactBatch.of(payload));
             completions.add(completion);
@@ -186,7 +186,7 @@ public record CompactBatchPublisher(
             Consumer<Outcome<MultiQueuePublishOutcome>> respond = outcome -> {
                 for (int i = 0; i < waiting.size(); i++) {
                     Outcome<Long> result = outcome instanceof Outcome.Done<MultiQueuePublishOutcome> done
-                            ? stored(view, done.result().batches().get(i))
+                            ? toOffsetOutcome(view, done.result().batches().get(i))
                             : outcome.asFailure();
                     result.complete(waiting.get(i));
                 }
@@ -224,7 +224,7 @@ public record CompactBatchPublisher(
                     "the batch has " + payload.remaining() + " bytes, at most " + REQUEST_BYTES_MAX + " are allowed");
         }
         CompactBatch batch = sound.batch();
-        if (batch.hasGroups() && CompactBatchExpander.bytesMax(batch) > EXPANDED_BYTES_MAX) {
+        if (batch.hasMessageGroups() && CompactBatchExpander.bytesMax(batch) > EXPANDED_BYTES_MAX) {
             return error(
                     ErrorCode.PAYLOAD_TOO_LARGE,
                     "as single messages the batch may take " + CompactBatchExpander.bytesMax(batch) + " bytes, at most "
@@ -243,11 +243,11 @@ public record CompactBatchPublisher(
             if (unauthorized.isPresent()) {
                 return unauthorized;
             }
-            if (batch.openBodies().isEmpty()) {
+            if (batch.decompressBodies().isEmpty()) {
                 return error(ErrorCode.MESSAGE_CORRUPTED, "the message bodies cannot be decompressed");
             }
         }
-        return batch.hasAttributes() || batch.hasGroups() ? checkAttributes(batch) : Optional.empty();
+        return batch.hasAttributes() || batch.hasMessageGroups() ? checkAttributes(batch) : Optional.empty();
     }
 
     /**
@@ -266,7 +266,7 @@ public record CompactBatchPublisher(
         ByteBuffer bytes = batch.bytes();
         CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
-            if (cursor.propertiesLength() == 0 && cursor.systemLength() == 0 && !batch.hasGroups()) {
+            if (cursor.propertiesLength() == 0 && cursor.systemLength() == 0 && !batch.hasMessageGroups()) {
                 continue;
             }
             if (!scan.scanAttributes(
@@ -279,7 +279,9 @@ public record CompactBatchPublisher(
                         ErrorCode.MESSAGE_CORRUPTED,
                         "attributes of message " + cursor.ordinal() + ": " + scan.problem());
             }
-            if (batch.hasGroups() ? scan.groupHash() == 0 : scan.messageGroup().isPresent()) {
+            if (batch.hasMessageGroups()
+                    ? scan.groupHash() == 0
+                    : scan.messageGroup().isPresent()) {
                 return error(
                         ErrorCode.MESSAGE_CORRUPTED,
                         "message " + cursor.ordinal() + " and its batch disagree about whether it has a message group");
@@ -301,7 +303,7 @@ public record CompactBatchPublisher(
                 .max()
                 .orElseThrow();
         return delays.problem(PendingReleaseCondition.ofCode(last), clock.millis())
-                .or(() -> delays.overBudget(topic));
+                .or(() -> delays.checkBudget(topic));
     }
 
     private void propose(
@@ -311,9 +313,9 @@ public record CompactBatchPublisher(
             int batchAt,
             ByteBuffer payload,
             Completion<Long> completion) {
-        CompactBatch.stamp(bytes, batchAt, clock.millis(), topic.topicId());
+        CompactBatch.stampHeader(bytes, batchAt, clock.millis(), topic.topicId());
         CompactBatch batch = CompactBatch.of(payload);
-        Consumer<Outcome<PublishOutcome>> respond = outcome -> outcome.then(stored -> stored(topic, stored))
+        Consumer<Outcome<PublishOutcome>> respond = outcome -> outcome.then(stored -> toOffsetOutcome(topic, stored))
                 .then(first -> new Outcome.Done<>(
                         batch.isPending() ? delays.pendingTable().tickets().toClient(first) : first))
                 .complete(completion);
@@ -343,7 +345,7 @@ public record CompactBatchPublisher(
                         + " producer ID: close this producer and create a new one");
     }
 
-    private static Outcome<Long> stored(TopicView topic, PublishOutcome outcome) {
+    private static Outcome<Long> toOffsetOutcome(TopicView topic, PublishOutcome outcome) {
         if (outcome instanceof PublishOutcome.Superseded) {
             return new Outcome.Rejected<>(outOfOrderError());
         }

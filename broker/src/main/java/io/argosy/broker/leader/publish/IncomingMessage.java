@@ -80,11 +80,11 @@ final class IncomingMessage {
         tagHash = scan.tagHash();
         groupHash = scan.groupHash();
         queueId = scan.queueId();
-        condition = until(scan);
+        condition = releaseCondition(scan);
         error = MessageValidator.validate(scan, remoting);
     }
 
-    private static Optional<PendingReleaseCondition> until(ProtoMessageValidator scan) {
+    private static Optional<PendingReleaseCondition> releaseCondition(ProtoMessageValidator scan) {
         if (scan.hasDeliveryTimestamp()) {
             return Optional.of(new PendingReleaseCondition.Time(
                     SystemPropertyReader.deliveryMillisOf(scan.bytes(), scan.messagePosition(), scan.messageLength())));

@@ -51,7 +51,7 @@ public final class MessagePublisher implements Publisher {
      * A suffix for error messages that tells the client when to retry. RocketMQ gRPC clients ignore it and use their
      * own backoff.
      */
-    private static final String RETRY_AFTER = "; retry-after=1000ms";
+    private static final String RETRY_HINT = "; retry-after=1000ms";
 
     private final SendBatcher entries;
     private final PublishTopicResolver topics;
@@ -99,9 +99,9 @@ public final class MessagePublisher implements Publisher {
          * response reports it so that the client can batch ordered messages by queue. It is 0 if such batches are not
          * accepted.
          */
-        private int groupQueues;
+        private int fifoQueueCount;
 
-        private final AtomicInteger open = new AtomicInteger();
+        private final AtomicInteger outstandingCount = new AtomicInteger();
         private volatile boolean notLeader;
         private volatile boolean outcomeUnknown;
 
@@ -139,21 +139,21 @@ public final class MessagePublisher implements Publisher {
             int topicLength = 0;
             for (ByteBuffer message : request.messages()) {
                 if (!scan.scan(message)) {
-                    return corrupted("message " + messages.size() + ": " + scan.problem());
+                    return corruptionError("message " + messages.size() + ": " + scan.problem());
                 }
                 if (messages.isEmpty()) {
                     topicPosition = scan.topicPosition();
                     topicLength = scan.topicLength();
                     topicName = Namespaces.join(context.namespace(), scan.topic());
                 } else if (!scan.topicEquals(messages.get(0).bytes, topicPosition, topicLength)) {
-                    return corrupted("messages of one request must have the same topic");
+                    return corruptionError("messages of one request must have the same topic");
                 }
                 messages.add(new IncomingMessage(scan, messages.size(), topicName, sender != 0));
             }
-            return messages.isEmpty() ? corrupted("the request has no message") : Optional.empty();
+            return messages.isEmpty() ? corruptionError("the request has no message") : Optional.empty();
         }
 
-        private Optional<BrokerError> corrupted(String reason) {
+        private Optional<BrokerError> corruptionError(String reason) {
             return error(ErrorCode.MESSAGE_CORRUPTED, reason);
         }
 
@@ -167,8 +167,8 @@ public final class MessagePublisher implements Publisher {
         }
 
         private void publish() {
-            open.set(1);
-            topics.find(context, topicName, typeOfNewTopic(), found -> {
+            outstandingCount.set(1);
+            topics.resolve(context, topicName, typeOfNewTopic(), found -> {
                 if (found instanceof Outcome.Done<TopicView> topic) {
                     publishTo(topic.result());
                 } else {
@@ -180,21 +180,21 @@ public final class MessagePublisher implements Publisher {
 
         /** Returns the type for an auto-created topic: ordered messages need a FIFO topic. */
         private TopicType typeOfNewTopic() {
-            return delays.mayOrder() && messages.stream().anyMatch(IncomingMessage::isOrdered)
+            return delays.supportsFifo() && messages.stream().anyMatch(IncomingMessage::isOrdered)
                     ? TopicType.FIFO
                     : TopicType.NORMAL;
         }
 
         private void publishTo(TopicView topic) {
             long now = clock.millis();
-            groupQueues = topic.isFifo() && delays.mayOrderInBatches() ? topic.queuesOfGroups() : 0;
+            fifoQueueCount = topic.isFifo() && delays.mayOrderInBatches() ? topic.effectiveFifoQueues() : 0;
             for (IncomingMessage message : messages) {
                 if (!message.isRejected()) {
                     message.condition = message.condition.filter(condition -> delays.isDelayed(condition, now));
                     message.error = MessageValidator.typeMismatch(message.isOrdered(), topic)
-                            .or(() -> missingQueue(message, topic))
+                            .or(() -> checkQueueExists(message, topic))
                             .or(() -> message.condition.flatMap(
-                                    condition -> delays.problem(condition, now).or(() -> delays.overBudget(topic))));
+                                    condition -> delays.problem(condition, now).or(() -> delays.checkBudget(topic))));
                 }
             }
             if (allRejected()) {
@@ -202,10 +202,10 @@ public final class MessagePublisher implements Publisher {
                 return;
             }
             chooseQueues(topic);
-            List<QueueBatch> parts = parts();
-            open.set(parts.size());
+            List<QueueBatch> parts = splitIntoBatches();
+            outstandingCount.set(parts.size());
             Producer producer = new Producer(
-                    client(), delays.knowsUsers() ? context.identity().user() : "");
+                    client(), delays.supportsUserNames() ? context.identity().user() : "");
             for (QueueBatch part : parts) {
                 propose(topic, part, producer, now);
             }
@@ -215,7 +215,7 @@ public final class MessagePublisher implements Publisher {
          * Returns an error if a RocketMQ remoting producer chose a queue that does not exist. The message is not
          * redirected to another queue, because the producer may rely on its choice for ordering.
          */
-        private Optional<BrokerError> missingQueue(IncomingMessage message, TopicView topic) {
+        private Optional<BrokerError> checkQueueExists(IncomingMessage message, TopicView topic) {
             return sender == 0 || message.isOrdered() || message.queueId <= 0 || topic.hasQueue(message.queueId)
                     ? Optional.empty()
                     : error(
@@ -233,9 +233,9 @@ public final class MessagePublisher implements Publisher {
             if (sender != 0) {
                 // Identify a RocketMQ remoting producer by its sender ID. Its client ID is unsuitable, because it
                 // differs from replica to replica.
-                return (delays.knowsUsers() ? context.identity().user() : "") + '#' + sender;
+                return (delays.supportsUserNames() ? context.identity().user() : "") + '#' + sender;
             }
-            return delays.knowsUsers() ? context.client() : context.clientId();
+            return delays.supportsUserNames() ? context.client() : context.clientId();
         }
 
         /** Assigns a queue to each message, using the producer's choice if it is valid. */
@@ -266,11 +266,11 @@ public final class MessagePublisher implements Publisher {
             }
         }
 
-        private List<QueueBatch> parts() {
+        private List<QueueBatch> splitIntoBatches() {
             List<QueueBatch> parts = new ArrayList<>(1);
             for (IncomingMessage message : messages) {
                 if (!message.isRejected()) {
-                    partFor(message, parts).add(message);
+                    batchFor(message, parts).add(message);
                 }
             }
             return parts;
@@ -280,10 +280,10 @@ public final class MessagePublisher implements Publisher {
          * Returns the batch to add the message to. To preserve order, only the last batch for the message's queue is
          * considered. If it is full or missing, a new batch is started.
          */
-        private QueueBatch partFor(IncomingMessage message, List<QueueBatch> parts) {
+        private QueueBatch batchFor(IncomingMessage message, List<QueueBatch> parts) {
             for (int i = parts.size() - 1; i >= 0; i--) {
                 QueueBatch part = parts.get(i);
-                if (part.isFor(message)) {
+                if (part.accepts(message)) {
                     if (part.hasRoomFor(message)) {
                         return part;
                     }
@@ -296,7 +296,7 @@ public final class MessagePublisher implements Publisher {
         }
 
         private void propose(TopicView topic, QueueBatch part, Producer producer, long nowMillis) {
-            LaneKey way = new LaneKey(context.client(), topic.topicId(), part.queueId, part.waitsFor());
+            LaneKey way = new LaneKey(context.client(), topic.topicId(), part.queueId, part.batchingKey());
             RequestPart share = new RequestPart(part.messages, part.messageBytes, (outcome, first) -> {
                 if (outcome instanceof Outcome.Done<PublishOutcome> done) {
                     onCommitted(part, topic, done.result(), first);
@@ -328,7 +328,7 @@ public final class MessagePublisher implements Publisher {
                         message.topicNumber = OffsetIdTopicNumbers.number(delays.brokerGroup(), topic.topicId());
                     }
                 } else {
-                    waits(message, message.condition.get(), topic, outcome.offset(first + i));
+                    setPendingResult(message, message.condition.get(), topic, outcome.offset(first + i));
                 }
             }
         }
@@ -337,7 +337,8 @@ public final class MessagePublisher implements Publisher {
          * Sets the result of a stored message that has no queue offset yet. A transactional message gets its
          * transaction ID, and a delayed message gets the handle with which the producer can cancel it.
          */
-        private void waits(IncomingMessage message, PendingReleaseCondition condition, TopicView topic, long ticket) {
+        private void setPendingResult(
+                IncomingMessage message, PendingReleaseCondition condition, TopicView topic, long ticket) {
             long clientTicket = delays.pendingTable().tickets().toClient(ticket);
             Optional<String> name = Optional.of(
                     new RecallHandle(delays.brokerGroup(), topic.topicId(), condition, clientTicket, message.id())
@@ -355,7 +356,7 @@ public final class MessagePublisher implements Publisher {
             } else if (outcome instanceof Outcome.Unknown) {
                 outcomeUnknown = true;
             } else if (outcome instanceof Outcome.Busy<?> busy) {
-                reject(concerned, BrokerError.retryLater(busy.reason() + RETRY_AFTER));
+                reject(concerned, BrokerError.retryLater(busy.reason() + RETRY_HINT));
             } else {
                 reject(concerned, outcome.error().orElseThrow());
             }
@@ -376,7 +377,7 @@ public final class MessagePublisher implements Publisher {
          * that were already stored are deduplicated.
          */
         private void close() {
-            if (open.decrementAndGet() > 0) {
+            if (outstandingCount.decrementAndGet() > 0) {
                 return;
             }
             if (outcomeUnknown) {
@@ -393,7 +394,7 @@ public final class MessagePublisher implements Publisher {
             for (IncomingMessage message : messages) {
                 results.add(message.result());
             }
-            completion.complete(new SendResult(results, groupQueues));
+            completion.complete(new SendResult(results, fifoQueueCount));
         }
     }
 
@@ -413,7 +414,7 @@ public final class MessagePublisher implements Publisher {
             isPending = first.condition.isPresent();
         }
 
-        boolean isFor(IncomingMessage message) {
+        boolean accepts(IncomingMessage message) {
             return message.queueId == queueId && message.condition.isPresent() == isPending;
         }
 
@@ -432,10 +433,10 @@ public final class MessagePublisher implements Publisher {
          * is -1 for messages that are delivered immediately. Delayed messages have equal keys if their delivery times
          * are close enough to be stored in one record of the state store.
          */
-        long waitsFor() {
+        long batchingKey() {
             return messages.get(0)
                     .condition
-                    .map(condition -> condition.code() / PendingMessageTable.SPREAD_MILLIS)
+                    .map(condition -> condition.code() / PendingMessageTable.DUE_SPAN_MILLIS)
                     .orElse(-1L);
         }
     }

@@ -37,7 +37,7 @@ final class MessageValidator {
      */
     static Optional<BrokerError> validate(ProtoMessageValidator message, boolean remoting) {
         return body(message)
-                .or(() -> messageId(message))
+                .or(() -> checkMessageId(message))
                 .or(() -> remoting ? checkRemotingAttributes(message) : checkAttributes(message))
                 .or(() -> type(message));
     }
@@ -50,8 +50,8 @@ final class MessageValidator {
                 .or(() -> message.tag().flatMap(RemotingAttributeRules::tag))
                 .map(MessageValidator::error)
                 .or(() -> keys(message, RemotingAttributeRules::key))
-                .or(() -> eachUserProperty(message))
-                .or(() -> messageGroup(message));
+                .or(() -> checkEachUserProperty(message))
+                .or(() -> checkMessageGroup(message));
     }
 
     private static long attributeBytes(ProtoMessageValidator message) {
@@ -65,8 +65,8 @@ final class MessageValidator {
     static Optional<BrokerError> checkAttributes(ProtoMessageValidator message) {
         return tag(message)
                 .or(() -> keys(message, MessageAttributeRules::key))
-                .or(() -> userProperties(message))
-                .or(() -> messageGroup(message));
+                .or(() -> checkUserProperties(message))
+                .or(() -> checkMessageGroup(message));
     }
 
     private static Optional<BrokerError> body(ProtoMessageValidator message) {
@@ -81,8 +81,8 @@ final class MessageValidator {
         return Optional.empty();
     }
 
-    private static Optional<BrokerError> messageId(ProtoMessageValidator message) {
-        if (blank(message.bytes(), message.messageIdPosition(), message.messageIdLength())) {
+    private static Optional<BrokerError> checkMessageId(ProtoMessageValidator message) {
+        if (isBlank(message.bytes(), message.messageIdPosition(), message.messageIdLength())) {
             return error(ErrorCode.ILLEGAL_MESSAGE_ID, "the message id is blank");
         }
         if (message.messageIdLength() > MESSAGE_ID_BYTES_MAX) {
@@ -115,13 +115,13 @@ final class MessageValidator {
         return found.stream().findFirst();
     }
 
-    private static Optional<BrokerError> userProperties(ProtoMessageValidator message) {
+    private static Optional<BrokerError> checkUserProperties(ProtoMessageValidator message) {
         return MessageAttributeRules.checkSizes(message.userPropertyCount(), attributeBytes(message))
                 .map(MessageValidator::error)
-                .or(() -> eachUserProperty(message));
+                .or(() -> checkEachUserProperty(message));
     }
 
-    private static Optional<BrokerError> eachUserProperty(ProtoMessageValidator message) {
+    private static Optional<BrokerError> checkEachUserProperty(ProtoMessageValidator message) {
         if (message.userPropertyCount() == 0) {
             return Optional.empty();
         }
@@ -139,7 +139,7 @@ final class MessageValidator {
         return new BrokerError(ErrorCode.valueOf(broken.codeName()), broken.reason());
     }
 
-    private static Optional<BrokerError> messageGroup(ProtoMessageValidator message) {
+    private static Optional<BrokerError> checkMessageGroup(ProtoMessageValidator message) {
         Optional<String> group = message.messageGroup();
         if (group.isEmpty() || group.get().isEmpty()) {
             return Optional.empty();
@@ -188,7 +188,7 @@ final class MessageValidator {
                 hasGroup
                         ? "topic " + topic.name()
                                 + " accepts only messages without a message group; for ordered messages, run 'argosy topic"
-                                + " alter --type fifo " + ShellQuoting.quoteLast(topic.name()) + "'"
+                                + " alter --type fifo " + ShellQuoting.quoteLastArgument(topic.name()) + "'"
                         : "topic " + topic.name() + " is of type FIFO and accepts only messages with a message group");
     }
 
@@ -208,7 +208,7 @@ final class MessageValidator {
      * Returns whether the UTF-8 text is empty or only whitespace. Looks at the first byte before decoding, because
      * almost every text begins with a printable ASCII character and then needs no decoding.
      */
-    private static boolean blank(ByteBuffer bytes, int position, int length) {
+    private static boolean isBlank(ByteBuffer bytes, int position, int length) {
         return length == 0
                 || ((bytes.get(position) <= ' ')
                         && text(bytes, position, length).isBlank());

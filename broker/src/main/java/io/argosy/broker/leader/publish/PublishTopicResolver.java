@@ -40,7 +40,7 @@ public final class PublishTopicResolver {
      * The maximum number of consumer groups whose start offsets are set when a topic is auto-created. Creating the
      * topic writes one row per consumer group and queue, so this bounds the cost.
      */
-    private static final int READERS_MAX = 1000;
+    private static final int CONSUMER_GROUPS_MAX = 1000;
 
     private final CommandProposer proposer;
     private final TopicAccessChecker topicAccess;
@@ -88,7 +88,7 @@ public final class PublishTopicResolver {
         return gate;
     }
 
-    /** Returns why the caller may not send to the topic. Unlike {@link #find}, this creates no topic. */
+    /** Returns why the caller may not send to the topic. Unlike {@link #resolve}, this creates no topic. */
     Optional<BrokerError> rejection(Caller caller, String name) {
         try {
             var unused = topicAccess.find(caller, Use.WRITE, name);
@@ -106,7 +106,7 @@ public final class PublishTopicResolver {
                     ? Optional.empty()
                     : topicAccess
                             .find(caller, Use.WRITE, name)
-                            .filter(topic -> open(topic).isDone());
+                            .filter(topic -> checkWritable(topic).isDone());
         } catch (BrokerError rejection) {
             return Optional.empty();
         }
@@ -118,12 +118,12 @@ public final class PublishTopicResolver {
      *
      * @param type the type of the topic if it is auto-created
      */
-    void find(Caller caller, String name, TopicType type, Consumer<Outcome<TopicView>> listener) {
-        find(caller, name, type, autoCreate.queueCount(), listener);
+    void resolve(Caller caller, String name, TopicType type, Consumer<Outcome<TopicView>> listener) {
+        resolve(caller, name, type, autoCreate.queueCount(), listener);
     }
 
     /** @param queueCount the number of queues if the topic is auto-created */
-    public void find(
+    public void resolve(
             Caller caller, String name, TopicType type, int queueCount, Consumer<Outcome<TopicView>> listener) {
         lookups.increment();
         Optional<String> closed = gate.closed();
@@ -139,7 +139,7 @@ public final class PublishTopicResolver {
             return;
         }
         if (topic.isPresent()) {
-            listener.accept(open(topic.get()));
+            listener.accept(checkWritable(topic.get()));
         } else if (ResourceNames.isRetryTopic(name)) {
             create(caller, name, 1, type, listener); // Retry topics are local to each broker group.
         } else if (autoCreate.enabled() && ResourceNames.creatableBySend(name)) {
@@ -157,7 +157,7 @@ public final class PublishTopicResolver {
     }
 
     /** Returns the topic if it currently accepts messages, and otherwise a retriable failure. */
-    private Outcome<TopicView> open(TopicView topic) {
+    private Outcome<TopicView> checkWritable(TopicView topic) {
         Optional<String> full = gate.closed(topic);
         return full.isPresent() ? new Outcome.Busy<>(full.get()) : new Outcome.Done<>(topic);
     }
@@ -168,8 +168,8 @@ public final class PublishTopicResolver {
      * nothing.
      */
     private Command createCommand(String name, int queueCount, TopicType type) {
-        List<Subscriber> readers = autoCreateGuard.formerReaders(name).stream()
-                .limit(READERS_MAX)
+        List<Subscriber> readers = autoCreateGuard.formerConsumerGroups(name).stream()
+                .limit(CONSUMER_GROUPS_MAX)
                 .map(group -> new Subscriber(group, false, List.of()))
                 .toList();
         if (readers.isEmpty() || type != TopicType.NORMAL || !maySpread.getAsBoolean()) {
@@ -187,7 +187,7 @@ public final class PublishTopicResolver {
 
     private void create(
             Caller caller, String name, int queueCount, TopicType type, Consumer<Outcome<TopicView>> listener) {
-        Optional<BrokerError> overQuota = topicAccess.reserve(caller::identity, Resource.TOPIC, name);
+        Optional<BrokerError> overQuota = topicAccess.reserveQuota(caller::identity, Resource.TOPIC, name);
         // Consumers depend on their retry topic, so the quota on queues never rejects it.
         if (overQuota.isEmpty() && !ResourceNames.isRetryTopic(name)) {
             overQuota = topicAccess.reserveQueues(caller::identity, name, queueCount);
@@ -202,10 +202,10 @@ public final class PublishTopicResolver {
                 outcome -> listener.accept(outcome.then(result -> {
                     if (result instanceof TopicCommandOutcome.Created created) {
                         deleted.onCreated(created.topic());
-                        return open(created.topic());
+                        return checkWritable(created.topic());
                     }
                     return result instanceof TopicCommandOutcome.Exists exists
-                            ? open(exists.topic())
+                            ? checkWritable(exists.topic())
                             : new Outcome.Rejected<>(new BrokerError(
                                     ErrorCode.FORBIDDEN,
                                     "topic " + name + " cannot be created: the group has too many queues"));

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 final class RecreatedTopicDetector {
 
     private static final Logger log = LoggerFactory.getLogger(RecreatedTopicDetector.class);
-    private static final int REMEMBERED_MAX = 1000;
+    private static final int TOPICS_MAX = 1000;
 
     private final InstantSource clock;
     /**
@@ -28,7 +28,7 @@ final class RecreatedTopicDetector {
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
-            return size() > REMEMBERED_MAX;
+            return size() > TOPICS_MAX;
         }
     };
 

@@ -59,10 +59,10 @@ final class SendBatcher {
      * Identifies the sends of one client to one queue that may share log entries. They are stored in arrival order.
      *
      * @param client the user and client ID of the connection
-     * @param waitsFor separates sends that must not share an entry. All messages for immediate delivery have the same
+     * @param batchingKey separates sends that must not share an entry. All messages for immediate delivery have the same
      *     value. Delayed and transactional messages have other values.
      */
-    record LaneKey(String client, int topicId, int queueId, long waitsFor) {}
+    record LaneKey(String client, int topicId, int queueId, long batchingKey) {}
 
     /**
      * The producer identity, which a log entry stores once for all its messages.
@@ -95,7 +95,7 @@ final class SendBatcher {
     /** The per-client, per-queue buffers (lanes) that have waiting sends or a log entry in flight. */
     private final Map<LaneKey, Lane> lanes = new HashMap<>();
 
-    private long gatheredBytes;
+    private long bufferedBytes;
 
     SendBatcher(CommandProposer proposer, WriteGate gate, InstantSource clock) {
         this.gate = gate;
@@ -111,14 +111,14 @@ final class SendBatcher {
         Lane lane;
         synchronized (this) {
             lane = lanes.computeIfAbsent(key, Lane::new);
-            PendingEntry last = lane.waiting.peekLast();
+            PendingEntry last = lane.queuedEntries.peekLast();
             if (last == null || !last.producer.equals(producer) || last.weight + share.weight() > ENTRY_BYTES) {
                 last = new PendingEntry(producer, nowMillis);
-                lane.waiting.add(last);
+                lane.queuedEntries.add(last);
             }
             last.parts.add(share);
             last.weight += share.weight();
-            gatheredBytes += share.weight();
+            bufferedBytes += share.weight();
         }
         lane.runner.run();
     }
@@ -131,7 +131,7 @@ final class SendBatcher {
          * The batches of sends that are not proposed yet, one per future log entry. Only the last batch accepts more
          * sends.
          */
-        private final Deque<PendingEntry> waiting = new ArrayDeque<>(2);
+        private final Deque<PendingEntry> queuedEntries = new ArrayDeque<>(2);
 
         private int inFlight;
 
@@ -139,30 +139,31 @@ final class SendBatcher {
          * Whether a log entry failed because this replica lost its leadership. The waiting sends then fail too, so that
          * they cannot overtake the retry of the failed sends.
          */
-        private boolean interrupted;
+        private boolean leadershipLost;
 
         Lane(LaneKey key) {
             this.key = key;
         }
 
         private Optional<Runnable> nextStep() {
-            PendingEntry first = waiting.peek();
+            PendingEntry first = queuedEntries.peek();
             if (first == null) {
                 if (inFlight == 0) {
                     lanes.remove(key, this);
                 }
                 return Optional.empty();
             }
-            boolean takesMore = waiting.size() == 1 && first.weight < ENTRY_BYTES && gatheredBytes < GATHERED_BYTES_MAX;
-            if (inFlight > 0 && takesMore && !interrupted) {
+            boolean takesMore =
+                    queuedEntries.size() == 1 && first.weight < ENTRY_BYTES && bufferedBytes < GATHERED_BYTES_MAX;
+            if (inFlight > 0 && takesMore && !leadershipLost) {
                 return Optional.empty();
             }
-            waiting.remove();
-            gatheredBytes -= first.weight;
+            queuedEntries.remove();
+            bufferedBytes -= first.weight;
             long nowMillis = clock.millis();
-            interrupted |= nowMillis - first.sinceMillis > WAIT_MILLIS_MAX;
-            if (interrupted) {
-                interrupted = !waiting.isEmpty();
+            leadershipLost |= nowMillis - first.sinceMillis > WAIT_MILLIS_MAX;
+            if (leadershipLost) {
+                leadershipLost = !queuedEntries.isEmpty();
                 return Optional.of(() -> first.complete(new Outcome.NotLeader<>(Optional.empty())));
             }
             inFlight++;
@@ -173,7 +174,7 @@ final class SendBatcher {
         private void onOutcome(PendingEntry entry, Outcome<PublishOutcome> outcome) {
             synchronized (SendBatcher.this) {
                 inFlight--;
-                interrupted |= !waiting.isEmpty()
+                leadershipLost |= !queuedEntries.isEmpty()
                         && (outcome instanceof Outcome.NotLeader || outcome instanceof Outcome.Unknown);
             }
             gate.throttled(key.topicId, entry.weight, entry::complete).accept(outcome);

@@ -25,7 +25,7 @@ public interface TopicAutoCreateGuard {
      * Returns the consumer groups that read the topic in another broker group before that broker group failed and was
      * removed. Includes only consumer groups that are configured to start at the latest offset.
      */
-    default List<String> formerReaders(String topic) {
+    default List<String> formerConsumerGroups(String topic) {
         return List.of();
     }
 

@@ -16,14 +16,14 @@ import java.util.stream.Collectors;
  */
 final class CreationQuotaCounter {
 
-    /** @param counted the part of {@code requested} that is already included in {@link #existing} */
-    private record Reservation(long counted, long requested, long nanos) {}
+    /** @param countedAmount the part of {@code requestedAmount} that is already included in {@link #existingCount} */
+    private record Reservation(long countedAmount, long requestedAmount, long nanos) {}
 
     /**
      * The minimum interval between recounts of a user's existing topics or consumer groups. A recount scans all topics
      * and consumer groups, so it is too expensive to run for every rejected request.
      */
-    static final long LISTING_NANOS = TimeUnit.SECONDS.toNanos(1);
+    static final long RECOUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * How long a topic or consumer group that is about to be created counts toward the quota. If it does not exist
@@ -35,13 +35,13 @@ final class CreationQuotaCounter {
      * The names of the topics or consumer groups that are about to be created, each with the time when its creation was
      * last requested. These names count toward the quota as if they already existed.
      */
-    private final Map<String, Reservation> reserved = new ConcurrentHashMap<>();
+    private final Map<String, Reservation> reservations = new ConcurrentHashMap<>();
 
     /** Whether a resource was deleted since the last recount. */
     private volatile boolean outdated;
 
-    private long existing;
-    private OptionalLong listedNanos = OptionalLong.empty();
+    private long existingCount;
+    private OptionalLong lastRecountNanos = OptionalLong.empty();
 
     /**
      * Reserves quota for a topic or consumer group that is about to be created.
@@ -50,7 +50,7 @@ final class CreationQuotaCounter {
      * @return false if the new resource would exceed the limit
      */
     boolean reserve(String name, long limit, Supplier<Set<String>> listing, long nowNanos) {
-        return reserve(name, 0, 1, limit, () -> oneEach(listing.get()), nowNanos);
+        return reserve(name, 0, 1, limit, () -> unitAmounts(listing.get()), nowNanos);
     }
 
     /**
@@ -60,47 +60,50 @@ final class CreationQuotaCounter {
      */
     synchronized boolean reserve(
             String name, long current, long requested, long limit, Supplier<Map<String, Long>> listing, long nowNanos) {
-        if (outdated || listedNanos.isEmpty() || nowNanos - listedNanos.getAsLong() >= LISTING_NANOS) {
+        if (outdated || lastRecountNanos.isEmpty() || nowNanos - lastRecountNanos.getAsLong() >= RECOUNT_NANOS) {
             recount(listing, nowNanos);
         }
-        Reservation before = reserved.getOrDefault(name, new Reservation(current, current, nowNanos));
-        long used = existing
-                + reserved.values().stream()
-                        .mapToLong(reservation -> reservation.requested - reservation.counted)
+        Reservation before = reservations.getOrDefault(name, new Reservation(current, current, nowNanos));
+        long used = existingCount
+                + reservations.values().stream()
+                        .mapToLong(reservation -> reservation.requestedAmount - reservation.countedAmount)
                         .sum();
-        if (requested > before.requested && used + requested - before.requested > limit) {
+        if (requested > before.requestedAmount && used + requested - before.requestedAmount > limit) {
             return false;
         }
-        reserved.put(name, new Reservation(before.counted, Math.max(requested, before.requested), nowNanos));
+        reservations.put(
+                name, new Reservation(before.countedAmount, Math.max(requested, before.requestedAmount), nowNanos));
         return true;
     }
 
     /** Stops counting a deleted resource. Does not block. */
     void release(String name) {
-        reserved.remove(name);
+        reservations.remove(name);
         outdated = true;
     }
 
     /** Recounts now, and returns the amounts by name, including the reserved ones. */
     synchronized Map<String, Long> amounts(Supplier<Map<String, Long>> listing, long nowNanos) {
         Map<String, Long> amounts = new HashMap<>(recount(listing, nowNanos));
-        reserved.forEach((name, reservation) -> amounts.put(name, reservation.requested));
+        reservations.forEach((name, reservation) -> amounts.put(name, reservation.requestedAmount));
         return amounts;
     }
 
     private Map<String, Long> recount(Supplier<Map<String, Long>> listing, long nowNanos) {
         outdated = false;
         Map<String, Long> amounts = listing.get();
-        existing = amounts.values().stream().mapToLong(Long::longValue).sum();
-        reserved.replaceAll((each, old) -> new Reservation(amounts.getOrDefault(each, 0L), old.requested, old.nanos));
-        reserved.values()
-                .removeIf(reservation -> reservation.counted >= reservation.requested
+        existingCount = amounts.values().stream().mapToLong(Long::longValue).sum();
+        reservations.replaceAll(
+                (each, old) -> new Reservation(amounts.getOrDefault(each, 0L), old.requestedAmount, old.nanos));
+        reservations
+                .values()
+                .removeIf(reservation -> reservation.countedAmount >= reservation.requestedAmount
                         || nowNanos - reservation.nanos >= RESERVATION_NANOS);
-        listedNanos = OptionalLong.of(nowNanos);
+        lastRecountNanos = OptionalLong.of(nowNanos);
         return amounts;
     }
 
-    static Map<String, Long> oneEach(Set<String> names) {
+    static Map<String, Long> unitAmounts(Set<String> names) {
         return names.stream().collect(Collectors.toMap(each -> each, each -> 1L));
     }
 }

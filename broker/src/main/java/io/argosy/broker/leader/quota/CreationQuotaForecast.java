@@ -32,10 +32,10 @@ public final class CreationQuotaForecast {
         long limit = planned.map(settings -> settings.getUsersList().stream()
                         .filter(each -> settings.getAccess() == AccessMode.ACCESS_MODE_ON
                                 && each.getName().equals(user))
-                        .mapToLong(quota::of)
+                        .mapToLong(quota::limitOf)
                         .sum())
                 .orElseGet(() -> quotas.limit(() -> identity, quota));
-        return new Usage(limit, limit == 0 ? new HashMap<>() : quotas.amounts(identity, quota));
+        return new Usage(limit, limit == 0 ? new HashMap<>() : quotas.usageByName(identity, quota));
     }
 
     /**

@@ -50,12 +50,12 @@ public record CreationQuotas(
     }
 
     @Override
-    public Optional<BrokerError> reserve(Supplier<AuthenticationResult> identity, Resource resource, String name) {
+    public Optional<BrokerError> reserveQuota(Supplier<AuthenticationResult> identity, Resource resource, String name) {
         Optional<UserQuota> own = quotas.of(identity);
         if (own.isEmpty()) {
             return Optional.empty();
         }
-        AccessPermission counted = countedAs(resource, name);
+        AccessPermission counted = quotaResource(resource, name);
         Quota quota = counted.resource() == Resource.TOPIC ? Quota.TOPICS : Quota.GROUPS;
         long limit = own.get().limit(quota);
         if (limit == 0 || !isNew(counted)) {
@@ -107,7 +107,7 @@ public record CreationQuotas(
     }
 
     /** Returns what counts toward the user's quota now, by name. The map is a mutable copy. */
-    Map<String, Long> amounts(AuthenticationResult identity, Quota quota) {
+    Map<String, Long> usageByName(AuthenticationResult identity, Quota quota) {
         String user = identity.user();
         if (quota == Quota.QUEUES) {
             return quotas.queuesOf(user).amounts(() -> queuesOf(user), nanoClock.getAsLong());
@@ -116,7 +116,7 @@ public record CreationQuotas(
         return quotas.of(() -> identity)
                 .map(own -> own.names(quota))
                 .orElseGet(CreationQuotaCounter::new)
-                .amounts(() -> CreationQuotaCounter.oneEach(namesOf(user, resource)), nanoClock.getAsLong());
+                .amounts(() -> CreationQuotaCounter.unitAmounts(namesOf(user, resource)), nanoClock.getAsLong());
     }
 
     /** Makes the place of a deleted topic or consumer group available to the next request. Does not block. */
@@ -132,7 +132,7 @@ public record CreationQuotas(
      */
     private Map<String, Long> queuesOf(String user) {
         return Stream.concat(topics.all().stream(), topics.deleted())
-                .filter(topic -> mayCreate(user, countedAs(Resource.TOPIC, topic.name())))
+                .filter(topic -> mayCreate(user, quotaResource(Resource.TOPIC, topic.name())))
                 .collect(Collectors.groupingBy(
                         topic -> topic.isDeleted() ? "" : topic.name(), Collectors.summingLong(TopicView::queueCount)));
     }
@@ -147,7 +147,7 @@ public record CreationQuotas(
      * Returns the resource that counts toward the quota. As in permission checks, a retry or dead-letter topic counts
      * as its consumer group.
      */
-    private static AccessPermission countedAs(Resource resource, String name) {
+    private static AccessPermission quotaResource(Resource resource, String name) {
         return AccessPermission.to(Action.MANAGE, resource, name);
     }
 
@@ -177,8 +177,8 @@ public record CreationQuotas(
 
     private Set<String> namesOf(String user, Resource resource) {
         return Stream.concat(
-                        topics.all().stream().map(TopicView::name).map(name -> countedAs(Resource.TOPIC, name)),
-                        groups.groups().stream().map(name -> countedAs(Resource.GROUP, name)))
+                        topics.all().stream().map(TopicView::name).map(name -> quotaResource(Resource.TOPIC, name)),
+                        groups.groups().stream().map(name -> quotaResource(Resource.GROUP, name)))
                 .filter(manage -> manage.resource() == resource)
                 .filter(manage -> mayCreate(user, manage))
                 .map(AccessPermission::name)

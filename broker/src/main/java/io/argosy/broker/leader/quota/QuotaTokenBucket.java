@@ -9,30 +9,30 @@ import java.util.concurrent.TimeUnit;
 final class QuotaTokenBucket {
 
     /** The burst allowance: unused capacity accumulates for at most one second. */
-    private static final long SAVED_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** The maximum debt, so that a large message under a tiny rate does not block a user for days. */
     private static final long DEBT_MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final double perNano;
+    private final double tokensPerNano;
 
     /**
      * The time by which all tokens that were taken so far will have been refilled. New requests must wait until then.
      */
-    private long paidNanos;
+    private long debtEndNanos;
 
     QuotaTokenBucket(long perSecond, long nowNanos) {
-        this.perNano = perSecond / (double) TimeUnit.SECONDS.toNanos(1);
-        this.paidNanos = nowNanos - SAVED_NANOS;
+        this.tokensPerNano = perSecond / (double) TimeUnit.SECONDS.toNanos(1);
+        this.debtEndNanos = nowNanos - BURST_NANOS;
     }
 
     /** Returns how long the next request must wait; 0 if it may proceed now. */
     synchronized long waitNanos(long nowNanos) {
-        return Math.max(0, paidNanos - nowNanos);
+        return Math.max(0, debtEndNanos - nowNanos);
     }
 
     synchronized void take(long amount, long nowNanos) {
-        long owedNanos = Math.max(-SAVED_NANOS, paidNanos - nowNanos) + (long) (amount / perNano);
-        paidNanos = nowNanos + Math.min(DEBT_MAX_NANOS, owedNanos);
+        long owedNanos = Math.max(-BURST_NANOS, debtEndNanos - nowNanos) + (long) (amount / tokensPerNano);
+        debtEndNanos = nowNanos + Math.min(DEBT_MAX_NANOS, owedNanos);
     }
 }

@@ -17,11 +17,11 @@ public final class UserQuota {
 
     private final String user;
     private final Map<Quota, Long> limits;
-    private final Map<Quota, QuotaTokenBucket> rates = new EnumMap<>(Quota.class);
+    private final Map<Quota, QuotaTokenBucket> buckets = new EnumMap<>(Quota.class);
     private final Map<Quota, Counts> counts = new EnumMap<>(Quota.class);
 
     /** The total size of the user's throttled requests that wait on this replica. */
-    private final AtomicLong waitingBytes = new AtomicLong();
+    private final AtomicLong throttledBytes = new AtomicLong();
 
     /** The user's connections to this broker. Guarded by itself. */
     private final Set<ClientConnection> connections = new HashSet<>();
@@ -39,12 +39,12 @@ public final class UserQuota {
         limits.forEach((quota, limit) -> {
             counts.put(quota, meter.of(user, quota));
             if (quota.isRate()) {
-                rates.put(quota, new QuotaTokenBucket(limit, nowNanos));
+                buckets.put(quota, new QuotaTokenBucket(limit, nowNanos));
             }
         });
     }
 
-    boolean hasLimits(Map<Quota, Long> others) {
+    boolean hasSameLimits(Map<Quota, Long> others) {
         return limits.equals(others);
     }
 
@@ -78,7 +78,7 @@ public final class UserQuota {
     }
 
     /** Returns the exhausted rate quota with the longest wait; empty if messages may pass now. */
-    public Optional<Exhaustion> exhausted(TrafficDirection direction, long nowNanos) {
+    public Optional<Exhaustion> exhaustedQuota(TrafficDirection direction, long nowNanos) {
         long bytes = waitNanos(direction.bytes, nowNanos);
         long messages = waitNanos(direction.messages, nowNanos);
         if (bytes == 0 && messages == 0) {
@@ -94,14 +94,14 @@ public final class UserQuota {
      * Returns the quota that currently blocks a client's stream; empty if none does. The connection quota is checked
      * before the rate quotas.
      */
-    public Optional<Exhaustion> exhausted(TrafficDirection direction, ClientConnection connection, long nowNanos) {
-        return admits(connection)
-                ? exhausted(direction, nowNanos)
+    public Optional<Exhaustion> exhaustedQuota(TrafficDirection direction, ClientConnection connection, long nowNanos) {
+        return admitsConnection(connection)
+                ? exhaustedQuota(direction, nowNanos)
                 : Optional.of(new Exhaustion(Quota.CONNECTIONS, UserQuotaRegistry.REJECT_DELAY_NANOS));
     }
 
     private long waitNanos(Quota quota, long nowNanos) {
-        QuotaTokenBucket rate = rates.get(quota);
+        QuotaTokenBucket rate = buckets.get(quota);
         return rate == null ? 0 : rate.waitNanos(nowNanos);
     }
 
@@ -112,7 +112,7 @@ public final class UserQuota {
     }
 
     private void charge(Quota quota, long amount, long nowNanos) {
-        QuotaTokenBucket rate = rates.get(quota);
+        QuotaTokenBucket rate = buckets.get(quota);
         if (rate != null) {
             rate.take(amount, nowNanos);
         }
@@ -122,7 +122,7 @@ public final class UserQuota {
      * Returns whether the connection is within the user's connection quota. A connection counts toward the quota from
      * the first call that returns true until the connection closes.
      */
-    public boolean admits(ClientConnection connection) {
+    public boolean admitsConnection(ClientConnection connection) {
         Long max = limits.get(Quota.CONNECTIONS);
         if (max == null) {
             return true;
@@ -151,16 +151,16 @@ public final class UserQuota {
      * @param max the limit on the total size of the user's waiting requests
      */
     public boolean mayWait(long bytes, long max) {
-        long before = waitingBytes.getAndAdd(bytes);
+        long before = throttledBytes.getAndAdd(bytes);
         if (before > 0 && before + bytes > max) {
-            waitingBytes.addAndGet(-bytes);
+            throttledBytes.addAndGet(-bytes);
             return false;
         }
         return true;
     }
 
     public void onWaitEnded(long bytes) {
-        waitingBytes.addAndGet(-bytes);
+        throttledBytes.addAndGet(-bytes);
     }
 
     public void countThrottled(Quota quota) {
@@ -172,7 +172,7 @@ public final class UserQuota {
         count(quota).rejected().run();
         return new BrokerError(
                 ErrorCode.TOO_MANY_REQUESTS,
-                "user '" + user + "' " + Quota.USED_UP + " " + quota.text(limits.getOrDefault(quota, 0L))
+                "user '" + user + "' " + Quota.EXCEEDED_TEXT + " " + quota.text(limits.getOrDefault(quota, 0L))
                         + "; try later, or an operator raises it with 'argosy user alter " + user + " --"
                         + quota.label() + " N'");
     }

@@ -73,7 +73,7 @@ public final class UserQuotaRegistry {
                 UserQuota before = quotasByUser.get(user.getName());
                 after.put(
                         user.getName(),
-                        before != null && before.hasLimits(limits)
+                        before != null && before.hasSameLimits(limits)
                                 ? before
                                 : new UserQuota(user.getName(), limits, meter, nanoClock.getAsLong()));
             }
@@ -87,7 +87,7 @@ public final class UserQuotaRegistry {
     private static Map<Quota, Long> limits(User user) {
         Map<Quota, Long> limits = new EnumMap<>(Quota.class);
         for (Quota quota : Quota.values()) {
-            long limit = quota.of(user);
+            long limit = quota.limitOf(user);
             if (limit != 0) {
                 limits.put(quota, limit);
             }

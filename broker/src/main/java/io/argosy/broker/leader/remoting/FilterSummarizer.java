@@ -45,7 +45,7 @@ public final class FilterSummarizer {
     }
 
     /** Returns whether the filter's text was truncated to fit into the summary. */
-    public static boolean isShortened(FilterSummary summary) {
+    public static boolean isTruncated(FilterSummary summary) {
         return summary.getText().length() > TEXT_CHARS_MAX;
     }
 

@@ -32,7 +32,7 @@ final class GroupMembership {
     static final int SUBSCRIPTIONS_MAX = 16;
 
     private final List<RemotingGroupMember> members;
-    private final List<QueueSharingMembers> sets;
+    private final List<QueueSharingMembers> memberSets;
     private final Set<String> topics = new HashSet<>();
     private final Map<String, String> idOfClient = new HashMap<>();
     private final Map<String, QueueSharingMembers> setOfId = new HashMap<>();
@@ -44,7 +44,7 @@ final class GroupMembership {
         Map<MemberSubscription, List<String>> subscribers = new LinkedHashMap<>();
         for (RemotingGroupMember member : members) {
             topics.addAll(member.subscription().filters().keySet());
-            if (!member.isAssumed()) {
+            if (!member.isPlaceholder()) {
                 idOfClient.put(member.client(), member.id());
             }
             if (!member.mode().getBroadcasting()) {
@@ -53,11 +53,11 @@ final class GroupMembership {
                         .add(member.id());
             }
         }
-        sets = divide(subscribers.entrySet().stream()
+        memberSets = partitionMembers(subscribers.entrySet().stream()
                 .map(entry -> new QueueSharingMembers(
                         entry.getValue().stream().distinct().toList(), List.of(entry.getKey())))
                 .toList());
-        sets.forEach(set -> set.ids().forEach(id -> setOfId.put(id, set)));
+        memberSets.forEach(set -> set.ids().forEach(id -> setOfId.put(id, set)));
     }
 
     /**
@@ -66,7 +66,7 @@ final class GroupMembership {
      *
      * @param parts one set of members for each distinct subscription
      */
-    private static List<QueueSharingMembers> divide(List<QueueSharingMembers> parts) {
+    private static List<QueueSharingMembers> partitionMembers(List<QueueSharingMembers> parts) {
         if (parts.size() > SUBSCRIPTIONS_MAX) {
             return List.of(union(parts));
         }
@@ -100,19 +100,19 @@ final class GroupMembership {
         return members;
     }
 
-    List<QueueSharingMembers> sets() {
-        return sets;
+    List<QueueSharingMembers> memberSets() {
+        return memberSets;
     }
 
-    boolean isDivided() {
-        return sets.size() > 1;
+    boolean hasMultipleSets() {
+        return memberSets.size() > 1;
     }
 
     Set<String> topics() {
         return Collections.unmodifiableSet(topics);
     }
 
-    boolean reads(String topic) {
+    boolean subscribesTo(String topic) {
         return topics.contains(topic);
     }
 
@@ -120,7 +120,7 @@ final class GroupMembership {
         return Optional.ofNullable(idOfClient.get(client));
     }
 
-    Optional<QueueSharingMembers> setOf(String id) {
+    Optional<QueueSharingMembers> memberSetOf(String id) {
         return Optional.ofNullable(setOfId.get(id));
     }
 
@@ -130,7 +130,7 @@ final class GroupMembership {
      */
     List<String> peersOf(String id) {
         return id.isEmpty()
-                ? union(sets).ids()
-                : setOf(id).map(QueueSharingMembers::ids).orElse(List.of(id));
+                ? union(memberSets).ids()
+                : memberSetOf(id).map(QueueSharingMembers::ids).orElse(List.of(id));
     }
 }

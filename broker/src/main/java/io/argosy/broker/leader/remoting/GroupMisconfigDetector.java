@@ -25,9 +25,9 @@ final class GroupMisconfigDetector {
     /**
      * Returns one example pair of members for each misconfiguration. Misconfigurations that lose messages come first.
      */
-    static List<MemberConflict> of(GroupMembership group) {
+    static List<MemberConflict> findConflicts(GroupMembership group) {
         List<RemotingGroupMember> members = group.members().stream()
-                .filter(member -> !member.isAssumed() && !member.mode().getBroadcasting())
+                .filter(member -> !member.isPlaceholder() && !member.mode().getBroadcasting())
                 .toList();
         // Group the members that share queues with each other, keyed by the first of their member IDs.
         Map<String, List<RemotingGroupMember>> bySet = new LinkedHashMap<>();
@@ -38,14 +38,15 @@ final class GroupMisconfigDetector {
             }
         }
         List<MemberConflict> conflicts = new ArrayList<>();
-        bySet.values().forEach(set -> conflicts.addAll(withinSet(set)));
-        conflicts.addAll(sameIds(members));
+        bySet.values().forEach(set -> conflicts.addAll(findMismatches(set)));
+        conflicts.addAll(findDuplicateIds(members));
         List<RemotingGroupMember> firsts =
                 bySet.values().stream().map(set -> set.get(0)).toList();
         for (int i = 1; i < firsts.size(); i++) {
             String detail = text(firsts.get(0).subscription());
             String otherDetail = text(firsts.get(i).subscription());
-            conflicts.add(between(Kind.DISJOINT_SUBSCRIPTIONS, "", firsts.get(0), detail, firsts.get(i), otherDetail));
+            conflicts.add(
+                    newConflict(Kind.DISJOINT_SUBSCRIPTIONS, "", firsts.get(0), detail, firsts.get(i), otherDetail));
         }
         return conflicts.stream().limit(CONFLICTS_MAX).toList();
     }
@@ -54,7 +55,7 @@ final class GroupMisconfigDetector {
      * Finds different clients that use the same client ID. They show up as several connections to one replica, whereas
      * a single client has only one.
      */
-    private static List<MemberConflict> sameIds(List<RemotingGroupMember> members) {
+    private static List<MemberConflict> findDuplicateIds(List<RemotingGroupMember> members) {
         Map<Connection, RemotingGroupMember> seen = new HashMap<>();
         Map<String, MemberConflict> byId = new LinkedHashMap<>();
         for (RemotingGroupMember member : members) {
@@ -62,7 +63,7 @@ final class GroupMisconfigDetector {
             if (first != null && member.replicaId() != 0 && !first.address().equals(member.address())) {
                 byId.putIfAbsent(
                         member.id(),
-                        between(Kind.SAME_CLIENT_ID, "", first, first.address(), member, member.address()));
+                        newConflict(Kind.SAME_CLIENT_ID, "", first, first.address(), member, member.address()));
             }
         }
         return List.copyOf(byId.values());
@@ -72,7 +73,7 @@ final class GroupMisconfigDetector {
      * Finds differences in topics or filters among members that share queues, by comparing each member with the first.
      * Returns at most one conflict per topic.
      */
-    private static List<MemberConflict> withinSet(List<RemotingGroupMember> set) {
+    private static List<MemberConflict> findMismatches(List<RemotingGroupMember> set) {
         Map<String, MemberConflict> byTopic = new TreeMap<>();
         RemotingGroupMember first = set.get(0);
         for (RemotingGroupMember member : set) {
@@ -89,14 +90,14 @@ final class GroupMisconfigDetector {
         one.subscription().filters().forEach((topic, filter) -> {
             FilterSummary theirs = other.subscription().filters().get(topic);
             if (theirs == null) {
-                byTopic.putIfAbsent(topic, between(Kind.DIFFERENT_TOPICS, topic, one, "", other, ""));
+                byTopic.putIfAbsent(topic, newConflict(Kind.DIFFERENT_TOPICS, topic, one, "", other, ""));
             } else if (!theirs.equals(filter)) {
-                byTopic.put(topic, between(Kind.DIFFERENT_FILTERS, topic, other, text(theirs), one, text(filter)));
+                byTopic.put(topic, newConflict(Kind.DIFFERENT_FILTERS, topic, other, text(theirs), one, text(filter)));
             }
         });
     }
 
-    private static MemberConflict between(
+    private static MemberConflict newConflict(
             Kind kind,
             String topic,
             RemotingGroupMember one,

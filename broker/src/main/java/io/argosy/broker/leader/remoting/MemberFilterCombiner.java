@@ -28,15 +28,15 @@ final class MemberFilterCombiner {
      * The parsed filters of the consumer group's members, keyed by their size-limited summaries. Pull requests also add
      * to this cache, because only they carry the full text of a long filter.
      */
-    private final Map<FilterSummary, MessageFilter> parsed = new ConcurrentHashMap<>();
+    private final Map<FilterSummary, MessageFilter> parsedFilters = new ConcurrentHashMap<>();
 
     /** Forgets the filters that no member has any more. */
     void retain(GroupMembership membership) {
-        if (!parsed.isEmpty()) {
+        if (!parsedFilters.isEmpty()) {
             Set<FilterSummary> current = membership.members().stream()
                     .flatMap(member -> member.subscription().filters().values().stream())
                     .collect(Collectors.toSet());
-            parsed.keySet().retainAll(current);
+            parsedFilters.keySet().retainAll(current);
         }
     }
 
@@ -49,20 +49,20 @@ final class MemberFilterCombiner {
     MessageFilter filterOfPull(GroupMembership membership, String client, String topic, MessageFilter own) {
         String id = membership.idOf(client).orElse("");
         boolean differ = membership
-                .setOf(id)
+                .memberSetOf(id)
                 .filter(set -> set.subscriptions().size() > 1)
                 .isPresent();
         if (!differ) {
             return own;
         }
-        FilterSummary summary = FilterSummarizer.of(new RawFilterExpression(own.isOfSql(), own.expression()));
+        FilterSummary summary = FilterSummarizer.of(new RawFilterExpression(own.isSqlFilter(), own.expression()));
         if (pushFilters(membership, topic, member -> member.id().equals(id)).noneMatch(summary::equals)) {
             // No push consumer has subscribed with this filter, so it must come from a pull consumer. Those choose a
             // filter per request, so use it unchanged.
             return own;
         }
-        parsed.putIfAbsent(summary, own);
-        if (!own.isOfSql()) {
+        parsedFilters.putIfAbsent(summary, own);
+        if (!own.isSqlFilter()) {
             return own;
         }
         // An SQL92 filter is assumed to overlap every other filter. The caller therefore splits the queues with all
@@ -92,11 +92,11 @@ final class MemberFilterCombiner {
      * empty for a truncated summary, until a pull request has supplied the full text.
      */
     private Optional<MessageFilter> parse(FilterSummary summary) {
-        if (FilterSummarizer.isShortened(summary)) {
-            return Optional.ofNullable(parsed.get(summary));
+        if (FilterSummarizer.isTruncated(summary)) {
+            return Optional.ofNullable(parsedFilters.get(summary));
         }
         try {
-            return Optional.of(parsed.computeIfAbsent(
+            return Optional.of(parsedFilters.computeIfAbsent(
                     summary,
                     first -> first.getSql()
                             ? MessageFilter.ofSql(first.getText())

@@ -42,15 +42,15 @@ public interface OffsetIdTopicNumbers {
      * range.
      */
     static int number(String brokerGroup, int topicId) {
-        return topicId < 0 || topicId >= MAX ? UNKNOWN : 1 + (topicId + shift(brokerGroup)) % MAX;
+        return topicId < 0 || topicId >= MAX ? UNKNOWN : 1 + (topicId + brokerGroupShift(brokerGroup)) % MAX;
     }
 
     /** Converts the topic number in a message ID back to the topic ID. */
     static int topicId(String brokerGroup, int number) {
-        return Math.floorMod(number - 1 - shift(brokerGroup), MAX);
+        return Math.floorMod(number - 1 - brokerGroupShift(brokerGroup), MAX);
     }
 
-    private static int shift(String brokerGroup) {
+    private static int brokerGroupShift(String brokerGroup) {
         return (int) Long.remainderUnsigned(HandleBrokerGroupParser.hashOf(brokerGroup), MAX);
     }
 }

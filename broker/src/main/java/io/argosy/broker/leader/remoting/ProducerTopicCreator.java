@@ -25,7 +25,7 @@ public record ProducerTopicCreator(PublishTopicResolver topics) implements Topic
     static final int QUEUES_MAX = 64;
 
     @Override
-    public void ensure(CallContext context, String name, int queueCount, Completion<EmptyResult> completion) {
+    public void createIfAbsent(CallContext context, String name, int queueCount, Completion<EmptyResult> completion) {
         if (queueCount < 1 || queueCount > QUEUES_MAX) {
             throw new BrokerError(
                     ErrorCode.BAD_REQUEST, "a producer can create a topic with 1 to " + QUEUES_MAX + " queues");
@@ -33,9 +33,9 @@ public record ProducerTopicCreator(PublishTopicResolver topics) implements Topic
         if (!ResourceNames.creatableBySend(name)) {
             throw new BrokerError(ErrorCode.ILLEGAL_TOPIC, "only the broker creates retry and dead-letter topics");
         }
-        topics.find(context, name, TopicType.NORMAL, queueCount, outcome -> {
+        topics.resolve(context, name, TopicType.NORMAL, queueCount, outcome -> {
             if (!(outcome instanceof Outcome.Done<TopicView> found)) {
-                outcome.end(completion);
+                outcome.failRequest(completion);
             } else if (found.result().queueCount() != queueCount) {
                 completion.reject(
                         ErrorCode.BAD_REQUEST,

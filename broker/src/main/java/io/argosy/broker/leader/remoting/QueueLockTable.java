@@ -42,7 +42,7 @@ public final class QueueLockTable implements QueueLockApi {
      * Long client IDs take memory too. So for every this many characters in its owner's client ID, a lock counts one
      * extra time toward the maximum number of locks.
      */
-    private static final int SLOT_CHARS = 256;
+    private static final int ID_CHARS_PER_SLOT = 256;
 
     private static final long SWEEP_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -51,18 +51,21 @@ public final class QueueLockTable implements QueueLockApi {
     /**
      * The consumer that holds a queue lock.
      *
-     * @param set the members of its consumer group with which it splits the queues; empty if the leader does not know
+     * @param memberSet the members of its consumer group with which it splits the queues; empty if the leader does not know
      *     this consumer
      */
-    private record Owner(String member, Optional<QueueSharingMembers> set, long untilNanos, ByteBudget share) {
+    private record Owner(
+            String member, Optional<QueueSharingMembers> memberSet, long untilNanos, ByteBudget userBudget) {
 
         int slots() {
-            return 1 + member.length() / SLOT_CHARS;
+            return 1 + member.length() / ID_CHARS_PER_SLOT;
         }
 
-        boolean excludes(Owner other) {
+        boolean conflictsWith(Owner other) {
             return !member.equals(other.member)
-                    && (set.isEmpty() || other.set.isEmpty() || set.get().overlaps(other.set.get()));
+                    && (memberSet.isEmpty()
+                            || other.memberSet.isEmpty()
+                            || memberSet.get().overlaps(other.memberSet.get()));
         }
     }
 
@@ -73,7 +76,7 @@ public final class QueueLockTable implements QueueLockApi {
     private final Map<Key, List<Owner>> owners = new HashMap<>();
     private final ByteBudget slots = new ByteBudget(LOCKS_MAX, 0);
     private long term;
-    private long sweptNanos;
+    private long lastSweepNanos;
 
     public QueueLockTable(
             TopicAccessChecker topicAccess,
@@ -84,7 +87,7 @@ public final class QueueLockTable implements QueueLockApi {
         this.topicAccess = topicAccess;
         this.leadership = leadership;
         this.timers = timers;
-        this.sweptNanos = timers.nanoTime();
+        this.lastSweepNanos = timers.nanoTime();
     }
 
     @Override
@@ -92,19 +95,20 @@ public final class QueueLockTable implements QueueLockApi {
         String group = topicAccess.group(context, request.group());
         Set<Integer> there = new HashSet<>();
         for (int i = 0; i < request.queues().size(); i++) {
-            if (exists(context, group, request.queues().get(i))) {
+            if (queueExists(context, group, request.queues().get(i))) {
                 there.add(i);
             }
         }
-        ByteBudget share = slots.of(context.identity().user());
-        MonotonicScheduler.Handle unused = timers.schedule(0, () -> serve(share, group, request, there, completion));
+        ByteBudget share = slots.forUser(context.identity().user());
+        MonotonicScheduler.Handle unused =
+                timers.schedule(0, () -> handleRequest(share, group, request, there, completion));
     }
 
     /**
      * Returns whether the queue exists. Locks on nonexistent queues are rejected, because clients could fill the
      * leader's memory with them.
      */
-    private boolean exists(CallContext context, String group, QueueName queue) {
+    private boolean queueExists(CallContext context, String group, QueueName queue) {
         String name = queue.topic();
         Optional<TopicView> topic = topicAccess.find(context, TopicAccessChecker.Use.SETTLE, name);
         // Consumers lock the queue of their retry topic before that topic exists.
@@ -117,14 +121,14 @@ public final class QueueLockTable implements QueueLockApi {
      *
      * @param there the positions in the request of the queues that exist
      */
-    private void serve(
+    private void handleRequest(
             ByteBudget share,
             String group,
             LockRequest request,
             Set<Integer> there,
             Completion<List<Integer>> completion) {
         LeadershipView.View view = leadership.view();
-        if (!view.self()) {
+        if (!view.isLeader()) {
             completion.notLeader();
             return;
         }
@@ -134,19 +138,19 @@ public final class QueueLockTable implements QueueLockApi {
             term = view.term();
             releaseEverywhere(owner -> true);
         }
-        if (nowNanos - sweptNanos > SWEEP_NANOS) {
-            sweptNanos = nowNanos;
+        if (nowNanos - lastSweepNanos > SWEEP_NANOS) {
+            lastSweepNanos = nowNanos;
             releaseEverywhere(expired);
         }
         Owner caller = new Owner(
                 request.member(),
-                groups.membership(group).setOf(request.member()),
+                groups.membership(group).memberSetOf(request.member()),
                 nowNanos + LOCK_DURATION.toNanos(),
                 share);
         // Cache whether each lock owner conflicts with the caller. One owner usually holds the locks of many queues, so
         // the same check would otherwise be repeated.
         IdentityHashMap<Owner, Boolean> excluded = new IdentityHashMap<>();
-        Predicate<Owner> excludes = owner -> excluded.computeIfAbsent(owner, caller::excludes);
+        Predicate<Owner> excludes = owner -> excluded.computeIfAbsent(owner, caller::conflictsWith);
         List<Integer> locked = new ArrayList<>();
         for (int i = 0; i < request.queues().size(); i++) {
             Key key = new Key(group, request.queues().get(i));
@@ -181,7 +185,7 @@ public final class QueueLockTable implements QueueLockApi {
      * any.
      */
     private static boolean release(List<Owner> holders, Predicate<Owner> chosen) {
-        holders.stream().filter(chosen).forEach(owner -> owner.share.release(owner.slots()));
+        holders.stream().filter(chosen).forEach(owner -> owner.userBudget.release(owner.slots()));
         return holders.removeIf(chosen);
     }
 }

@@ -42,7 +42,7 @@ public record RemotingDeadLetterWriter(
         implements DeadLetterWriteApi {
 
     @Override
-    public void copy(CallContext context, CopyRequest request, Completion<EmptyResult> completion) {
+    public void copyToDlq(CallContext context, CopyRequest request, Completion<EmptyResult> completion) {
         String group = topicAccess.group(context, request.group());
         String name = ResourceNames.DEAD_LETTER_PREFIX + group;
         gate.closed().ifPresent(reason -> {
@@ -64,7 +64,7 @@ public record RemotingDeadLetterWriter(
         proposer.propose(creation, TopicCommandOutcome.class, outcome -> {
             Optional<TopicView> created = topics.topic(name);
             if (!outcome.isDone()) {
-                outcome.end(completion);
+                outcome.failRequest(completion);
             } else if (created.isPresent()) {
                 store(created.get(), deadLetter, sender, completion);
             } else {
@@ -80,7 +80,7 @@ public record RemotingDeadLetterWriter(
         EditableMessage deadLetter = EditableMessage.parse(request.message());
         String source = request.source().topic();
         boolean wasRetried = source.equals(ResourceNames.RETRY_PREFIX + group);
-        String named = request.namedOrigin();
+        String named = request.claimedOriginTopic();
         String topic = wasRetried && ResourceNames.topicProblem(named).isEmpty() ? named : source;
         deadLetter
                 .putProperty(DeadLetterProperties.REASON, request.reason())
@@ -116,7 +116,7 @@ public record RemotingDeadLetterWriter(
                 .build();
         proposer.propose(batch, PublishOutcome.class, outcome -> {
             if (!(outcome instanceof CommandProposer.Outcome.Done<PublishOutcome> done)) {
-                outcome.end(completion);
+                outcome.failRequest(completion);
             } else if (done.result() instanceof PublishOutcome.NoSuchQueue) {
                 completion.reject(TopicAccessChecker.notFound(deadLetters.name()));
             } else {

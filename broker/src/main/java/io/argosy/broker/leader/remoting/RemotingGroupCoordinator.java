@@ -39,15 +39,15 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
     /** The maximum number of pending long polls for membership changes. Each member has one per replica. */
-    private static final int WAITING_MAX = 50_000;
+    private static final int WATCHES_MAX = 50_000;
 
     /**
      * The maximum number of connections of consumer group members. To bound memory, a connection counts one extra time
-     * for every {@link #SLOT_CHARS} characters in its IDs and address.
+     * for every {@link #CHARS_PER_SLOT} characters in its IDs and address.
      */
     static final int CONNECTIONS_MAX = 50_000;
 
-    private static final int SLOT_CHARS = 512;
+    private static final int CHARS_PER_SLOT = 512;
 
     /**
      * The prefix of the connection ID of a placeholder member. After a leader change, a placeholder stands for a
@@ -63,26 +63,26 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
 
     private final Map<String, Group> groups = new HashMap<>();
     private final RemotingGroupRegistry registry;
-    private final ByteBudget waitingSlots;
+    private final ByteBudget watchSlots;
     private final ByteBudget connectionSlots = new ByteBudget(CONNECTIONS_MAX, 0);
 
     private boolean leading;
     private long term;
-    private long settledNanos;
+    private long graceEndNanos;
 
     public RemotingGroupCoordinator(
             TopicAccessChecker topicAccess, LeadershipView leadership, MonotonicScheduler timers) {
-        this(topicAccess, leadership, timers, WAITING_MAX);
+        this(topicAccess, leadership, timers, WATCHES_MAX);
     }
 
     RemotingGroupCoordinator(
             TopicAccessChecker topicAccess, LeadershipView leadership, MonotonicScheduler timers, int waitingMax) {
-        this.waitingSlots = new ByteBudget(waitingMax, 0);
+        this.watchSlots = new ByteBudget(waitingMax, 0);
         this.topicAccess = topicAccess;
         this.leadership = leadership;
         this.timers = timers;
         this.registry = new RemotingGroupRegistry(timers);
-        leadership.onChange(() -> execute(this::followLeadership));
+        leadership.onChange(() -> execute(this::syncLeadership));
     }
 
     private void execute(Runnable action) {
@@ -93,8 +93,8 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
      * Returns whether the consumer group is reading the topic through RocketMQ's remoting protocol. While it is, its
      * members that use other protocols may not read that topic.
      */
-    public boolean reads(String group, String topic) {
-        return registry.membership(group).reads(topic);
+    public boolean isConsuming(String group, String topic) {
+        return registry.membership(group).subscribesTo(topic);
     }
 
     /** Returns a thread-safe view of the consumer groups and their members. */
@@ -118,7 +118,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         // Check the permission for each topic, because joining affects other clients. Once a remoting consumer has
         // joined, members of the consumer group that use other protocols may no longer read its topics.
         request.topics().forEach(topic -> topicAccess.find(context, TopicAccessChecker.Use.SETTLE, topic));
-        execute(() -> serve(context, group, request, completion, onAdmitted));
+        execute(() -> handleWatch(context, group, request, completion, onAdmitted));
     }
 
     /**
@@ -127,19 +127,19 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
      *
      * @param offsets the new offsets by queue ID
      */
-    public void offsetsReset(String group, String topic, Map<Integer, Long> offsets) {
+    public void notifyOffsetReset(String group, String topic, Map<Integer, Long> offsets) {
         SoughtPlaces places =
                 SoughtPlaces.newBuilder().setTopic(topic).putAllOffsets(offsets).build();
         execute(() -> Optional.ofNullable(groups.get(group)).ifPresent(known -> known.onOffsetReset(places)));
     }
 
-    private void serve(
+    private void handleWatch(
             CallContext context,
             String name,
             WatchRequest request,
             Completion<WatchResult> completion,
             Runnable onAdmitted) {
-        followLeadership();
+        syncLeadership();
         if (!leading) {
             completion.notLeader();
             return;
@@ -148,14 +148,15 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         Group existing = groups.get(name);
         boolean joins = !request.member().isEmpty()
                 && (existing == null || !existing.connections.containsKey(request.connection()));
-        if (waitingSlots.of(user).isFull() || (joins && connectionSlots.of(user).isFull())) {
+        if (watchSlots.forUser(user).isFull()
+                || (joins && connectionSlots.forUser(user).isFull())) {
             completion.reject(new BrokerError(
                     ErrorCode.TOO_MANY_REQUESTS,
                     "the broker group has reached its maximum number of remoting consumers, or this user's share of"
                             + " that number: close some"));
             return;
         }
-        if (request.member().isEmpty() && !groups.containsKey(name) && timers.nanoTime() - settledNanos < 0) {
+        if (request.member().isEmpty() && !groups.containsKey(name) && timers.nanoTime() - graceEndNanos < 0) {
             // Return an error instead of an incomplete member list. A consumer keeps its queues after an error, but
             // stops reading if it is missing from the list.
             completion.reject(new BrokerError(
@@ -164,7 +165,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         }
         Group group = groups.computeIfAbsent(name, Group::new);
         if (request.member().isEmpty()
-                && group.membership.isDivided()
+                && group.membership.hasMultipleSets()
                 && group.membership.idOf(context.client()).isEmpty()) {
             // It is not known yet with which members the caller shares queues. Return an error, after which the client
             // keeps its queues; a wrong member list would make it drop them.
@@ -176,22 +177,22 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             onAdmitted.run();
         }
         RemotingGroupMember caller = RemotingGroupMember.of(context.client(), request);
-        if (timers.nanoTime() - settledNanos < 0) {
-            request.knownMembers().forEach(id -> group.addAssumed(user, caller.placeholder(id)));
+        if (timers.nanoTime() - graceEndNanos < 0) {
+            request.knownMembers().forEach(id -> group.addPlaceholder(user, caller.placeholder(id)));
         }
         long leftNanos = context.deadlineNanos() - timers.nanoTime() - RESPONSE_MARGIN_NANOS;
         long waitNanos = request.waitMax().toNanos();
         group.onWatch(user, caller, request, Math.max(0, Math.min(leftNanos, waitNanos)), completion);
     }
 
-    private void followLeadership() {
+    private void syncLeadership() {
         LeadershipView.View view = leadership.view();
-        if (view.self() == leading && (!leading || view.term() == term)) {
+        if (view.isLeader() == leading && (!leading || view.term() == term)) {
             return;
         }
-        leading = view.self();
+        leading = view.isLeader();
         term = view.term();
-        settledNanos = timers.nanoTime() + GRACE_PERIOD.toNanos();
+        graceEndNanos = timers.nanoTime() + GRACE_PERIOD.toNanos();
         List<Group> ended = List.copyOf(groups.values());
         groups.clear();
         registry.clear();
@@ -205,24 +206,24 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
     private static final class MemberConnection {
         final String member;
         final RemotingGroupMember details;
-        MonotonicScheduler.Handle end = () -> {};
+        MonotonicScheduler.Handle expiryTimer = () -> {};
 
-        private final ByteBudget share;
+        private final ByteBudget userBudget;
         private final int slots;
 
         /** Counts the connection toward its user's connection limit, until {@link #release}. */
-        MemberConnection(String connection, RemotingGroupMember details, ByteBudget share) {
+        MemberConnection(String connection, RemotingGroupMember details, ByteBudget userBudget) {
             this.member = details.id();
             this.details = details;
-            this.share = share;
+            this.userBudget = userBudget;
             this.slots = 1
-                    + (connection.length() + member.length() + details.address().length()) / SLOT_CHARS;
-            share.forceReserve(slots);
+                    + (connection.length() + member.length() + details.address().length()) / CHARS_PER_SLOT;
+            userBudget.forceReserve(slots);
         }
 
         void release() {
-            end.cancel();
-            share.release(slots);
+            expiryTimer.cancel();
+            userBudget.release(slots);
         }
     }
 
@@ -234,16 +235,16 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
 
         final List<String> knownMembers;
         final Completion<WatchResult> completion;
-        final ByteBudget share;
-        MonotonicScheduler.Handle end = () -> {};
+        final ByteBudget userBudget;
+        MonotonicScheduler.Handle expiryTimer = () -> {};
 
         PendingWatch(
                 String connection,
                 String caller,
                 List<String> knownMembers,
                 Completion<WatchResult> completion,
-                ByteBudget share) {
-            this.share = share;
+                ByteBudget userBudget) {
+            this.userBudget = userBudget;
             this.caller = caller;
             this.connection = connection;
             this.knownMembers = knownMembers;
@@ -257,7 +258,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         /** The member connections, by connection ID. */
         private final Map<String, MemberConnection> connections = new HashMap<>();
 
-        private final Set<PendingWatch> waiting = new HashSet<>();
+        private final Set<PendingWatch> watches = new HashSet<>();
 
         /** The membership, derived from the member connections. */
         private GroupMembership membership = GroupMembership.EMPTY;
@@ -273,8 +274,8 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
          * Adds a placeholder for a member that the previous leader knew and that has not reconnected yet. The
          * placeholder expires with the new leader's {@link #GRACE_PERIOD}.
          */
-        void addAssumed(String user, RemotingGroupMember member) {
-            ByteBudget share = connectionSlots.of(user);
+        void addPlaceholder(String user, RemotingGroupMember member) {
+            ByteBudget share = connectionSlots.forUser(user);
             String connection = PLACEHOLDER_PREFIX + member.id();
             // Add no placeholder members on the word of a broadcasting consumer. Leaders of older versions told such a
             // consumer about the whole consumer group, including members that do not broadcast.
@@ -284,7 +285,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
                     && connections.values().stream().noneMatch(place -> place.member.equals(member.id()))) {
                 MemberConnection place = new MemberConnection(connection, member, share);
                 connections.put(connection, place);
-                place.end = timers.schedule(settledNanos - timers.nanoTime(), () -> remove(connection, place));
+                place.expiryTimer = timers.schedule(graceEndNanos - timers.nanoTime(), () -> remove(connection, place));
             }
         }
 
@@ -298,8 +299,8 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             if (!request.member().isEmpty()) {
                 Optional.ofNullable(connections.remove(PLACEHOLDER_PREFIX + caller.id()))
                         .ifPresent(MemberConnection::release);
-                MemberConnection before =
-                        connections.put(connection, new MemberConnection(connection, caller, connectionSlots.of(user)));
+                MemberConnection before = connections.put(
+                        connection, new MemberConnection(connection, caller, connectionSlots.forUser(user)));
                 if (before != null) {
                     before.release();
                 }
@@ -307,23 +308,23 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
                     onMembersChanged();
                 }
             } else if (!request.changedConnection().isEmpty()) {
-                waiting.stream()
+                watches.stream()
                         .filter(call -> call.connection.equals(request.changedConnection()))
                         .toList()
                         .forEach(this::completeWatch);
             }
             String id = caller.id().isEmpty() ? membership.idOf(caller.client()).orElse("") : caller.id();
             PendingWatch call =
-                    new PendingWatch(connection, id, request.knownMembers(), completion, waitingSlots.of(user));
+                    new PendingWatch(connection, id, request.knownMembers(), completion, watchSlots.forUser(user));
             if (waitNanos == 0
                     || pendingResets.containsKey(request.member())
                     || !call.knownMembers.equals(membership.peersOf(id))) {
                 respond(call);
                 return;
             }
-            waiting.add(call);
-            call.share.forceReserve(1);
-            call.end = timers.schedule(waitNanos, () -> completeWatch(call));
+            watches.add(call);
+            call.userBudget.forceReserve(1);
+            call.expiryTimer = timers.schedule(waitNanos, () -> completeWatch(call));
             completion.onCancel(() -> execute(() -> onCancelled(call)));
         }
 
@@ -332,7 +333,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
                     .forEach(member -> pendingResets
                             .computeIfAbsent(member, first -> new ArrayList<>())
                             .add(moved));
-            for (PendingWatch call : List.copyOf(waiting)) {
+            for (PendingWatch call : List.copyOf(watches)) {
                 if (pendingResets.containsKey(memberOf(call))) {
                     completeWatch(call);
                 }
@@ -353,24 +354,24 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         private void onMembersChanged() {
             membership = new GroupMembership(
                     connections.values().stream().map(place -> place.details).toList());
-            registry.publish(name, membership);
+            registry.setMembership(name, membership);
             pendingResets.keySet().retainAll(members());
-            for (PendingWatch call : List.copyOf(waiting)) {
+            for (PendingWatch call : List.copyOf(watches)) {
                 if (!call.knownMembers.equals(membership.peersOf(call.caller))) {
                     completeWatch(call);
                 }
             }
-            if (connections.isEmpty() && waiting.isEmpty()) {
+            if (connections.isEmpty() && watches.isEmpty()) {
                 groups.remove(name, this);
             }
         }
 
         private boolean removeWatch(PendingWatch call) {
-            if (!waiting.remove(call)) {
+            if (!watches.remove(call)) {
                 return false;
             }
-            call.share.release(1);
-            call.end.cancel();
+            call.userBudget.release(1);
+            call.expiryTimer.cancel();
             return true;
         }
 
@@ -383,13 +384,13 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         private void respond(PendingWatch call) {
             MemberConnection place = connections.get(call.connection);
             if (place != null) {
-                place.end.cancel();
-                place.end = timers.schedule(IDLE_TIMEOUT.toNanos(), () -> remove(call.connection, place));
+                place.expiryTimer.cancel();
+                place.expiryTimer = timers.schedule(IDLE_TIMEOUT.toNanos(), () -> remove(call.connection, place));
             }
             List<SoughtPlaces> resets =
                     Optional.ofNullable(pendingResets.remove(memberOf(call))).orElse(List.of());
             call.completion.complete(new WatchResult(membership.peersOf(call.caller), resets));
-            if (connections.isEmpty() && waiting.isEmpty()) {
+            if (connections.isEmpty() && watches.isEmpty()) {
                 groups.remove(name, this);
             }
         }
@@ -415,7 +416,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         void end() {
             connections.values().forEach(MemberConnection::release);
             connections.clear();
-            List<PendingWatch> calls = List.copyOf(waiting);
+            List<PendingWatch> calls = List.copyOf(watches);
             calls.forEach(this::removeWatch);
             calls.forEach(call -> call.completion.notLeader());
         }

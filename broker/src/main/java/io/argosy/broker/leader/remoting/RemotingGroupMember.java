@@ -28,7 +28,7 @@ record RemotingGroupMember(
         return new RemotingGroupMember(peerId, "", subscription, mode, 0, "");
     }
 
-    boolean isAssumed() {
+    boolean isPlaceholder() {
         return client.isEmpty();
     }
 }

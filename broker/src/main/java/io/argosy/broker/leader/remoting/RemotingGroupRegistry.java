@@ -50,7 +50,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     /** How long running consumers may need to apply an offset reset. A Java client commits its old offsets for 10 s. */
     static final Duration RESET_DELAY = Duration.ofSeconds(15);
 
-    private record Commit(QueueSharingMembers set, long offset, long atNanos) {}
+    private record Commit(QueueSharingMembers memberSet, long offset, long atNanos) {}
 
     private record Reset(long offset, long atNanos) {}
 
@@ -64,7 +64,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
          */
         final Map<GroupQueueKey, List<Commit>> commits = new ConcurrentHashMap<>();
 
-        final Map<GroupQueueKey, Long> pulled = new ConcurrentHashMap<>();
+        final Map<GroupQueueKey, Long> pulledOffsets = new ConcurrentHashMap<>();
 
         /** The last offset reset of each queue while the consumer group had members. */
         final Map<GroupQueueKey, Reset> resets = new ConcurrentHashMap<>();
@@ -75,11 +75,11 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
          * The timer that removes this consumer group some time after its last member has left. Used only on the timer
          * thread.
          */
-        MonotonicScheduler.Handle expiry = () -> {};
+        MonotonicScheduler.Handle expiryTimer = () -> {};
 
-        Optional<QueueSharingMembers> setOf(CallContext caller) {
+        Optional<QueueSharingMembers> memberSetOf(CallContext caller) {
             GroupMembership now = membership;
-            return now.idOf(caller.client()).flatMap(now::setOf);
+            return now.idOf(caller.client()).flatMap(now::memberSetOf);
         }
     }
 
@@ -91,22 +91,22 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     }
 
     /** Replaces the membership of a consumer group. Runs on the timer thread. */
-    void publish(String name, GroupMembership membership) {
+    void setMembership(String name, GroupMembership membership) {
         Group group = groups.computeIfAbsent(name, first -> new Group());
         group.membership = membership;
         group.peerFilters.retain(membership);
-        group.expiry.cancel();
+        group.expiryTimer.cancel();
         if (!membership.members().isEmpty()) {
             return;
         }
-        group.pulled.clear();
+        group.pulledOffsets.clear();
         group.resets.clear();
         if (group.commits.isEmpty()) {
             groups.remove(name);
         } else {
             // Keep the cached offset commits for a while, so that restarting members resume at their own offset. The
             // consumer group's stored offset may be lower, because members with another subscription may be slower.
-            group.expiry = timers.schedule(COMMIT_RETENTION.toNanos(), () -> groups.remove(name, group));
+            group.expiryTimer = timers.schedule(COMMIT_RETENTION.toNanos(), () -> groups.remove(name, group));
         }
     }
 
@@ -132,7 +132,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     /** Returns the user of one of the consumer group's remoting clients; empty if none has contacted this leader. */
     public Optional<String> user(String name) {
         return membership(name).members().stream()
-                .filter(member -> !member.isAssumed())
+                .filter(member -> !member.isPlaceholder())
                 .findFirst()
                 .map(member -> ClientKey.user(member.client()));
     }
@@ -153,7 +153,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
     /** Returns the configuration conflicts among the consumer group's remoting clients. */
     public List<MemberConflict> conflicts(String name) {
-        return GroupMisconfigDetector.of(membership(name));
+        return GroupMisconfigDetector.findConflicts(membership(name));
     }
 
     /** Returns the settings of one of the consumer group's remoting clients; empty if it has none. */
@@ -165,14 +165,14 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
 
     /** Returns the offset after the last message that was pulled from the queue; 0 if there is none. */
     public long pulledOffset(GroupQueueKey queue) {
-        return group(queue.group()).map(group -> group.pulled.get(queue)).orElse(0L);
+        return group(queue.group()).map(group -> group.pulledOffsets.get(queue)).orElse(0L);
     }
 
     /** Discards the cached offset commits for a queue, because an operator has reset the consumer group's offset. */
     public void reset(GroupQueueKey queue, long offset) {
         group(queue.group()).ifPresent(group -> {
             group.commits.remove(queue);
-            group.pulled.remove(queue);
+            group.pulledOffsets.remove(queue);
             if (!group.membership.members().isEmpty()) {
                 group.resets.put(queue, new Reset(offset, timers.nanoTime()));
             }
@@ -183,13 +183,13 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
      * Discards a consumer group's cached offset commits for the given topics, because an operator has deleted the
      * group's offsets in them.
      */
-    public void forget(String name, IntPredicate topicIds) {
+    public void discardCommits(String name, IntPredicate topicIds) {
         group(name).ifPresent(group -> group.commits.keySet().removeIf(queue -> topicIds.test(queue.topicId())));
     }
 
     @Override
     public void onPulled(GroupQueueKey queue, long nextOffset) {
-        group(queue.group()).ifPresent(group -> group.pulled.put(queue, nextOffset));
+        group(queue.group()).ifPresent(group -> group.pulledOffsets.put(queue, nextOffset));
     }
 
     @Override
@@ -203,24 +203,24 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         if (reset != null
                 && offset < reset.offset
                 && timers.nanoTime() - reset.atNanos < RESET_DELAY.toNanos()
-                && group.setOf(caller).isPresent()) {
+                && group.memberSetOf(caller).isPresent()) {
             return lowestCommit(group, caller, queue, reset.offset);
         }
         return lowestCommit(group, caller, queue, offset);
     }
 
     private long lowestCommit(Group group, CallContext caller, GroupQueueKey queue, long offset) {
-        if (!group.membership.isDivided() && !group.commits.containsKey(queue)) {
+        if (!group.membership.hasMultipleSets() && !group.commits.containsKey(queue)) {
             return offset;
         }
         long nowNanos = timers.nanoTime();
-        Optional<Commit> own = group.setOf(caller).map(set -> new Commit(set, offset, nowNanos));
+        Optional<Commit> own = group.memberSetOf(caller).map(set -> new Commit(set, offset, nowNanos));
         List<Commit> commits = group.commits.compute(queue, (same, before) -> {
-            List<Commit> others = retained(before == null ? List.of() : before)
-                    .filter(commit -> own.isEmpty() || !commit.set.overlaps(own.get().set))
+            List<Commit> others = unexpiredCommits(before == null ? List.of() : before)
+                    .filter(commit -> own.isEmpty() || !commit.memberSet.overlaps(own.get().memberSet))
                     .limit(GroupMembership.SUBSCRIPTIONS_MAX)
                     .toList();
-            return others.isEmpty() && !group.membership.isDivided()
+            return others.isEmpty() && !group.membership.hasMultipleSets()
                     ? null
                     : Stream.concat(own.stream(), others.stream()).toList();
         });
@@ -229,7 +229,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
                 : commits.stream().mapToLong(Commit::offset).reduce(offset, Math::min);
     }
 
-    private Stream<Commit> retained(List<Commit> commits) {
+    private Stream<Commit> unexpiredCommits(List<Commit> commits) {
         long nowNanos = timers.nanoTime();
         return commits.stream().filter(commit -> nowNanos - commit.atNanos < COMMIT_RETENTION.toNanos());
     }
@@ -240,9 +240,9 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
         if (group == null) {
             return OptionalLong.empty();
         }
-        Optional<QueueSharingMembers> own = group.setOf(caller);
-        return retained(group.commits.getOrDefault(queue, List.of()))
-                .filter(commit -> own.filter(commit.set::overlaps).isPresent())
+        Optional<QueueSharingMembers> own = group.memberSetOf(caller);
+        return unexpiredCommits(group.commits.getOrDefault(queue, List.of()))
+                .filter(commit -> own.filter(commit.memberSet::overlaps).isPresent())
                 .mapToLong(Commit::offset)
                 .min();
     }
@@ -261,8 +261,8 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
     @Override
     public boolean isRetryOfOthers(CallContext caller, String name, StoredMessage stored) {
         GroupMembership membership = membership(name);
-        Optional<QueueSharingMembers> own = membership.idOf(caller.client()).flatMap(membership::setOf);
-        if (!membership.isDivided() || own.isEmpty()) {
+        Optional<QueueSharingMembers> own = membership.idOf(caller.client()).flatMap(membership::memberSetOf);
+        if (!membership.hasMultipleSets() || own.isEmpty()) {
             return false;
         }
         try {
@@ -270,7 +270,7 @@ public final class RemotingGroupRegistry implements RemotingPullCoordinator {
             String topic = Namespaces.join(caller.namespace(), message.remotingProperty(RETRY_TOPIC));
             String tag = message.tag();
             return !own.get().mayMatch(topic, tag)
-                    && membership.sets().stream().anyMatch(set -> set.mayMatch(topic, tag));
+                    && membership.memberSets().stream().anyMatch(set -> set.mayMatch(topic, tag));
         } catch (IOException noRetryOfARemotingConsumer) {
             return false;
         }

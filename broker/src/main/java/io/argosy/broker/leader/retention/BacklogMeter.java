@@ -88,7 +88,7 @@ final class BacklogMeter {
         if (from >= end) {
             firstUnread[queueId] = null;
         } else if (known == null || known.offset() != from) {
-            firstUnread[queueId] = read(queueId, from);
+            firstUnread[queueId] = positionFrom(queueId, from);
         }
         return firstUnread[queueId];
     }
@@ -103,12 +103,12 @@ final class BacklogMeter {
             return null;
         }
         long offset = queues.offsetFrom(topicId, queueId, trimIndex + 1);
-        MessagePosition found = read(queueId, offset);
+        MessagePosition found = positionFrom(queueId, offset);
         firstInLog.put(queueId, found == null ? new MessagePosition(offset, 0, 0, 0, 0, false) : found);
         return found;
     }
 
-    private @Nullable MessagePosition read(int queueId, long offset) {
+    private @Nullable MessagePosition positionFrom(int queueId, long offset) {
         return queues.positionFrom(topicId, queueId, offset).orElse(null);
     }
 

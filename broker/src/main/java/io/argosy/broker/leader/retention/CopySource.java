@@ -9,13 +9,18 @@ interface CopySource {
     /**
      * The next command of a source, and how far it lets a trim go.
      *
-     * @param command empty if nothing needs copying up to {@code clearAfter}
+     * @param command empty if nothing needs copying up to {@code trimLimitAfter}
      * @param bytes the size of the command
-     * @param clearBefore the index up to which the log can be trimmed without the command
-     * @param clearAfter the index up to which the log can be trimmed once the command is applied
-     * @param problem why the source cannot go past {@code clearAfter}, as a message for operators
+     * @param trimLimitBefore the index up to which the log can be trimmed without the command
+     * @param trimLimitAfter the index up to which the log can be trimmed once the command is applied
+     * @param problem why the source cannot go past {@code trimLimitAfter}, as a message for operators
      */
-    record Step(Optional<Command> command, long bytes, long clearBefore, long clearAfter, Optional<String> problem) {}
+    record Step(
+            Optional<Command> command,
+            long bytes,
+            long trimLimitBefore,
+            long trimLimitAfter,
+            Optional<String> problem) {}
 
     /**
      * Builds the command for the first messages in the log range [fromIndex, upToIndex] that are not copied yet. Call it

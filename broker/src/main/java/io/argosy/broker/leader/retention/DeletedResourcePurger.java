@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Permanently removes soft-deleted topics and consumer groups after their one-day restore period. Only one thread may
- * call {@link #check}.
+ * call {@link #purgeExpired}.
  */
 public final class DeletedResourcePurger {
 
@@ -26,7 +26,7 @@ public final class DeletedResourcePurger {
      * The maximum number of soft-deleted topics that one periodic check purges. The same limit applies separately to
      * consumer groups.
      */
-    private static final int ENDS_MAX = 500;
+    private static final int PURGES_MAX = 500;
 
     private final ReplicatedState state;
     private final CommandProposer proposer;
@@ -53,7 +53,7 @@ public final class DeletedResourcePurger {
      * Purges the soft-deleted topics and consumer groups whose restore period has ended. Runs at most once every 10
      * seconds, however often it is called.
      */
-    public void check() {
+    public void purgeExpired() {
         long now = clock.millis();
         if (Math.abs(now - lastCheckMillis) < CHECK_MILLIS || inFlight.get() > 0 || !active.getAsBoolean()) {
             return;
@@ -65,12 +65,12 @@ public final class DeletedResourcePurger {
         state.topics()
                 .deleted()
                 .takeWhile(topic -> topic.deletedUntilMillis() <= now)
-                .limit(ENDS_MAX)
+                .limit(PURGES_MAX)
                 .forEach(topic ->
                         purge("topic", topic.name(), purgeTopic(now, topic.topicId(), topic.deletedUntilMillis())));
         state.progress().deleted().stream()
                 .filter(group -> group.untilMillis() <= now)
-                .limit(ENDS_MAX)
+                .limit(PURGES_MAX)
                 .forEach(group ->
                         purge("consumer group", group.name(), purgeGroup(now, group.groupId(), group.untilMillis())));
     }

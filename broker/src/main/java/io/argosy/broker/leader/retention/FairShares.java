@@ -36,18 +36,18 @@ final class FairShares {
     private static final class Ranking {
         private final List<RankedClaim> ranked;
         /** Element i is the total size of the first i claims. */
-        private final long[] totals;
+        private final long[] prefixSums;
 
         Ranking(List<RankedClaim> ranked) {
             this.ranked = ranked;
-            totals = new long[ranked.size() + 1];
+            prefixSums = new long[ranked.size() + 1];
             for (int i = 0; i < ranked.size(); i++) {
-                totals[i + 1] = totals[i] + ranked.get(i).claim.bytes;
+                prefixSums[i + 1] = prefixSums[i] + ranked.get(i).claim.bytes;
             }
         }
 
         long bytesUpTo(long rank) {
-            return totals[(int) highest(ranked.size(), count -> ranked.get((int) count - 1).rank <= rank)];
+            return prefixSums[(int) highestMatching(ranked.size(), count -> ranked.get((int) count - 1).rank <= rank)];
         }
     }
 
@@ -58,7 +58,7 @@ final class FairShares {
      */
     private record NamespacePart(List<Claim> claims, Ranking ranking, long rankMax) {}
 
-    private final Map<Integer, RankedClaim> byTopic = new HashMap<>();
+    private final Map<Integer, RankedClaim> claimsByTopic = new HashMap<>();
     private final Map<String, NamespacePart> parts = new HashMap<>();
 
     FairShares(long bytes, List<Claim> claims) {
@@ -66,12 +66,12 @@ final class FairShares {
                 claims.stream().sorted(SMALLEST_FIRST).collect(Collectors.groupingBy(Claim::namespace));
         Map<String, Ranking> rankings = new HashMap<>();
         byNamespace.forEach((namespace, sorted) -> rankings.put(namespace, rank(sorted)));
-        Ranking all = new Ranking(byTopic.values().stream()
+        Ranking all = new Ranking(claimsByTopic.values().stream()
                 .sorted(Comparator.comparingLong(RankedClaim::rank))
                 .toList());
         byNamespace.forEach((namespace, sorted) -> {
             Ranking own = Objects.requireNonNull(rankings.get(namespace));
-            long rankMax = highest(bytes, rank -> rank + all.bytesUpTo(rank) - own.bytesUpTo(rank) <= bytes);
+            long rankMax = highestMatching(bytes, rank -> rank + all.bytesUpTo(rank) - own.bytesUpTo(rank) <= bytes);
             parts.put(namespace, new NamespacePart(sorted, own, rankMax));
         });
     }
@@ -83,33 +83,33 @@ final class FairShares {
             rank += claim.bytes;
             RankedClaim next = new RankedClaim(claim, rank);
             ranked.add(next);
-            byTopic.put(claim.topicId, next);
+            claimsByTopic.put(claim.topicId, next);
         }
         return new Ranking(ranked);
     }
 
     /** Returns whether the topic has a claim, and that claim is granted. */
     boolean isGranted(int topicId) {
-        RankedClaim ranked = byTopic.get(topicId);
-        return ranked != null && ranked.rank <= part(ranked.claim).rankMax;
+        RankedClaim ranked = claimsByTopic.get(topicId);
+        return ranked != null && ranked.rank <= namespacePartOf(ranked.claim).rankMax;
     }
 
     /** Returns the largest claim that the topic would be granted if no other claim changed; 0 if it has no claim. */
     long shareBytes(int topicId) {
-        RankedClaim ranked = byTopic.get(topicId);
+        RankedClaim ranked = claimsByTopic.get(topicId);
         if (ranked == null) {
             return 0;
         }
         Claim own = ranked.claim;
-        NamespacePart part = part(own);
-        return highest(part.rankMax, bytes -> {
+        NamespacePart part = namespacePartOf(own);
+        return highestMatching(part.rankMax, bytes -> {
             int found = Collections.binarySearch(part.claims, new Claim(topicId, own.namespace, bytes), SMALLEST_FIRST);
-            long smallerBytes = part.ranking.totals[found >= 0 ? found : -found - 1];
+            long smallerBytes = part.ranking.prefixSums[found >= 0 ? found : -found - 1];
             return bytes + smallerBytes - (own.bytes < bytes ? own.bytes : 0) <= part.rankMax;
         });
     }
 
-    private NamespacePart part(Claim claim) {
+    private NamespacePart namespacePartOf(Claim claim) {
         return Objects.requireNonNull(parts.get(claim.namespace));
     }
 
@@ -117,7 +117,7 @@ final class FairShares {
      * Returns the highest value from 1 to {@code max} that passes the test, or 0 if none does. If a value passes, all
      * lower values must pass too.
      */
-    private static long highest(long max, LongPredicate test) {
+    private static long highestMatching(long max, LongPredicate test) {
         long low = 0;
         long high = max;
         while (low < high) {

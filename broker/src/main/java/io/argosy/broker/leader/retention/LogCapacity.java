@@ -16,7 +16,7 @@ public interface LogCapacity {
      * The share of the free disk space that the log may use. The rest is left for the state store and other users of
      * the disk.
      */
-    double FREE_SHARE = 0.9;
+    double FREE_DISK_RATIO = 0.9;
 
     /**
      * Returns the size in bytes at which the log counts as full.
@@ -70,7 +70,7 @@ public interface LogCapacity {
     static LogCapacity freeSpace(Disk disk, Path directory) {
         return (logBytes, spareBytes) -> {
             try {
-                return logBytes + (long) (FREE_SHARE * (disk.usableBytes(directory) + spareBytes));
+                return logBytes + (long) (FREE_DISK_RATIO * (disk.usableBytes(directory) + spareBytes));
             } catch (IOException e) {
                 throw new UncheckedIOException("cannot determine the free space of " + directory, e);
             }

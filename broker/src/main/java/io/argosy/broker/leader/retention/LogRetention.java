@@ -50,7 +50,7 @@ public final class LogRetention {
      * When the log exceeds its size threshold, old entries are deleted until it is this far below the threshold. The
      * value is a fraction of the log's capacity.
      */
-    private static final double MARGIN = 0.05;
+    private static final double TRIM_MARGIN = 0.05;
 
     private static final double MARGIN_HARD = 0.25;
 
@@ -73,7 +73,7 @@ public final class LogRetention {
     private static final long COPY_BYTES_MAX = 256L << 20;
 
     /** The fraction of its maximum size by which the log may grow before another retention check is triggered. */
-    private static final double CHECK_SHARE = 0.01;
+    private static final double RECHECK_GROWTH_RATIO = 0.01;
 
     /** The interval at which saved messages that were read or have expired are released, while no trim is due. */
     private static final long RELEASE_INTERVAL_MILLIS = 5000;
@@ -90,7 +90,7 @@ public final class LogRetention {
     private final ReserveAllocator reserves;
     private final LogSpaceGate gate;
     private final UnackedTrimLossFinder lossFinder;
-    private final PreTrimHook lastChance;
+    private final PreTrimHook preTrimHook;
     private final PreTrimCopier copier;
     private final SavedMessageReleaser releaser;
     private final RetentionConfig config;
@@ -103,7 +103,7 @@ public final class LogRetention {
      * messages that are not yet copied to the state store. The next retention check then continues it, even if no other
      * deletion is due.
      */
-    private volatile boolean stoppedShort;
+    private volatile boolean lastTrimIncomplete;
 
     /** The maximum size of the log at the last retention check; 0 until the first. */
     private volatile long capacityBytes;
@@ -113,7 +113,7 @@ public final class LogRetention {
     private long seenTrimIndex;
 
     private boolean shortOfSpace;
-    private boolean dropping;
+    private boolean deletingSegments;
     private long droppedUpTo;
     private long nextAgeCheckMillis;
     private long releasedAtMillis;
@@ -126,7 +126,7 @@ public final class LogRetention {
      * Creates the retention logic of one replica.
      *
      * @param reserves decides which unread messages survive a trim by size
-     * @param lastChance runs before a log trim, to dead-letter the delivered but unacknowledged messages that it would
+     * @param preTrimHook runs before a log trim, to dead-letter the delivered but unacknowledged messages that it would
      *     delete
      * @param copier runs before a log trim, to copy the messages that must survive it to the state store
      */
@@ -136,7 +136,7 @@ public final class LogRetention {
             ReplicatedState state,
             CommandProposer proposer,
             ReserveAllocator reserves,
-            PreTrimHook lastChance,
+            PreTrimHook preTrimHook,
             PreTrimCopier copier,
             RetentionConfig config,
             InstantSource clock) {
@@ -150,10 +150,10 @@ public final class LogRetention {
         this.reserves = reserves;
         this.gate = new LogSpaceGate(raft, config, copier::problem);
         this.lossFinder = new UnackedTrimLossFinder(state.progress(), queues);
-        this.lastChance = lastChance;
+        this.preTrimHook = preTrimHook;
         this.copier = copier;
         this.releaser = new SavedMessageReleaser(
-                proposer, state, lastChance, this::isFullForDeadLetters, copier.workers(), clock);
+                proposer, state, preTrimHook, this::isFullForDeadLetters, copier.workers(), clock);
         this.config = config;
         this.clock = clock;
     }
@@ -173,14 +173,14 @@ public final class LogRetention {
             uncheckedBytes += entry.frameBytes();
         }
         long trimIndex = queues.trimIndex();
-        if (uncheckedBytes < (long) (CHECK_SHARE * capacityBytes) && trimIndex == seenTrimIndex) {
+        if (uncheckedBytes < (long) (RECHECK_GROWTH_RATIO * capacityBytes) && trimIndex == seenTrimIndex) {
             return false;
         }
         uncheckedBytes = 0;
         seenTrimIndex = trimIndex;
         if (capacityBytes > 0) {
             // The previous check may still be running, and sends must not fill the disk meanwhile.
-            gate.logMeasured(raft.status().logBytes(), capacityBytes);
+            gate.onLogMeasured(raft.status().logBytes(), capacityBytes);
         }
         return true;
     }
@@ -194,11 +194,11 @@ public final class LogRetention {
         long logBytesMax = Math.max(1, config.capacity().logBytesMax(status.logBytes(), status.spareBytes()));
         double share = (double) status.logBytes() / logBytesMax;
         capacityBytes = logBytesMax;
-        shortOfSpace = share >= config.trimShare();
-        gate.logMeasured(status.logBytes(), logBytesMax);
-        dropping = dropTrimmed(status, share);
+        shortOfSpace = share >= config.trimRatio();
+        gate.onLogMeasured(status.logBytes(), logBytesMax);
+        deletingSegments = deleteTrimmedSegments(status, share);
         if (!status.isLeader() || !shortOfSpace) {
-            gate.noTrimDue();
+            gate.clearTrimBlockers();
         }
         waitingForBackup = false;
         // Delete nothing once a standby cluster has taken over from this broker group, which is then called "fenced".
@@ -206,7 +206,7 @@ public final class LogRetention {
         if (status.isLeader()
                 && hasAppliedEarlierTerms(status)
                 && !proposing
-                && !dropping
+                && !deletingSegments
                 && !backup.current().mode().isFenced()) {
             proposeTrim(status, share, logBytesMax);
         }
@@ -231,7 +231,7 @@ public final class LogRetention {
      * @return whether all messages that had expired at the given time are deleted
      */
     public boolean deleteExpired(Instant time) {
-        long wantedMillis = time.plus(config.ageInterval()).toEpochMilli();
+        long wantedMillis = time.plus(config.ageCheckInterval()).toEpochMilli();
         if (nextAgeCheckMillis < wantedMillis) {
             nextAgeCheckMillis = 0;
             check();
@@ -252,7 +252,7 @@ public final class LogRetention {
      * Call it on the thread that runs the checks.
      */
     public boolean isDeletingSegments() {
-        return dropping;
+        return deletingSegments;
     }
 
     /**
@@ -269,15 +269,15 @@ public final class LogRetention {
      *
      * @return whether this call released more entries for deletion; only the next retention check sees the freed space
      */
-    private boolean dropTrimmed(RaftStatus status, double share) {
+    private boolean deleteTrimmedSegments(RaftStatus status, double share) {
         long trimIndex = queues.trimIndex();
         if (status.firstIndex() > trimIndex) {
             return false;
         }
-        if (share >= config.trimShare() && machine.durableAppliedIndex() < trimIndex) {
+        if (share >= config.trimRatio() && machine.durableAppliedIndex() < trimIndex) {
             PhaseTimer phases = new PhaseTimer(clock);
             machine.flush();
-            phases.end("flush");
+            phases.endPhase("flush");
             log.info("flushed the state store for a trim upToIndex={} {}", trimIndex, phases);
         }
         long upTo = Math.min(trimIndex, machine.durableAppliedIndex());
@@ -298,8 +298,8 @@ public final class LogRetention {
         List<SavedQueue> saved = queues.saved().queues();
         long bySize = 0;
         Optional<SizeTrim> sizeTrim = Optional.empty();
-        if (share >= config.trimShare()) {
-            long wanted = indexToShrinkTo(config.trimShare() - MARGIN, status, logBytesMax);
+        if (share >= config.trimRatio()) {
+            long wanted = indexToShrinkTo(config.trimRatio() - TRIM_MARGIN, status, logBytesMax);
             waitingForBackup = wanted > archivedIndex;
             gate.setTrimWaitsForBackup(waitingForBackup);
             if (share >= config.trimHardShare() && !waitingForBackup) {
@@ -310,13 +310,13 @@ public final class LogRetention {
             sizeTrim = Optional.of(plan(wanted, status, share, logBytesMax));
             bySize = sizeTrim.get().upToIndex;
         }
-        long byAge = ageIsDue || stoppedShort ? Math.min(byAge(status, now), archivedIndex) : 0;
-        stoppedShort = false;
+        long byAge = ageIsDue || lastTrimIncomplete ? Math.min(lastExpiredIndex(status, now), archivedIndex) : 0;
+        lastTrimIncomplete = false;
         // Do not wait for slow followers before deleting log entries. A follower that still needs those entries gets a
         // snapshot instead.
         long bounded = Math.min(Math.max(bySize, byAge), status.appliedIndex());
         if (ageIsDue) {
-            nextAgeCheckMillis = now + config.ageInterval().toMillis();
+            nextAgeCheckMillis = now + config.ageCheckInterval().toMillis();
         }
         // If topics have different retention periods, propose the deletion (trim) command even when no log entry can be
         // deleted. The command's timestamp still expires messages in the topics with shorter retention.
@@ -333,14 +333,14 @@ public final class LogRetention {
         // Only a trim by size deletes messages that have not expired, so only that one saves or drops unread messages.
         Optional<TrimPlan> plan =
                 bySize > Math.max(byAge, queues.trimIndex()) ? sizeTrim.map(SizeTrim::plan) : Optional.empty();
-        long copyBytesMax = Math.min(COPY_BYTES_MAX, (long) (copyShare(share) * logBytesMax));
+        long copyBytesMax = Math.min(COPY_BYTES_MAX, (long) (copyBudgetRatio(share) * logBytesMax));
         long deletableIndex =
                 share >= config.trimHardShare() ? Long.MAX_VALUE : Math.max(archivedIndex, queues.trimIndex());
         // The steps below run later. If another leader has changed the state by then, the plan is out of date.
         BooleanSupplier planIsCurrent = () -> raft.status().term() == status.term();
         LongConsumer trim = copiedIndex -> {
-            phases.end("copy");
-            stoppedShort = copiedIndex < bounded;
+            phases.endPhase("copy");
+            lastTrimIncomplete = copiedIndex < bounded;
             long upToIndex = Math.min(copiedIndex, deletableIndex);
             if (upToIndex > queues.trimIndex() || floorsMove) {
                 propose(now, upToIndex, share, planIsCurrent, phases);
@@ -349,14 +349,14 @@ public final class LogRetention {
             }
         };
         Consumer<Boolean> copy = released -> {
-            phases.end("release");
+            phases.endPhase("release");
             if (released && trims) {
-                copier.copy(bounded, plan.map(TrimPlan::toSave).orElse(List.of()), copyBytesMax, trim);
+                copier.copy(bounded, plan.map(TrimPlan::topicsToSave).orElse(List.of()), copyBytesMax, trim);
             } else {
                 trim.accept(queues.trimIndex());
             }
         };
-        phases.end("plan");
+        phases.endPhase("plan");
         proposing = true;
         if (releases) {
             releasedAtMillis = now;
@@ -364,7 +364,7 @@ public final class LogRetention {
             releaser.release(
                     saved,
                     allocation.backlogs(),
-                    topicId -> plan.isEmpty() || plan.get().keepsSaved(topicId),
+                    topicId -> plan.isEmpty() || plan.get().keepsSavedMessages(topicId),
                     planIsCurrent,
                     copy);
         } else {
@@ -376,7 +376,7 @@ public final class LogRetention {
      * Returns how much may be copied before the next trim, as a fraction of the maximum log size. A trim that waits for
      * the backup begins at the hard threshold, so its copies must leave the space above that threshold to sends.
      */
-    private double copyShare(double share) {
+    private double copyBudgetRatio(double share) {
         return waitingForBackup
                 ? Math.min(COPY_SHARE_MAX, Math.max(COPY_SHARE_MIN, config.trimHardShare() - share))
                 : COPY_SHARE_MAX;
@@ -413,16 +413,16 @@ public final class LogRetention {
         long sufficientIndex =
                 indexToShrinkTo(config.trimHardShare() - LogSpaceGate.REOPEN_MARGIN, status, logBytesMax);
         boolean staysFull = blockedIndex <= Math.max(sufficientIndex, queues.trimIndex());
-        gate.trimPlanned(blockers, staysFull && allocation.reservedBytes() > 0, share);
+        gate.onTrimPlanned(blockers, staysFull && allocation.reservedBytes() > 0, share);
         return new SizeTrim(Math.min(wantedIndex, blockedIndex - 1), allocation, plan);
     }
 
     private void propose(
             long nowMillis, long upToIndex, double share, BooleanSupplier planIsCurrent, PhaseTimer phases) {
         proposing = true;
-        lastChance.beforeTrim(lossFinder.deletedBy(upToIndex, nowMillis), this::isFullForDeadLetters, () -> {
+        preTrimHook.beforeTrim(lossFinder.findTrimLosses(upToIndex, nowMillis), this::isFullForDeadLetters, () -> {
             if (planIsCurrent.getAsBoolean()) {
-                phases.end("deadLetter");
+                phases.endPhase("deadLetter");
                 trim(nowMillis, upToIndex, share, phases);
             } else {
                 proposing = false;
@@ -436,14 +436,14 @@ public final class LogRetention {
      * the trim itself.
      */
     private boolean isFullForDeadLetters() {
-        return gate.logUsed() >= (1 + config.rejectShare()) / 2;
+        return gate.logUsedRatio() >= (1 + config.rejectRatio()) / 2;
     }
 
     private void trim(long nowMillis, long upToIndex, double share, PhaseTimer phases) {
         proposer.propose(new TrimLog(nowMillis, upToIndex), outcome -> {
             proposing = false;
             if (outcome.isDone()) {
-                phases.end("commit");
+                phases.endPhase("commit");
                 log.info("trimmed the log upToIndex={} share={} {}", upToIndex, share, phases);
             } else {
                 log.warn("log was not trimmed, retrying at the next check upToIndex={} result={}", upToIndex, outcome);
@@ -456,7 +456,7 @@ public final class LogRetention {
     /**
      * Returns the last index up to which all entries are older than the longest topic retention, or 0 if there is none.
      */
-    private long byAge(RaftStatus status, long nowMillis) {
+    private long lastExpiredIndex(RaftStatus status, long nowMillis) {
         Optional<RetentionRange> range = topics.retentions(nowMillis);
         if (range.isEmpty() || queues.isExpirySuspended(nowMillis)) {
             return 0;

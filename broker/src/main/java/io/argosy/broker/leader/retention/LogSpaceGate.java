@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *   <li>from the reject threshold, to all topics.
  * </ol>
  *
- * <p>{@link LogRetention} updates the gate. The public methods and {@link #logMeasured} are callable from any thread.
+ * <p>{@link LogRetention} updates the gate. The public methods and {@link #onLogMeasured} are callable from any thread.
  */
 public final class LogSpaceGate implements WriteGate {
 
@@ -37,14 +37,14 @@ public final class LogSpaceGate implements WriteGate {
     private final RetentionConfig config;
     private final Supplier<Optional<String>> trimProblem;
 
-    private volatile double logUsed;
+    private volatile double logUsedRatio;
     private volatile long bytesUntilFull;
     private volatile boolean trimWaitsForBackup;
-    private volatile Optional<String> logFull = Optional.empty();
+    private volatile Optional<String> logFullError = Optional.empty();
     /** The topics that block the trim, by ID, the one with the oldest unread message first. */
-    private volatile Map<Integer, WriteBlockedTopic> blockers = Map.of();
+    private volatile Map<Integer, WriteBlockedTopic> trimBlockers = Map.of();
     /** The error text for topics without a reserve; empty while they accept messages. */
-    private volatile Optional<String> reservedOnly = Optional.empty();
+    private volatile Optional<String> noReserveError = Optional.empty();
 
     /** @param trimProblem tells why a trim cannot continue, if it has to copy a message that cannot be read */
     LogSpaceGate(RaftNode raft, RetentionConfig config, Supplier<Optional<String>> trimProblem) {
@@ -55,12 +55,12 @@ public final class LogSpaceGate implements WriteGate {
 
     @Override
     public Optional<String> closed() {
-        return logFull.map(this::withCause);
+        return logFullError.map(this::withCause);
     }
 
     @Override
     public Optional<String> closed(TopicView topic) {
-        Map<Integer, WriteBlockedTopic> now = blockers;
+        Map<Integer, WriteBlockedTopic> now = trimBlockers;
         if (now.isEmpty()) {
             return Optional.empty();
         }
@@ -70,12 +70,12 @@ public final class LogSpaceGate implements WriteGate {
         }
         return topic.reserveBytes() > 0
                 ? Optional.empty()
-                : reservedOnly.map(reason -> withCause("topic " + topic.name() + " rejects new messages: " + reason));
+                : noReserveError.map(reason -> withCause("topic " + topic.name() + " rejects new messages: " + reason));
     }
 
     /** Adds why the log is not trimmed. Producers of all topics get this text, so it must not contain names. */
     private String withCause(String reason) {
-        if (!blockers.isEmpty()) {
+        if (!trimBlockers.isEmpty()) {
             return reason
                     + "; unread messages of a topic with --when-full refuse block the trim, and 'argosy cluster status'"
                     + " shows an operator which topic";
@@ -87,12 +87,12 @@ public final class LogSpaceGate implements WriteGate {
 
     /** Returns the topics whose unread messages block the trim. Only the leader knows them. */
     public List<WriteBlockedTopic> fullTopics() {
-        return List.copyOf(blockers.values());
+        return List.copyOf(trimBlockers.values());
     }
 
     /** Returns the size of the log at the last retention check, as a fraction of its capacity. */
-    public double logUsed() {
-        return logUsed;
+    public double logUsedRatio() {
+        return logUsedRatio;
     }
 
     /**
@@ -100,8 +100,8 @@ public final class LogSpaceGate implements WriteGate {
      * a trim that does is due only from the hard threshold.
      */
     OptionalLong bytesLeftDuringTrim() {
-        double threshold = trimWaitsForBackup ? config.trimHardShare() : config.trimShare();
-        return logUsed < threshold ? OptionalLong.empty() : OptionalLong.of(bytesUntilFull);
+        double threshold = trimWaitsForBackup ? config.trimHardShare() : config.trimRatio();
+        return logUsedRatio < threshold ? OptionalLong.empty() : OptionalLong.of(bytesUntilFull);
     }
 
     void setTrimWaitsForBackup(boolean waits) {
@@ -109,25 +109,25 @@ public final class LogSpaceGate implements WriteGate {
     }
 
     /** Opens or closes the gate for all topics, according to the size of the log. */
-    synchronized void logMeasured(long logBytes, long logBytesMax) {
+    synchronized void onLogMeasured(long logBytes, long logBytesMax) {
         double share = (double) logBytes / logBytesMax;
-        bytesUntilFull = (long) (config.rejectShare() * logBytesMax) - logBytes;
-        logUsed = share;
-        if (logFull.isEmpty() && share >= config.rejectShare()) {
-            logFull = Optional.of(config.capacity().limit() + ". The log has " + logBytes + " bytes; at "
-                    + (long) (config.rejectShare() * logBytesMax) + ", messages to all topics are rejected");
+        bytesUntilFull = (long) (config.rejectRatio() * logBytesMax) - logBytes;
+        logUsedRatio = share;
+        if (logFullError.isEmpty() && share >= config.rejectRatio()) {
+            logFullError = Optional.of(config.capacity().limit() + ". The log has " + logBytes + " bytes; at "
+                    + (long) (config.rejectRatio() * logBytesMax) + ", messages to all topics are rejected");
             raft.setRejectsWrites(true);
             log.error("messages are rejected, the log is full bytes={} max={}", logBytes, logBytesMax);
-        } else if (logFull.isPresent() && share < config.rejectShare() - REOPEN_MARGIN) {
-            logFull = Optional.empty();
+        } else if (logFullError.isPresent() && share < config.rejectRatio() - REOPEN_MARGIN) {
+            logFullError = Optional.empty();
             raft.setRejectsWrites(false);
             log.info("messages are accepted again bytes={} max={}", logBytes, logBytesMax);
         }
     }
 
     /** Records that no trim by size is due, so that no topic blocks one. */
-    void noTrimDue() {
-        trimPlanned(List.of(), false, 0);
+    void clearTrimBlockers() {
+        onTrimPlanned(List.of(), false, 0);
     }
 
     /**
@@ -138,12 +138,12 @@ public final class LogSpaceGate implements WriteGate {
      *     hard threshold
      * @param share the size of the log, as a fraction of its capacity
      */
-    void trimPlanned(List<TopicBacklog> blocking, boolean reservesAtRisk, double share) {
-        Map<Integer, WriteBlockedTopic> before = blockers;
+    void onTrimPlanned(List<TopicBacklog> blocking, boolean reservesAtRisk, double share) {
+        Map<Integer, WriteBlockedTopic> before = trimBlockers;
         Map<Integer, WriteBlockedTopic> now = new LinkedHashMap<>();
         blocking.forEach(backlog ->
                 now.put(backlog.topic().topicId(), new WriteBlockedTopic(backlog.topic(), backlog.slowestGroup(), 0)));
-        blockers = now;
+        trimBlockers = now;
         now.forEach((topicId, topic) -> {
             if (!before.containsKey(topicId)) {
                 log.warn("{}", topic.reason());
@@ -157,14 +157,14 @@ public final class LogSpaceGate implements WriteGate {
             }
         });
 
-        double threshold = config.trimHardShare() - (reservedOnly.isPresent() ? REOPEN_MARGIN : 0);
+        double threshold = config.trimHardShare() - (noReserveError.isPresent() ? REOPEN_MARGIN : 0);
         boolean closes = reservesAtRisk && !now.isEmpty() && share >= threshold;
-        if (closes && reservedOnly.isEmpty()) {
-            reservedOnly = Optional.of("the log has reached " + Math.round(100 * config.trimHardShare())
+        if (closes && noReserveError.isEmpty()) {
+            noReserveError = Optional.of("the log has reached " + Math.round(100 * config.trimHardShare())
                     + "% of its limit and cannot be trimmed, so only topics with a reserve accept messages");
             log.error("messages to topics without a reserve are rejected, the log cannot be trimmed share={}", share);
-        } else if (!closes && reservedOnly.isPresent()) {
-            reservedOnly = Optional.empty();
+        } else if (!closes && noReserveError.isPresent()) {
+            noReserveError = Optional.empty();
             log.info("messages to topics without a reserve are accepted again");
         }
     }

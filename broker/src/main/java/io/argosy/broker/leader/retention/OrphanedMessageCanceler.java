@@ -26,17 +26,17 @@ public final class OrphanedMessageCanceler {
 
     private final ReplicatedState state;
     private final CommandProposer proposer;
-    private final BooleanSupplier needed;
+    private final BooleanSupplier scanNeeded;
     private final InstantSource clock;
     private final AtomicInteger inFlight = new AtomicInteger();
-    private DueTicket next = START;
+    private DueTicket scanCursor = START;
 
-    /** @param needed whether this replica is the leader, and other topics may need the space */
+    /** @param scanNeeded whether this replica is the leader, and other topics may need the space */
     public OrphanedMessageCanceler(
-            ReplicatedState state, CommandProposer proposer, BooleanSupplier needed, InstantSource clock) {
+            ReplicatedState state, CommandProposer proposer, BooleanSupplier scanNeeded, InstantSource clock) {
         this.state = state;
         this.proposer = proposer;
-        this.needed = needed;
+        this.scanNeeded = scanNeeded;
         this.clock = clock;
     }
 
@@ -44,20 +44,20 @@ public final class OrphanedMessageCanceler {
      * Continues a pass over the delayed messages. The next pass retries cancellations that fail. Call it from one thread
      * that may block on the state store.
      */
-    public void check() {
+    public void continueScan() {
         if (inFlight.get() > 0
-                || !needed.getAsBoolean()
+                || !scanNeeded.getAsBoolean()
                 || state.pending().totalsByTopic().keySet().stream().noneMatch(this::isPurged)) {
             return;
         }
         List<DueTicket> tickets = new ArrayList<>();
-        state.pending().scan(next, Long.MAX_VALUE, due -> tickets.add(due) && tickets.size() < MESSAGES_MAX);
-        next = START;
+        state.pending().scan(scanCursor, Long.MAX_VALUE, due -> tickets.add(due) && tickets.size() < MESSAGES_MAX);
+        scanCursor = START;
         LongFunction<Optional<PendingMessage>> finder = state.pending().cachingFinder();
         long bytes = 0;
         for (int i = 0; i < tickets.size() && bytes < BYTES_MAX; i++) {
             DueTicket due = tickets.get(i);
-            next = new DueTicket(due.millis(), due.ticket() + 1);
+            scanCursor = new DueTicket(due.millis(), due.ticket() + 1);
             Optional<PendingMessage> found = finder.apply(due.ticket()).filter(PendingMessage::isPending);
             bytes += found.map(
                             message -> message.isInLog() ? 0 : message.bytes().remaining())
@@ -70,6 +70,6 @@ public final class OrphanedMessageCanceler {
     }
 
     private boolean isPurged(int topicId) {
-        return state.topics().stored(topicId).isEmpty();
+        return state.topics().topicOrDeleted(topicId).isEmpty();
     }
 }

@@ -42,7 +42,7 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
             problem = Optional.of("cannot trim the log past unreadable delayed or half messages. If no replica has"
                     + " them, find them with 'argosy timer list' and 'argosy txn list', then cancel them or roll them"
                     + " back. Cause: " + e);
-            step.clearUpTo = Math.min(step.clearUpTo, Math.max(fromIndex, step.readingIndex) - 1);
+            step.clearUpTo = Math.min(step.clearUpTo, Math.max(fromIndex, step.currentLogIndex) - 1);
         }
         Optional<Command> command = step.bytes == 0
                 ? Optional.empty()
@@ -71,12 +71,12 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
         private long clearUpTo;
 
         // The following fields describe the log entry whose messages are currently being added to the command.
-        private long readingIndex;
+        private long currentLogIndex;
         private @Nullable PendingMessageBatch currentBatch;
-        private Optional<StorePendingBatch> compact = Optional.empty();
+        private Optional<StorePendingBatch> compactBatch = Optional.empty();
         private int messagesBefore;
         private long bytesBefore;
-        private boolean copiedWhole;
+        private boolean wholeBatchCopied;
 
         CopyCommandBuilder(long upToIndex, long bytesMax) {
             this.clearUpTo = upToIndex;
@@ -85,16 +85,16 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
 
         /** Adds the message to the copy command that is being built. Returns false if the command is full. */
         boolean add(PendingMessage message) {
-            boolean sameEntry = message.logIndex() == readingIndex;
+            boolean sameEntry = message.logIndex() == currentLogIndex;
             // Never split a producer's batch across two commands, even if this command is full. A command copies either
             // the whole batch or its individual messages, whichever is smaller. After a split, each command could
             // choose individual messages, although together they are larger than the batch.
-            if ((bytes >= bytesMax || stateBytes >= ENTRY_BYTES) && !(sameEntry && compact.isPresent())) {
+            if ((bytes >= bytesMax || stateBytes >= ENTRY_BYTES) && !(sameEntry && compactBatch.isPresent())) {
                 clearUpTo = message.logIndex() - 1;
                 return false;
             }
             PendingMessageBatch batch = sameEntry && currentBatch != null ? currentBatch : read(message.logIndex());
-            if (copiedWhole) {
+            if (wholeBatchCopied) {
                 return true;
             }
             PendingMessage whole = PendingMessageReader.withBytes(message, batch);
@@ -102,25 +102,25 @@ record PendingCopySource(PendingMessageTable pendingTable, PendingMessageReader 
             bytes += CopyPendingToStore.MESSAGE_OVERHEAD_BYTES + whole.bytes().remaining();
             stateBytes +=
                     CopyPendingToStore.MESSAGE_OVERHEAD_BYTES + whole.bytes().remaining();
-            if (compact.isPresent() && bytes - bytesBefore > batch.sizeBytes()) {
+            if (compactBatch.isPresent() && bytes - bytesBefore > batch.sizeBytes()) {
                 messages.subList(messagesBefore, messages.size()).clear();
-                batches.add(new CopyPendingToStore.Batch(readingIndex, compact.get()));
+                batches.add(new CopyPendingToStore.Batch(currentLogIndex, compactBatch.get()));
                 stateBytes += batch.expandedBytes() - (bytes - bytesBefore);
                 bytes = bytesBefore + batch.sizeBytes();
-                copiedWhole = true;
+                wholeBatchCopied = true;
             }
             return true;
         }
 
         private PendingMessageBatch read(long logIndex) {
-            readingIndex = logIndex;
+            currentLogIndex = logIndex;
             PendingMessageBatch batch = pendingReader.batch(logIndex);
             currentBatch = batch;
-            compact = batch.compactCommand().filter(any -> batch.expandedBytes() <= BATCH_SINGLES_BYTES_MAX);
+            compactBatch = batch.compactCommand().filter(any -> batch.expandedBytes() <= BATCH_SINGLES_BYTES_MAX);
             firstIndex = Math.min(firstIndex, logIndex);
             messagesBefore = messages.size();
             bytesBefore = bytes;
-            copiedWhole = false;
+            wholeBatchCopied = false;
             return batch;
         }
     }

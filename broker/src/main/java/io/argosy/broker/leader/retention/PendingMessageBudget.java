@@ -23,14 +23,14 @@ public final class PendingMessageBudget {
     private static final long BYTES_MAX = 32L << 30;
 
     /** The shares are computed again every second, and when the totals have changed by this part of the budget. */
-    private static final int STEPS = 256;
+    private static final int RECOMPUTE_STEPS = 256;
 
     /** Stands for the topic of the messages from before feature level 17. */
     private static final int UNKNOWN_TOPIC = -1;
 
-    private record Basis(ReservePool pool, long second, long messageSteps, long byteSteps) {}
+    private record SharesCacheKey(ReservePool pool, long second, long messageSteps, long byteSteps) {}
 
-    private record Shares(Basis basis, SharedBudget messages, SharedBudget bytes) {}
+    private record Shares(SharesCacheKey basis, SharedBudget messages, SharedBudget bytes) {}
 
     private final ReplicatedState state;
     private final Supplier<ReservePool> pool;
@@ -51,7 +51,7 @@ public final class PendingMessageBudget {
     }
 
     /** Returns whether half of the budget is used. Until then, no topic can have filled its share. */
-    public boolean isScarce() {
+    public boolean isHalfUsed() {
         Totals all = state.pending().totals();
         return all.messages() >= messagesMax / 2 || all.bytes() >= bytesMax(pool.get()) / 2;
     }
@@ -62,7 +62,7 @@ public final class PendingMessageBudget {
 
     /** Returns the error text if the topic currently rejects delayed and half messages. */
     public Optional<String> problem(TopicView topic) {
-        if (!isScarce()) {
+        if (!isHalfUsed()) {
             return Optional.empty();
         }
         ReservePool now = pool.get();
@@ -71,11 +71,17 @@ public final class PendingMessageBudget {
         if (!state.features().isOn(Feature.PENDING_BY_TOPIC)) {
             return problem(topic, all, new Totals(messagesMax, bytesMax), "the broker group's limit");
         }
-        Basis basis = new Basis(
-                now, clock.millis() / 1000, all.messages() * STEPS / messagesMax, all.bytes() * STEPS / (bytesMax + 1));
+        SharesCacheKey basis = new SharesCacheKey(
+                now,
+                clock.millis() / 1000,
+                all.messages() * RECOMPUTE_STEPS / messagesMax,
+                all.bytes() * RECOMPUTE_STEPS / (bytesMax + 1));
         Shares known = shares;
         if (known == null || !known.basis.equals(basis)) {
-            known = new Shares(basis, divide(now, messagesMax, Totals::messages), divide(now, bytesMax, Totals::bytes));
+            known = new Shares(
+                    basis,
+                    computeShares(now, messagesMax, Totals::messages),
+                    computeShares(now, bytesMax, Totals::bytes));
             shares = known;
         }
         int topicId = topic.topicId();
@@ -102,22 +108,24 @@ public final class PendingMessageBudget {
                         : ". All topics share a quarter of the log's limit, up to " + ByteSizes.format(BYTES_MAX)));
     }
 
-    private SharedBudget divide(ReservePool now, long budget, ToLongFunction<Totals> amount) {
-        List<SharedBudget.Use> uses = new ArrayList<>();
+    private SharedBudget computeShares(ReservePool now, long budget, ToLongFunction<Totals> amount) {
+        List<SharedBudget.Usage> uses = new ArrayList<>();
         state.pending()
                 .totalsByTopic()
-                .forEach((topicId, totals) -> uses.add(use(now, topicId, amount.applyAsLong(totals))));
-        long counted = uses.stream().mapToLong(SharedBudget.Use::amount).sum();
-        uses.add(use(
+                .forEach((topicId, totals) -> uses.add(usageOf(now, topicId, amount.applyAsLong(totals))));
+        long counted = uses.stream().mapToLong(SharedBudget.Usage::amount).sum();
+        uses.add(usageOf(
                 now,
                 UNKNOWN_TOPIC,
                 Math.max(0, amount.applyAsLong(state.pending().totals()) - counted)));
-        return now.divide(budget, uses);
+        return now.computeShares(budget, uses);
     }
 
     /** A topic that no longer exists counts as a namespace of its own, under a name that no namespace can have. */
-    private SharedBudget.Use use(ReservePool now, int topicId, long amount) {
-        return new SharedBudget.Use(
-                topicId, state.topics().stored(topicId).map(now::namespaceOf).orElse("%" + topicId), amount);
+    private SharedBudget.Usage usageOf(ReservePool now, int topicId, long amount) {
+        return new SharedBudget.Usage(
+                topicId,
+                state.topics().topicOrDeleted(topicId).map(now::namespaceOf).orElse("%" + topicId),
+                amount);
     }
 }

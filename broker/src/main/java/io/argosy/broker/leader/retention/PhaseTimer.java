@@ -17,7 +17,7 @@ final class PhaseTimer {
     }
 
     /** Ends the current phase, and starts the next. */
-    synchronized void end(String phase) {
+    synchronized void endPhase(String phase) {
         long nowMillis = clock.millis();
         fields.add(phase + "Ms=" + (nowMillis - startMillis));
         startMillis = nowMillis;

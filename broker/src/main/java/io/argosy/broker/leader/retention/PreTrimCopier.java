@@ -36,7 +36,7 @@ public final class PreTrimCopier {
     private final CommandProposer proposer;
     private final ReplicatedState state;
     private final MessageLog messageLog;
-    private final CopySource pending;
+    private final CopySource pendingSource;
     private final Executor workers;
     private final MonotonicScheduler timers;
     private final InstantSource clock;
@@ -59,7 +59,7 @@ public final class PreTrimCopier {
         this.proposer = proposer;
         this.state = state;
         this.messageLog = messageLog;
-        this.pending = new PendingCopySource(state.pending(), pendingReader, clock);
+        this.pendingSource = new PendingCopySource(state.pending(), pendingReader, clock);
         this.workers = workers;
         this.timers = timers;
         this.clock = clock;
@@ -86,10 +86,10 @@ public final class PreTrimCopier {
     void copy(long upToIndex, List<TopicBacklog> toSave, long bytesMax, LongConsumer onDone) {
         CopySource unread = new UnreadCopySource(state, messageLog, toSave, upToIndex, clock);
         long trimIndex = state.queues().trimIndex();
-        List<Progress> sources = Stream.of(pending, unread)
+        List<Progress> sources = Stream.of(pendingSource, unread)
                 .map(source -> new Progress(source, trimIndex))
                 .toList();
-        new Run(sources, upToIndex, bytesMax, onDone).proceed();
+        new Run(sources, upToIndex, bytesMax, onDone).copyNext();
     }
 
     /** How far one source has come in a run. */
@@ -112,7 +112,7 @@ public final class PreTrimCopier {
         private long upToIndex;
         private long bytesLeft;
         private long stepBytes = STEP_BYTES_MIN;
-        private Optional<String> found = Optional.empty();
+        private Optional<String> detectedProblem = Optional.empty();
 
         Run(List<Progress> sources, long upToIndex, long bytesMax, LongConsumer onDone) {
             this.sources = sources;
@@ -122,25 +122,25 @@ public final class PreTrimCopier {
         }
 
         /** Advances the source that holds the trim back the most, until a command is needed or the run is over. */
-        void proceed() {
-            Progress last = last();
+        void copyNext() {
+            Progress last = slowestSource();
             while (last.clearUpTo < upToIndex && (bytesLeft > 0 || !last.started)) {
                 long startNanos = timers.nanoTime();
                 long startLogBytes = logBytes();
                 CopySource.Step step =
                         last.source.next(last.clearUpTo + 1, upToIndex, Math.max(1, Math.min(stepBytes, bytesLeft)));
                 last.started = true;
-                last.clearUpTo = Math.max(last.clearUpTo, step.clearBefore());
+                last.clearUpTo = Math.max(last.clearUpTo, step.trimLimitBefore());
                 if (step.problem().isPresent()) {
-                    found = step.problem();
-                    upToIndex = Math.min(upToIndex, step.clearAfter());
+                    detectedProblem = step.problem();
+                    upToIndex = Math.min(upToIndex, step.trimLimitAfter());
                 }
                 if (step.command().isPresent()) {
                     propose(last, step, startNanos, startLogBytes);
                     return;
                 }
-                last.clearUpTo = step.clearAfter();
-                last = last();
+                last.clearUpTo = step.trimLimitAfter();
+                last = slowestSource();
             }
             finish();
         }
@@ -157,7 +157,7 @@ public final class PreTrimCopier {
                             finish();
                             return;
                         }
-                        source.clearUpTo = step.clearAfter();
+                        source.clearUpTo = step.trimLimitAfter();
                         bytesLeft -= step.bytes();
                         adjustStepSize(logBytes() - startLogBytes - step.bytes(), timers.nanoTime() - startNanos);
                     }));
@@ -165,22 +165,22 @@ public final class PreTrimCopier {
 
         private void adjustStepSize(long othersBytes, long tookNanos) {
             stepBytes = Math.max(STEP_BYTES_MIN, Math.min(STEP_BYTES_MAX, 2 * othersBytes));
-            if (stepBytes == STEP_BYTES_MIN && bytesLeft > 0 && last().clearUpTo < upToIndex) {
-                timers.schedule(tookNanos, () -> workers.execute(this::proceed));
+            if (stepBytes == STEP_BYTES_MIN && bytesLeft > 0 && slowestSource().clearUpTo < upToIndex) {
+                timers.schedule(tookNanos, () -> workers.execute(this::copyNext));
             } else {
-                proceed();
+                copyNext();
             }
         }
 
         private void finish() {
-            if (!found.equals(problem)) {
-                found.ifPresent(text -> log.error("{}", text));
-                problem = found;
+            if (!detectedProblem.equals(problem)) {
+                detectedProblem.ifPresent(text -> log.error("{}", text));
+                problem = detectedProblem;
             }
-            onDone.accept(Math.min(upToIndex, last().clearUpTo));
+            onDone.accept(Math.min(upToIndex, slowestSource().clearUpTo));
         }
 
-        private Progress last() {
+        private Progress slowestSource() {
             return sources.stream()
                     .min(Comparator.comparingLong(progress -> progress.clearUpTo))
                     .orElseThrow();

@@ -28,7 +28,8 @@ public final class ReserveAllocation {
      * @param reserveBytes the reserve that is in effect
      * @param neededBytes the space that all its unread messages need
      */
-    record Demand(TopicBacklog backlog, String namespace, long reserveBytes, long neededBytes, boolean hasSaved) {
+    record Demand(
+            TopicBacklog backlog, String namespace, long reserveBytes, long neededBytes, boolean hasSavedMessages) {
         TopicView topic() {
             return backlog.topic();
         }
@@ -45,7 +46,7 @@ public final class ReserveAllocation {
          * Returns whether the log must keep the unread messages if the pool cannot. A topic that nobody reads would block
          * the log until its messages expire, so it does that only if it has a reserve.
          */
-        boolean holdsLog() {
+        boolean blocksTrim() {
             return topic().rejectsWhenFull() && (backlog.slowestGroup().isPresent() || topic().reserveBytes() > 0);
         }
     }
@@ -61,13 +62,17 @@ public final class ReserveAllocation {
     private final long reservedBytes;
     private final Map<Integer, Demand> demands = new LinkedHashMap<>();
     private final FairShares shares;
-    private final Map<Integer, Long> refuseShares;
+    private final Map<Integer, Long> rejectThresholds;
     private final Set<Integer> protectedIds = new HashSet<>();
 
     /** @param enabled whether the feature level allows messages to be saved */
     ReserveAllocation(
-            boolean enabled, long poolBytes, long overflowBytes, Map<Integer, Long> refuseShares, List<Demand> all) {
-        this.refuseShares = refuseShares;
+            boolean enabled,
+            long poolBytes,
+            long overflowBytes,
+            Map<Integer, Long> rejectThresholds,
+            List<Demand> all) {
+        this.rejectThresholds = rejectThresholds;
         this.enabled = enabled;
         this.poolBytes = poolBytes;
         all.forEach(demand -> demands.put(demand.topicId(), demand));
@@ -86,7 +91,7 @@ public final class ReserveAllocation {
                 .filter(demand -> demand.topic().rejectsWhenFull())
                 .sorted(SMALLEST_FIRST)
                 .toList();
-        fitting(rejecting, overflowBytes).forEach(demand -> protectedIds.add(demand.topicId()));
+        demandsThatFit(rejecting, overflowBytes).forEach(demand -> protectedIds.add(demand.topicId()));
     }
 
     /** Returns the allocation below feature level 16, where nothing is saved. */
@@ -102,7 +107,7 @@ public final class ReserveAllocation {
     }
 
     /** Takes the demands in order, and skips each one whose excess no longer fits into the given space. */
-    private static List<Demand> fitting(List<Demand> candidates, long bytes) {
+    private static List<Demand> demandsThatFit(List<Demand> candidates, long bytes) {
         List<Demand> taken = new ArrayList<>();
         long left = bytes;
         for (Demand demand : candidates) {
@@ -147,9 +152,9 @@ public final class ReserveAllocation {
     }
 
     /** Returns whether the topic's unread messages block a trim if they are not protected. */
-    boolean holdsLog(int topicId) {
+    boolean blocksTrim(int topicId) {
         Demand demand = demands.get(topicId);
-        return demand != null && demand.holdsLog();
+        return demand != null && demand.blocksTrim();
     }
 
     /**
@@ -160,7 +165,7 @@ public final class ReserveAllocation {
         Demand demand = demands.get(topicId);
         return demand == null
                 ? 0
-                : demand.reserveBytes + refuseShares.getOrDefault(topicId, shares.shareBytes(topicId));
+                : demand.reserveBytes + rejectThresholds.getOrDefault(topicId, shares.shareBytes(topicId));
     }
 
     /**
@@ -180,16 +185,16 @@ public final class ReserveAllocation {
                 freeBytes -= shares.isGranted(demand.topicId()) ? demand.excessBytes() : 0;
             }
         }
-        unprotected.sort(
-                Comparator.comparing((Demand demand) -> !demand.hasSaved).thenComparing(SMALLEST_FIRST));
-        List<Demand> tolerated = enabled ? fitting(unprotected, freeBytes) : List.of();
+        unprotected.sort(Comparator.comparing((Demand demand) -> !demand.hasSavedMessages)
+                .thenComparing(SMALLEST_FIRST));
+        List<Demand> tolerated = enabled ? demandsThatFit(unprotected, freeBytes) : List.of();
         saved.addAll(tolerated);
         Set<Integer> toleratedIds = new HashSet<>();
         tolerated.forEach(demand -> toleratedIds.add(demand.topicId()));
         return new TrimPlan(
                 saved.stream().map(Demand::backlog).toList(),
                 unprotected.stream()
-                        .filter(demand -> demand.holdsLog() && !toleratedIds.contains(demand.topicId()))
+                        .filter(demand -> demand.blocksTrim() && !toleratedIds.contains(demand.topicId()))
                         .map(Demand::backlog)
                         .sorted(Comparator.comparingLong(TopicBacklog::oldestUnreadLogIndex))
                         .toList());

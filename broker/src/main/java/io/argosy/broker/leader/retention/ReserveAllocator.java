@@ -35,7 +35,7 @@ public final class ReserveAllocator {
 
     // Used only by the thread that calls refreshIfDue.
     private boolean wasLeading;
-    private long refreshedNanos;
+    private long lastRefreshNanos;
 
     /**
      * Creates the allocator. Call it before the first entry is applied.
@@ -75,8 +75,8 @@ public final class ReserveAllocator {
         // Count the saved messages as free space. Otherwise saving them would shrink the pool that they must fit into.
         long logBytesMax = capacity.logBytesMax(status.logBytes(), status.spareBytes() + savedBytesTotal.getAsLong());
         return poolBytes.updateAndGet(previous -> capacity.isFixed()
-                ? ReservePool.bytesFor(logBytesMax)
-                : ReservePool.steadyBytesFor(logBytesMax, previous));
+                ? ReservePool.poolBytesFor(logBytesMax)
+                : ReservePool.stablePoolBytesFor(logBytesMax, previous));
     }
 
     /** Returns the pool as last measured, without blocking. Until the first measurement, it has its maximum size. */
@@ -105,26 +105,26 @@ public final class ReserveAllocator {
 
     /** Measures all topics now and allocates the pool. A trim must use this method. Call it only on the leader. */
     public ReserveAllocation refresh() {
-        ReserveAllocation allocation = allocate(backlogs.all());
+        ReserveAllocation allocation = allocate(backlogs.measureAll());
         latest = allocation;
         return allocation;
     }
 
-    /** Allocates the pool for display, on any replica. It uses {@link TopicBacklogs#recent}. */
-    public ReserveAllocation recent() {
-        return allocate(backlogs.recent());
+    /** Allocates the pool for display, on any replica. It uses {@link TopicBacklogs#recentBacklogs}. */
+    public ReserveAllocation recentAllocation() {
+        return allocate(backlogs.recentBacklogs());
     }
 
     /** Keeps {@link #latest} up to date. Call it about twice a second, from one thread. */
     public void refreshIfDue(boolean leading, long nowNanos) {
-        if (leading == wasLeading && Math.abs(nowNanos - refreshedNanos) < REFRESH_NANOS) {
+        if (leading == wasLeading && Math.abs(nowNanos - lastRefreshNanos) < REFRESH_NANOS) {
             return;
         }
         wasLeading = leading;
-        refreshedNanos = nowNanos;
+        lastRefreshNanos = nowNanos;
         // Followers track the size of the pool too, so that it does not shrink when the leader changes.
         var unused = poolBytes();
-        latest = leading && state.features().isOn(Feature.RESERVES) ? recent() : ReserveAllocation.NONE;
+        latest = leading && state.features().isOn(Feature.RESERVES) ? recentAllocation() : ReserveAllocation.NONE;
     }
 
     private ReserveAllocation allocate(List<TopicBacklog> measured) {

@@ -68,14 +68,14 @@ public final class ReserveGate implements WriteGate {
     private volatile Map<Integer, Long> reducedReserves = Map.of();
 
     // Used only on the applier thread.
-    private final Set<TopicView> appendedTo = new HashSet<>();
+    private final Set<TopicView> appendedTopics = new HashSet<>();
     private final Set<Integer> grownSinceStep = new HashSet<>();
     private long bytesSinceStep;
     private long appliedTerm;
 
     // Used only by the thread that calls check.
-    private Set<String> logged = Set.of();
-    private long checks;
+    private Set<String> loggedTopics = Set.of();
+    private long checkCount;
 
     /** Creates the gate. Call it before the first entry is applied, and pass all applied entries to {@link #onApplied}. */
     public ReserveGate(
@@ -94,7 +94,7 @@ public final class ReserveGate implements WriteGate {
         this.throttle = new SendThrottle(logSpace::bytesLeftDuringTrim, timers);
         this.leading = leading;
         queues.onAdvance((topicId, queueId, maxOffset) ->
-                topics.topic(topicId).filter(TopicView::rejectsWhenFull).ifPresent(appendedTo::add));
+                topics.topic(topicId).filter(TopicView::rejectsWhenFull).ifPresent(appendedTopics::add));
     }
 
     @Override
@@ -143,13 +143,13 @@ public final class ReserveGate implements WriteGate {
                 blockers.stream().map(blocker -> blocker.topic().topicId()).collect(Collectors.toSet());
         return Stream.concat(
                         blockers.stream(),
-                        atTheirLimit().stream()
+                        topicsAtLimit().stream()
                                 .filter(full ->
                                         !blockerIds.contains(full.topic().topicId())))
                 .toList();
     }
 
-    private List<WriteBlockedTopic> atTheirLimit() {
+    private List<WriteBlockedTopic> topicsAtLimit() {
         return measurements.keySet().stream()
                 .filter(any -> leading.getAsBoolean())
                 .flatMap(topicId -> topics.topic(topicId).flatMap(this::blockedTopic).stream())
@@ -166,20 +166,20 @@ public final class ReserveGate implements WriteGate {
         if (term != appliedTerm) {
             appliedTerm = term;
             measureAll();
-        } else if (!appendedTo.isEmpty() && features.isOn(Feature.RESERVES)) {
-            followShares(entries);
-            for (TopicView topic : appendedTo) {
+        } else if (!appendedTopics.isEmpty() && features.isOn(Feature.RESERVES)) {
+            updateSharesIfNeeded(entries);
+            for (TopicView topic : appendedTopics) {
                 if (blockedTopic(topic).isEmpty() && mayBeFull(topic)) {
                     measure(topic);
                 }
             }
         }
-        appendedTo.clear();
+        appendedTopics.clear();
     }
 
-    private void followShares(List<LogEntry> entries) {
+    private void updateSharesIfNeeded(List<LogEntry> entries) {
         boolean lacksShare = false;
-        for (TopicView topic : appendedTo) {
+        for (TopicView topic : appendedTopics) {
             if (topic.reserveBytes() == 0) {
                 grownSinceStep.add(topic.topicId());
                 lacksShare |= !shares.containsKey(topic.topicId());
@@ -196,14 +196,14 @@ public final class ReserveGate implements WriteGate {
 
     private void updateShares() {
         shares = pool.get()
-                .refuseShares(
+                .rejectThresholds(
                         measurements.values().stream().map(Measurement::backlog).toList());
     }
 
     private void updateLimits() {
         updateShares();
-        List<TopicView> reserved = measurements.isEmpty() ? List.of() : topics.withReserve();
-        Map<Integer, Long> fitted = new HashMap<>(pool.get().fittedReserves(reserved));
+        List<TopicView> reserved = measurements.isEmpty() ? List.of() : topics.topicsWithReserve();
+        Map<Integer, Long> fitted = new HashMap<>(pool.get().effectiveReserves(reserved));
         reserved.forEach(topic -> fitted.remove(topic.topicId(), topic.reserveBytes()));
         reducedReserves = fitted;
     }
@@ -220,11 +220,11 @@ public final class ReserveGate implements WriteGate {
      * thread that may block on the state store.
      */
     public void check() {
-        if (leading.getAsBoolean() && ++checks % CHECKS_PER_SCAN == 0) {
+        if (leading.getAsBoolean() && ++checkCount % CHECKS_PER_SCAN == 0) {
             measureAll();
             logChanges();
         } else {
-            atTheirLimit().forEach(full -> measure(full.topic()));
+            topicsAtLimit().forEach(full -> measure(full.topic()));
             updateLimits();
         }
     }
@@ -247,15 +247,15 @@ public final class ReserveGate implements WriteGate {
 
     private void logChanges() {
         Set<String> now = new HashSet<>();
-        for (WriteBlockedTopic full : atTheirLimit()) {
+        for (WriteBlockedTopic full : topicsAtLimit()) {
             now.add(full.topic().name());
-            if (!logged.contains(full.topic().name())) {
+            if (!loggedTopics.contains(full.topic().name())) {
                 log.warn("{}", full.reason());
             }
         }
-        logged.stream()
+        loggedTopics.stream()
                 .filter(name -> !now.contains(name))
                 .forEach(name -> log.info("the reserve or share of the topic is no longer full topic={}", name));
-        logged = now;
+        loggedTopics = now;
     }
 }

@@ -21,7 +21,7 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
     static final int LOG_TO_POOL_RATIO = 10;
 
     /** Returns the size of the pool for a log limit. */
-    static long bytesFor(long logBytesMax) {
+    static long poolBytesFor(long logBytesMax) {
         return Math.min(TopicLimits.RESERVE_BYTES_MAX, logBytesMax / LOG_TO_POOL_RATIO);
     }
 
@@ -30,8 +30,8 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
      * trim and compaction. The pool therefore grows at once, but shrinks only when it would exceed its regular size by a
      * quarter.
      */
-    static long steadyBytesFor(long logBytesMax, long previousBytes) {
-        long regular = bytesFor(logBytesMax);
+    static long stablePoolBytesFor(long logBytesMax, long previousBytes) {
+        long regular = poolBytesFor(logBytesMax);
         return Math.max(regular, Math.min(previousBytes, regular + regular / 4));
     }
 
@@ -42,12 +42,12 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
      * @param overflowBytes the space outside the pool for {@code refuse} topics; at least the size of the pool is used
      */
     public ReserveAllocation allocate(List<TopicBacklog> backlogs, IntToLongFunction savedBytes, long overflowBytes) {
-        Map<Integer, Long> reserves = fittedReservesOf(backlogs);
+        Map<Integer, Long> reserves = effectiveReservesOf(backlogs);
         return new ReserveAllocation(
                 true,
                 bytes,
                 Math.max(bytes, overflowBytes),
-                refuseShares(backlogs),
+                rejectThresholds(backlogs),
                 backlogs.stream()
                         .map(backlog -> {
                             TopicView topic = backlog.topic();
@@ -70,7 +70,7 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
      * Returns the reserves by topic ID. If they exceed a namespace's limit or the pool, for example because the log limit
      * was lowered, they are reduced in proportion.
      */
-    Map<Integer, Long> fittedReserves(List<TopicView> all) {
+    Map<Integer, Long> effectiveReserves(List<TopicView> all) {
         List<TopicView> topics = all.stream()
                 .filter(topic -> topic.reserveBytes() > 0 && !topic.isDeleted())
                 .toList();
@@ -79,18 +79,20 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
         Map<Integer, Long> reserves = new HashMap<>();
         for (TopicView topic : topics) {
             long inNamespace = byNamespace.getOrDefault(namespaceOf(topic), 0L);
-            reserves.put(topic.topicId(), fit(topic.reserveBytes(), inNamespace, namespaces.limitBytes(topic.name())));
+            reserves.put(
+                    topic.topicId(),
+                    scaleToLimit(topic.reserveBytes(), inNamespace, namespaces.limitBytes(topic.name())));
         }
         long total = reserves.values().stream().mapToLong(Long::longValue).sum();
-        reserves.replaceAll((topicId, reserve) -> fit(reserve, total, bytes));
+        reserves.replaceAll((topicId, reserve) -> scaleToLimit(reserve, total, bytes));
         return reserves;
     }
 
-    private Map<Integer, Long> fittedReservesOf(List<TopicBacklog> backlogs) {
-        return fittedReserves(backlogs.stream().map(TopicBacklog::topic).toList());
+    private Map<Integer, Long> effectiveReservesOf(List<TopicBacklog> backlogs) {
+        return effectiveReserves(backlogs.stream().map(TopicBacklog::topic).toList());
     }
 
-    SharedBudget divide(long budget, List<SharedBudget.Use> uses) {
+    SharedBudget computeShares(long budget, List<SharedBudget.Usage> uses) {
         return new SharedBudget(budget, !namespaces.namespaces().isEmpty(), uses);
     }
 
@@ -98,30 +100,30 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
      * Returns the unread bytes at which each {@code refuse} topic without a reserve rejects sends, by topic ID. These
      * topics divide a budget of the pool's size.
      */
-    Map<Integer, Long> refuseShares(List<TopicBacklog> backlogs) {
-        List<SharedBudget.Use> uses = refuseUses(backlogs);
-        SharedBudget budget = divide(bytes, uses);
+    Map<Integer, Long> rejectThresholds(List<TopicBacklog> backlogs) {
+        List<SharedBudget.Usage> uses = rejectingTopicUsage(backlogs);
+        SharedBudget budget = computeShares(bytes, uses);
         Map<Integer, Long> shares = new HashMap<>();
         uses.forEach(use -> shares.put(use.topicId(), budget.shareOf(use.topicId(), use.namespace())));
         return shares;
     }
 
-    private List<SharedBudget.Use> refuseUses(List<TopicBacklog> backlogs) {
+    private List<SharedBudget.Usage> rejectingTopicUsage(List<TopicBacklog> backlogs) {
         return backlogs.stream()
                 .filter(backlog ->
                         backlog.topic().rejectsWhenFull() && backlog.topic().reserveBytes() == 0)
-                .map(backlog -> new SharedBudget.Use(
+                .map(backlog -> new SharedBudget.Usage(
                         backlog.topic().topicId(), namespaceOf(backlog.topic()), backlog.unreadBytes()))
                 .toList();
     }
 
     /**
      * Returns the unread bytes that the topic could have as a {@code refuse} topic with the given reserve: its reserve
-     * plus the free overflow space, and at least its share. The budget of {@link #refuseShares} does not count as free,
+     * plus the free overflow space, and at least its share. The budget of {@link #rejectThresholds} does not count as free,
      * because sends can fill it at any time.
      */
     long savableBytes(TopicView topic, long reserveBytes, List<TopicBacklog> backlogs, long overflowBytes) {
-        Map<Integer, Long> reserves = fittedReservesOf(backlogs);
+        Map<Integer, Long> reserves = effectiveReservesOf(backlogs);
         long othersBytes = backlogs.stream()
                 .filter(other ->
                         other.topic().rejectsWhenFull() && other.topic().topicId() != topic.topicId())
@@ -133,7 +135,8 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
         long freeBytes = Math.max(0, overflowBytes - bytes - othersBytes);
         if (reserveBytes == 0) {
             return Math.max(
-                    freeBytes, divide(bytes, refuseUses(backlogs)).shareOf(topic.topicId(), namespaceOf(topic)));
+                    freeBytes,
+                    computeShares(bytes, rejectingTopicUsage(backlogs)).shareOf(topic.topicId(), namespaceOf(topic)));
         }
         // A raised reserve is known to fit, whereas an existing one may be reduced.
         long fitted = Math.min(reserveBytes, reserves.getOrDefault(topic.topicId(), reserveBytes));
@@ -144,7 +147,7 @@ public record ReservePool(long bytes, NamespaceReserves namespaces) {
         return namespaces.namespaces().of(topic.name());
     }
 
-    private static long fit(long part, long total, long limit) {
+    private static long scaleToLimit(long part, long total, long limit) {
         return total <= limit
                 ? part
                 : BigInteger.valueOf(part)

@@ -7,35 +7,35 @@ import java.time.Duration;
  *
  * @param capacity the log capacity
  * @param segmentBytes the size of a segment, the unit in which the log shrinks
- * @param trimShare the usage at which the oldest messages are deleted regardless of age; default 0.75
+ * @param trimRatio the usage at which the oldest messages are deleted regardless of age; default 0.75
  * @param trimHardShare the usage at which a trim deletes more at once; default 0.85
- * @param rejectShare the usage at which sends are rejected; default 0.90. The rest is reserved for acknowledgements and
+ * @param rejectRatio the usage at which sends are rejected; default 0.90. The rest is reserved for acknowledgements and
  *     trims
- * @param ageInterval the interval between checks for expired messages; default 10 min. A shorter one is more precise
+ * @param ageCheckInterval the interval between checks for expired messages; default 10 min. A shorter one is more precise
  *     but scans the queues more often
  */
 public record RetentionConfig(
         LogCapacity capacity,
         long segmentBytes,
-        double trimShare,
+        double trimRatio,
         double trimHardShare,
-        double rejectShare,
-        Duration ageInterval) {
+        double rejectRatio,
+        Duration ageCheckInterval) {
 
     /** The default fraction of the log capacity at which the oldest messages are deleted regardless of age. */
-    public static final double TRIM_SHARE = 0.75;
+    public static final double TRIM_RATIO = 0.75;
 
     public RetentionConfig {
         if (segmentBytes < 1) {
             throw new IllegalArgumentException("segmentBytes " + segmentBytes);
         }
-        if (!(0 < trimShare && trimShare < trimHardShare && trimHardShare < rejectShare && rejectShare <= 1)) {
-            throw new IllegalArgumentException("shares must ascend between 0 and 1: trim " + trimShare + ", hard "
-                    + trimHardShare + ", refuse " + rejectShare);
+        if (!(0 < trimRatio && trimRatio < trimHardShare && trimHardShare < rejectRatio && rejectRatio <= 1)) {
+            throw new IllegalArgumentException("shares must ascend between 0 and 1: trim " + trimRatio + ", hard "
+                    + trimHardShare + ", refuse " + rejectRatio);
         }
     }
 
     public static RetentionConfig of(LogCapacity capacity, long segmentBytes) {
-        return new RetentionConfig(capacity, segmentBytes, TRIM_SHARE, 0.85, 0.90, Duration.ofMinutes(10));
+        return new RetentionConfig(capacity, segmentBytes, TRIM_RATIO, 0.85, 0.90, Duration.ofMinutes(10));
     }
 }

@@ -35,16 +35,16 @@ final class SavedMessageReleaser {
     private final QueueIndex queues;
     private final SavedMessageTable saved;
     private final UnackedTrimLossFinder unacked;
-    private final PreTrimHook lastChance;
+    private final PreTrimHook preTrimHook;
     private final BooleanSupplier logIsFull;
     private final Executor workers;
     private final InstantSource clock;
 
-    /** @param lastChance dead-letters the delivered but unacknowledged messages that are about to be deleted */
+    /** @param preTrimHook dead-letters the delivered but unacknowledged messages that are about to be deleted */
     SavedMessageReleaser(
             CommandProposer proposer,
             ReplicatedState state,
-            PreTrimHook lastChance,
+            PreTrimHook preTrimHook,
             BooleanSupplier logIsFull,
             Executor workers,
             InstantSource clock) {
@@ -52,7 +52,7 @@ final class SavedMessageReleaser {
         this.queues = state.queues();
         this.saved = state.saved();
         this.unacked = new UnackedTrimLossFinder(state.progress(), queues);
-        this.lastChance = lastChance;
+        this.preTrimHook = preTrimHook;
         this.logIsFull = logIsFull;
         this.workers = workers;
         this.clock = clock;
@@ -79,7 +79,8 @@ final class SavedMessageReleaser {
         for (SavedQueue queue : savedQueues) {
             TopicBacklog backlog = byTopic.get(queue.topicId());
             if (backlog != null) {
-                long firstKept = keepsSaved.test(queue.topicId()) ? firstKept(queue, backlog) : Long.MAX_VALUE;
+                long firstKept =
+                        keepsSaved.test(queue.topicId()) ? firstRetainedOffset(queue, backlog) : Long.MAX_VALUE;
                 saved.releaseBelow(queue, firstKept).ifPresent(releases::add);
             }
         }
@@ -88,11 +89,11 @@ final class SavedMessageReleaser {
             return;
         }
         releases.sort(Comparator.comparingInt(Release::topicId).thenComparingInt(Release::queueId));
-        lastChance.beforeTrim(unackedIn(releases), logIsFull, () -> propose(releases, planIsCurrent, then));
+        preTrimHook.beforeTrim(findUnackedLosses(releases), logIsFull, () -> propose(releases, planIsCurrent, then));
     }
 
     /** Returns the offset of the first saved message to keep. It may lie beyond the saved messages. */
-    private long firstKept(SavedQueue queue, TopicBacklog backlog) {
+    private long firstRetainedOffset(SavedQueue queue, TopicBacklog backlog) {
         long first = Math.max(
                 backlog.firstUnreadOffsets().getOrDefault(queue.queueId(), Long.MAX_VALUE),
                 queues.minOffsetAfterTrim(queue.topicId(), queue.queueId(), 0, clock.millis()));
@@ -101,10 +102,10 @@ final class SavedMessageReleaser {
         return first < queue.firstOffset() ? Long.MAX_VALUE : first;
     }
 
-    private Map<GroupQueueKey, Long> unackedIn(List<Release> releases) {
+    private Map<GroupQueueKey, Long> findUnackedLosses(List<Release> releases) {
         Map<Queue, Long> ends = new HashMap<>();
         releases.forEach(release -> ends.put(new Queue(release.topicId(), release.queueId()), release.toOffset()));
-        return unacked.deletedBelow((topicId, queueId) -> {
+        return unacked.findLossesBelow((topicId, queueId) -> {
             Long end = ends.get(new Queue(topicId, queueId));
             return end == null ? 0 : Math.min(end, queues.firstInLog(topicId, queueId));
         });

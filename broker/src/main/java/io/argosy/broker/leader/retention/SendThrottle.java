@@ -28,7 +28,7 @@ final class SendThrottle {
     private final MonotonicScheduler timers;
 
     /** The delayed responses by topic ID, oldest first. */
-    private final Map<Integer, Queue<Runnable>> delayed = new ConcurrentHashMap<>();
+    private final Map<Integer, Queue<Runnable>> delayedResponses = new ConcurrentHashMap<>();
 
     /** The bytes by topic ID since the sends were last within the allowed rate. */
     private final Map<Integer, Long> topicBytes = new HashMap<>();
@@ -49,13 +49,13 @@ final class SendThrottle {
     void respond(int topicId, int sizeBytes, Runnable response) {
         OptionalLong left = bytesLeft.get();
         long delayNanos = left.isPresent() ? delayNanos(topicId, sizeBytes, left.getAsLong()) : 0;
-        if (delayNanos <= 0 && !delayed.containsKey(topicId)) {
+        if (delayNanos <= 0 && !delayedResponses.containsKey(topicId)) {
             response.run();
             return;
         }
         Queue<Runnable> responses;
         synchronized (this) {
-            responses = delayed.computeIfAbsent(topicId, id -> new ConcurrentLinkedQueue<>());
+            responses = delayedResponses.computeIfAbsent(topicId, id -> new ConcurrentLinkedQueue<>());
             responses.add(response);
         }
         timers.schedule(Math.max(0, delayNanos), () -> runOldest(topicId, responses));
@@ -65,7 +65,7 @@ final class SendThrottle {
         responses.remove().run();
         synchronized (this) {
             if (responses.isEmpty()) {
-                delayed.remove(topicId, responses);
+                delayedResponses.remove(topicId, responses);
             }
         }
     }

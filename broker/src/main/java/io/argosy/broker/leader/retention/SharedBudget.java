@@ -18,24 +18,24 @@ import java.util.stream.Collectors;
 final class SharedBudget {
 
     /** The amount that one topic uses. */
-    record Use(int topicId, String namespace, long amount) {}
+    record Usage(int topicId, String namespace, long amount) {}
 
     private final long budget;
     private final boolean hasNamespaces;
-    private final Map<Integer, Long> byTopic = new HashMap<>();
-    private final Map<String, Long> byNamespace = new HashMap<>();
+    private final Map<Integer, Long> usageByTopic = new HashMap<>();
+    private final Map<String, Long> usageByNamespace = new HashMap<>();
     private final Map<String, Long> countedByNamespace = new HashMap<>();
     private final long total;
 
     /** @param hasNamespaces whether the cluster has isolated namespaces; if not, nothing is held back for them */
-    SharedBudget(long budget, boolean hasNamespaces, List<Use> uses) {
+    SharedBudget(long budget, boolean hasNamespaces, List<Usage> uses) {
         this.budget = budget;
         this.hasNamespaces = hasNamespaces;
         uses.stream()
-                .collect(Collectors.groupingBy(Use::namespace, Collectors.toMap(Use::topicId, Use::amount)))
-                .forEach((namespace, amounts) -> byNamespace.put(
-                        namespace, count(amounts, namespacePartOf(budget), SharedBudget::partOf, byTopic)));
-        total = count(byNamespace, budget, this::namespacePartOf, countedByNamespace);
+                .collect(Collectors.groupingBy(Usage::namespace, Collectors.toMap(Usage::topicId, Usage::amount)))
+                .forEach((namespace, amounts) -> usageByNamespace.put(
+                        namespace, count(amounts, namespacePartOf(budget), SharedBudget::withHeadroom, usageByTopic)));
+        total = count(usageByNamespace, budget, this::namespacePartOf, countedByNamespace);
     }
 
     /** Puts each amount into {@code counted}, limited to its part of what the larger ones leave. Returns their sum. */
@@ -53,16 +53,16 @@ final class SharedBudget {
 
     /** Returns the amount that the topic may use if no other topic changes. */
     long shareOf(int topicId, String namespace) {
-        long inNamespace = byNamespace.getOrDefault(namespace, 0L);
+        long inNamespace = usageByNamespace.getOrDefault(namespace, 0L);
         long namespaceShare = namespacePartOf(budget - total + countedByNamespace.getOrDefault(namespace, 0L));
-        return partOf(namespaceShare - inNamespace + byTopic.getOrDefault(topicId, 0L));
+        return withHeadroom(namespaceShare - inNamespace + usageByTopic.getOrDefault(topicId, 0L));
     }
 
     private long namespacePartOf(long left) {
-        return hasNamespaces ? partOf(left) : left;
+        return hasNamespaces ? withHeadroom(left) : left;
     }
 
-    private static long partOf(long left) {
+    private static long withHeadroom(long left) {
         return Math.max(0, left - left / 4);
     }
 }

@@ -22,15 +22,15 @@ public record SpaceReporter(
         ReserveAllocator reserves,
         SavedMessageTable saved) {
 
-    /** Reports the current figures, unless measuring is slow; see {@link TopicBacklogs#recent}. */
-    public Report recent() {
-        return new Report(this, reserves.recent());
+    /** Reports the current figures, unless measuring is slow; see {@link TopicBacklogs#recentBacklogs}. */
+    public Report recentReport() {
+        return new Report(this, reserves.recentAllocation());
     }
 
-    /** Reports the figures that the leader measured a few seconds ago, which is cheaper than {@link #recent}. */
-    public Report latest() {
+    /** Reports the figures that the leader measured a few seconds ago, which is cheaper than {@link #recentReport}. */
+    public Report cachedReport() {
         ReserveAllocation latest = reserves.latest();
-        return latest.hasPool() ? new Report(this, latest) : recent();
+        return latest.hasPool() ? new Report(this, latest) : recentReport();
     }
 
     /** The figures of one measurement. */
@@ -55,14 +55,14 @@ public record SpaceReporter(
                     .setLogBytes(status.logBytes())
                     .setLimitBytes(limitBytes)
                     .setFreeBytes(Math.max(0, limitBytes - status.logBytes()))
-                    .setTrimBytes((long) (source.config.trimShare() * limitBytes))
+                    .setTrimBytes((long) (source.config.trimRatio() * limitBytes))
                     .setPoolBytes(allocation.poolBytes())
                     .setPoolUsedBytes(allocation.usedBytes())
                     .build();
         }
 
         /** Returns the figures of the topics by name; empty below feature level 16. */
-        public Map<String, TopicSpace> byName(List<TopicView> topics) {
+        public Map<String, TopicSpace> spaceByTopic(List<TopicView> topics) {
             Map<String, TopicSpace> byName = new HashMap<>();
             topics.forEach(topic -> topic(topic).ifPresent(space -> byName.put(topic.name(), space)));
             return byName;

@@ -12,19 +12,23 @@ import java.util.Optional;
  *
  * @param shareBytes the unread bytes up to which the topic is protected
  * @param isProtected whether the unread messages still fit the share
- * @param largest the topic that takes the most space in the log, which may be the same topic
+ * @param largestBacklog the topic that takes the most space in the log, which may be the same topic
  */
 public record TopicAtRisk(
-        TopicBacklog backlog, long shareBytes, boolean isProtected, Consequence consequence, TopicBacklog largest) {
+        TopicBacklog backlog,
+        long shareBytes,
+        boolean isProtected,
+        Consequence consequence,
+        TopicBacklog largestBacklog) {
 
     /** A topic is at risk once its unread messages take this fraction of its share. */
-    private static final double SHARE_USED = 0.8;
+    private static final double SHARE_WARN_RATIO = 0.8;
 
     /**
      * Shares matter only when the log is trimmed by size, so warnings begin when it is this full. The value is below
      * the size that a trim leaves, so that a warning does not end with each trim.
      */
-    private static final double LOG_USED = 0.5;
+    private static final double LOG_WARN_RATIO = 0.5;
 
     /** The effect of unread messages that exceed the topic's share. */
     public enum Consequence {
@@ -57,8 +61,8 @@ public record TopicAtRisk(
             TopicView topic = backlog.topic();
             long shareBytes = allocation.shareBytes(topic.topicId());
             boolean isProtected = allocation.isProtected(topic.topicId());
-            boolean nearlyFull = !isProtected || backlog.unreadBytes() >= SHARE_USED * shareBytes;
-            boolean matters = topic.rejectsWhenFull() || logUsed >= LOG_USED;
+            boolean nearlyFull = !isProtected || backlog.unreadBytes() >= SHARE_WARN_RATIO * shareBytes;
+            boolean matters = topic.rejectsWhenFull() || logUsed >= LOG_WARN_RATIO;
             if (!topic.isDeleted() && backlog.hasUnread() && nearlyFull && matters) {
                 found.add(new TopicAtRisk(
                         backlog, shareBytes, isProtected, consequence(allocation, topic), largest.get()));
@@ -76,6 +80,6 @@ public record TopicAtRisk(
         if (topic.rejectsWhenFull() && allocation.isProtected(topic.topicId())) {
             return Consequence.REJECTS_SENDS;
         }
-        return allocation.holdsLog(topic.topicId()) ? Consequence.BLOCKS_TRIM : Consequence.DELETES_UNREAD;
+        return allocation.blocksTrim(topic.topicId()) ? Consequence.BLOCKS_TRIM : Consequence.DELETES_UNREAD;
     }
 }

@@ -36,11 +36,11 @@ import java.util.stream.Stream;
  */
 public final class TopicBacklogs {
 
-    /** {@link #recent} never reuses a measurement that took less time than this. */
-    private static final long CHEAP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** {@link #recentBacklogs} never reuses a measurement that took less time than this. */
+    private static final long CACHE_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** {@link #recent} reuses a slower measurement for this multiple of the time that it took. */
-    private static final int REUSE_FACTOR = 20;
+    /** {@link #recentBacklogs} reuses a slower measurement for this multiple of the time that it took. */
+    private static final int CACHE_TTL_FACTOR = 20;
 
     private static final long REUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
@@ -50,31 +50,31 @@ public final class TopicBacklogs {
     private final TopicTable topics;
     private final QueueIndex queues;
     private final ConsumerGroupTable groups;
-    private final Predicate<String> expired;
+    private final Predicate<String> isGroupExpired;
     private final LongSupplier nanoClock;
     private final Map<Integer, BacklogMeter> meters = new ConcurrentHashMap<>();
 
-    private volatile Measurement last;
+    private volatile Measurement lastMeasurement;
 
     /**
      * Creates the measurements of one replica.
      *
-     * @param expired tests whether a consumer group is unused, so that nothing is retained for it
+     * @param isGroupExpired tests whether a consumer group is unused, so that nothing is retained for it
      * @param nanoClock a monotonic clock
      */
-    public TopicBacklogs(ReplicatedState state, Predicate<String> expired, LongSupplier nanoClock) {
+    public TopicBacklogs(ReplicatedState state, Predicate<String> isGroupExpired, LongSupplier nanoClock) {
         this.features = state.features();
         this.topics = state.topics();
         this.queues = state.queues();
         this.groups = state.progress();
-        this.expired = expired;
+        this.isGroupExpired = isGroupExpired;
         this.nanoClock = nanoClock;
-        this.last = new Measurement(List.of(), nanoClock.getAsLong());
+        this.lastMeasurement = new Measurement(List.of(), nanoClock.getAsLong());
     }
 
     /** Measures one topic now. */
     public TopicBacklog of(TopicView topic) {
-        return measure(topic, slowest(topic, groups.unread(topic.topicId()), expired));
+        return measure(topic, slowestOffsets(topic, groups.firstUnreadOffsets(topic.topicId()), isGroupExpired));
     }
 
     /**
@@ -82,19 +82,20 @@ public final class TopicBacklogs {
      *
      * @param offsets the consumer group's new offsets by queue ID; its other queues keep theirs
      */
-    public Optional<TopicBacklog> raisedByReset(TopicView topic, String group, Map<Integer, Long> offsets) {
-        List<FirstUnreadOffset> unread = new ArrayList<>(groups.unread(topic.topicId()));
-        SlowestOffsets before = slowest(topic, unread, expired);
+    public Optional<TopicBacklog> backlogAfterReset(TopicView topic, String group, Map<Integer, Long> offsets) {
+        List<FirstUnreadOffset> unread = new ArrayList<>(groups.firstUnreadOffsets(topic.topicId()));
+        SlowestOffsets before = slowestOffsets(topic, unread, isGroupExpired);
         unread.removeIf(first -> first.group().equals(group) && offsets.containsKey(first.queueId()));
         offsets.forEach((queueId, offset) -> unread.add(new FirstUnreadOffset(group, queueId, offset)));
         // The reset is progress, so an expired consumer group counts again.
-        SlowestOffsets after = slowest(topic, unread, expired.and(name -> !name.equals(group)));
+        SlowestOffsets after = slowestOffsets(topic, unread, isGroupExpired.and(name -> !name.equals(group)));
         return IntStream.range(0, topic.queueCount()).anyMatch(id -> after.offset(id) < before.offset(id))
                 ? Optional.of(measure(topic, after))
                 : Optional.empty();
     }
 
-    private static SlowestOffsets slowest(TopicView topic, List<FirstUnreadOffset> offsets, Predicate<String> ignored) {
+    private static SlowestOffsets slowestOffsets(
+            TopicView topic, List<FirstUnreadOffset> offsets, Predicate<String> ignored) {
         SlowestOffsets slowest = new SlowestOffsets(topic);
         offsets.stream()
                 .filter(unread -> !ignored.test(unread.group()))
@@ -105,7 +106,7 @@ public final class TopicBacklogs {
     }
 
     /** Measures all topics now. They are sorted by name, and followed by the deleted topics that can be restored. */
-    public List<TopicBacklog> all() {
+    public List<TopicBacklog> measureAll() {
         long startNanos = nanoClock.getAsLong();
         Map<Integer, TopicView> byId = new LinkedHashMap<>();
         Stream.concat(topics.all().stream(), topics.deleted()).forEach(topic -> byId.put(topic.topicId(), topic));
@@ -113,7 +114,7 @@ public final class TopicBacklogs {
         Map<Integer, SlowestOffsets> slowest = new HashMap<>();
         byId.forEach((topicId, topic) -> slowest.put(topicId, new SlowestOffsets(topic)));
         for (String group : groups.groups()) {
-            if (!expired.test(group)) {
+            if (!isGroupExpired.test(group)) {
                 groups.unreadByTopic(group).forEach((topicId, started) -> {
                     SlowestOffsets offsets = slowest.get(topicId);
                     if (offsets != null) {
@@ -127,18 +128,19 @@ public final class TopicBacklogs {
                 .toList();
         long endNanos = nanoClock.getAsLong();
         long tookNanos = endNanos - startNanos;
-        long reuseNanos = tookNanos < CHEAP_NANOS ? 0 : Math.min(REUSE_NANOS_MAX, REUSE_FACTOR * tookNanos);
-        last = new Measurement(backlogs, endNanos + reuseNanos);
+        long reuseNanos =
+                tookNanos < CACHE_THRESHOLD_NANOS ? 0 : Math.min(REUSE_NANOS_MAX, CACHE_TTL_FACTOR * tookNanos);
+        lastMeasurement = new Measurement(backlogs, endNanos + reuseNanos);
         return backlogs;
     }
 
     /**
-     * Returns {@link #all} for metrics and status. If measuring is slow, the result is up to 30 seconds old, so that
+     * Returns {@link #measureAll} for metrics and status. If measuring is slow, the result is up to 30 seconds old, so that
      * frequent callers use little processor time. The lock makes concurrent callers share one measurement.
      */
-    public synchronized List<TopicBacklog> recent() {
-        Measurement known = last;
-        return nanoClock.getAsLong() - known.reusableUntilNanos < 0 ? known.backlogs : all();
+    public synchronized List<TopicBacklog> recentBacklogs() {
+        Measurement known = lastMeasurement;
+        return nanoClock.getAsLong() - known.reusableUntilNanos < 0 ? known.backlogs : measureAll();
     }
 
     private TopicBacklog measure(TopicView topic, SlowestOffsets slowest) {

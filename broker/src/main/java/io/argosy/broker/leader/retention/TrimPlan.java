@@ -11,21 +11,21 @@ import java.util.stream.Stream;
  */
 public final class TrimPlan {
 
-    private final List<TopicBacklog> toSave;
+    private final List<TopicBacklog> topicsToSave;
     private final List<TopicBacklog> blockers;
-    private final Set<Integer> keeping;
+    private final Set<Integer> retainedTopicIds;
 
-    TrimPlan(List<TopicBacklog> toSave, List<TopicBacklog> blockers) {
-        this.toSave = List.copyOf(toSave);
+    TrimPlan(List<TopicBacklog> topicsToSave, List<TopicBacklog> blockers) {
+        this.topicsToSave = List.copyOf(topicsToSave);
         this.blockers = List.copyOf(blockers);
-        this.keeping = Stream.concat(toSave.stream(), blockers.stream())
+        this.retainedTopicIds = Stream.concat(topicsToSave.stream(), blockers.stream())
                 .map(backlog -> backlog.topic().topicId())
                 .collect(Collectors.toUnmodifiableSet());
     }
 
     /** Returns the backlogs whose messages must be saved before the trim. */
-    public List<TopicBacklog> toSave() {
-        return toSave;
+    public List<TopicBacklog> topicsToSave() {
+        return topicsToSave;
     }
 
     /**
@@ -38,7 +38,7 @@ public final class TrimPlan {
     }
 
     /** Returns whether the topic keeps the unread messages that earlier trims saved. */
-    public boolean keepsSaved(int topicId) {
-        return keeping.contains(topicId);
+    public boolean keepsSavedMessages(int topicId) {
+        return retainedTopicIds.contains(topicId);
     }
 }

@@ -21,18 +21,19 @@ record UnackedTrimLossFinder(ConsumerGroupViews groups, QueueIndex queues) {
      * @param timeMillis the time of the trim, which also deletes messages that are past their topic's retention by then
      * @return for each affected consumer group and queue, the first offset that survives the trim
      */
-    Map<GroupQueueKey, Long> deletedBy(long upToIndex, long timeMillis) {
-        return deletedBelow((topicId, queueId) -> queues.minOffsetAfterTrim(topicId, queueId, upToIndex, timeMillis));
+    Map<GroupQueueKey, Long> findTrimLosses(long upToIndex, long timeMillis) {
+        return findLossesBelow(
+                (topicId, queueId) -> queues.minOffsetAfterTrim(topicId, queueId, upToIndex, timeMillis));
     }
 
     /** Gives the first offset of a queue that survives a deletion. */
     @FunctionalInterface
-    interface FirstSurvivor {
+    interface FirstRetainedOffset {
         long of(int topicId, int queueId);
     }
 
-    /** Finds the queues as {@link #deletedBy} does, for any deletion of the oldest messages. */
-    Map<GroupQueueKey, Long> deletedBelow(FirstSurvivor survivor) {
+    /** Finds the queues as {@link #findTrimLosses} does, for any deletion of the oldest messages. */
+    Map<GroupQueueKey, Long> findLossesBelow(FirstRetainedOffset survivor) {
         Map<Queue, Long> staying = new HashMap<>();
         Map<GroupQueueKey, Long> found = new HashMap<>();
         for (String group : groups.groups()) {

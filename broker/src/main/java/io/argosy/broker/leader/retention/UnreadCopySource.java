@@ -59,12 +59,12 @@ final class UnreadCopySource implements CopySource {
 
     /** The queues that have unsaved messages up to {@link #plannedUpTo}, ordered by the first of these. */
     private final PriorityQueue<QueueCursor> cursors =
-            new PriorityQueue<>(Comparator.comparingLong((QueueCursor cursor) -> cursor.dueIndex)
+            new PriorityQueue<>(Comparator.comparingLong((QueueCursor cursor) -> cursor.trimBarrierIndex)
                     .thenComparingInt(cursor -> cursor.topic.topicId())
                     .thenComparingInt(cursor -> cursor.queueId));
 
     /** The items that were taken from {@link #cursors} and are not in a command yet, in log order. */
-    private final Deque<Item> buffered = new ArrayDeque<>();
+    private final Deque<Item> bufferedItems = new ArrayDeque<>();
 
     private ByteBuffer readBuffer = ByteBuffer.allocate(0);
 
@@ -81,9 +81,9 @@ final class UnreadCopySource implements CopySource {
         this.plannedUpTo = upToIndex;
         for (SavedQueue saved : state.saved().queues()) {
             if (saved.nextLogIndex() <= upToIndex) {
-                state.topics().stored(saved.topicId()).ifPresent(topic -> {
+                state.topics().topicOrDeleted(saved.topicId()).ifPresent(topic -> {
                     QueueCursor cursor = new QueueCursor(topic, saved.queueId(), saved.endOffset());
-                    cursor.dueIndex = saved.nextLogIndex();
+                    cursor.trimBarrierIndex = saved.nextLogIndex();
                     cursors.add(cursor);
                 });
             }
@@ -107,25 +107,25 @@ final class UnreadCopySource implements CopySource {
 
     @Override
     public Step next(long fromIndex, long upToIndex, long bytesMax) {
-        long clearBefore = clearUpTo(upToIndex);
+        long clearBefore = copiedUpToIndex(upToIndex);
         CommandBuilder command = new CommandBuilder();
         Optional<String> problem = Optional.empty();
         try {
-            while (command.bytes < bytesMax && command.readBytes < READ_FACTOR * bytesMax && take(upToIndex)) {
+            while (command.bytes < bytesMax && command.readBytes < READ_FACTOR * bytesMax && fillBuffer(upToIndex)) {
                 command.addNext(upToIndex, bytesMax);
             }
         } catch (StoreClosedException e) {
             throw e;
         } catch (RuntimeException e) {
-            if (buffered.isEmpty()) {
+            if (bufferedItems.isEmpty()) {
                 throw e;
             }
-            problem = Optional.of(describe(buffered.getFirst(), e));
+            problem = Optional.of(trimBlockedText(bufferedItems.getFirst(), e));
         }
-        return new Step(command.build(), command.bytes, clearBefore, clearUpTo(upToIndex), problem);
+        return new Step(command.build(), command.bytes, clearBefore, copiedUpToIndex(upToIndex), problem);
     }
 
-    private static String describe(Item item, RuntimeException cause) {
+    private static String trimBlockedText(Item item, RuntimeException cause) {
         return "the log cannot be trimmed past entry " + item.logIndex + ", because this replica cannot read it, and"
                 + " it holds unread messages of the protected topic " + item.queue.topic.name() + " (queue "
                 + item.queue.queueId
@@ -138,23 +138,23 @@ final class UnreadCopySource implements CopySource {
     }
 
     /** Returns the index up to which all messages are in commands. */
-    private long clearUpTo(long upToIndex) {
-        if (!buffered.isEmpty()) {
-            return Math.min(upToIndex, buffered.getFirst().logIndex - 1);
+    private long copiedUpToIndex(long upToIndex) {
+        if (!bufferedItems.isEmpty()) {
+            return Math.min(upToIndex, bufferedItems.getFirst().logIndex - 1);
         }
-        return cursors.isEmpty() ? upToIndex : Math.min(upToIndex, cursors.element().dueIndex - 1);
+        return cursors.isEmpty() ? upToIndex : Math.min(upToIndex, cursors.element().trimBarrierIndex - 1);
     }
 
-    /** Fills {@link #buffered} for one read of the log, and returns whether an item up to the index is left. */
-    private boolean take(long upToIndex) {
-        while (buffered.size() < RANGES_PER_READ && !cursors.isEmpty()) {
+    /** Fills {@link #bufferedItems} for one read of the log, and returns whether an item up to the index is left. */
+    private boolean fillBuffer(long upToIndex) {
+        while (bufferedItems.size() < RANGES_PER_READ && !cursors.isEmpty()) {
             QueueCursor cursor = cursors.remove();
-            buffered.add(cursor.take());
-            if (cursor.dueIndex <= plannedUpTo) {
+            bufferedItems.add(cursor.take());
+            if (cursor.trimBarrierIndex <= plannedUpTo) {
                 cursors.add(cursor);
             }
         }
-        return !buffered.isEmpty() && buffered.getFirst().logIndex <= upToIndex;
+        return !bufferedItems.isEmpty() && bufferedItems.getFirst().logIndex <= upToIndex;
     }
 
     /** Walks through the index of one queue. */
@@ -163,9 +163,9 @@ final class UnreadCopySource implements CopySource {
         final TopicView topic;
         final int queueId;
         /** The log index before which a trim must stop until this cursor has advanced. */
-        long dueIndex;
+        long trimBarrierIndex;
 
-        private final Deque<ConsecutiveMessageRange> ahead = new ArrayDeque<>(1);
+        private final Deque<ConsecutiveMessageRange> prefetchedRanges = new ArrayDeque<>(1);
         private long offset;
         private int lookahead = 1;
 
@@ -178,26 +178,28 @@ final class UnreadCopySource implements CopySource {
 
         Item take() {
             Optional<ConsecutiveMessageRange> range =
-                    Optional.ofNullable(ahead.peek()).filter(first -> first.logIndex() == dueIndex);
+                    Optional.ofNullable(prefetchedRanges.peek()).filter(first -> first.logIndex() == trimBarrierIndex);
             Item item = new Item(
                     this,
-                    dueIndex,
+                    trimBarrierIndex,
                     range.map(ConsecutiveMessageRange::baseOffset).orElse(offset),
                     range);
             if (range.isPresent()) {
-                offset = ahead.remove().endOffset();
+                offset = prefetchedRanges.remove().endOffset();
             }
             prefetch();
             return item;
         }
 
         private void prefetch() {
-            if (ahead.isEmpty()) {
-                ahead.addAll(queues.locate(topic.topicId(), queueId, offset, Integer.MAX_VALUE, lookahead));
+            if (prefetchedRanges.isEmpty()) {
+                prefetchedRanges.addAll(queues.locate(topic.topicId(), queueId, offset, Integer.MAX_VALUE, lookahead));
                 lookahead = Math.max(1, Math.min(2 * lookahead, LOOKAHEAD_RANGES / (cursors.size() + 256)));
             }
             // The entries up to plannedUpTo are applied, so a message that arrives later lies beyond it.
-            dueIndex = ahead.isEmpty() ? plannedUpTo + 1 : ahead.getFirst().logIndex();
+            trimBarrierIndex = prefetchedRanges.isEmpty()
+                    ? plannedUpTo + 1
+                    : prefetchedRanges.getFirst().logIndex();
         }
     }
 
@@ -211,11 +213,11 @@ final class UnreadCopySource implements CopySource {
         /** Reads the log once, and adds the leading items whose entries that read has returned. */
         void addNext(long upToIndex, long bytesMax) {
             Map<Long, LogEntry> entries = new HashMap<>();
-            if (buffered.getFirst().range.isPresent()) {
+            if (bufferedItems.getFirst().range.isPresent()) {
                 read().forEach(entry -> entries.put(entry.index(), entry));
             }
-            while (!buffered.isEmpty() && buffered.getFirst().logIndex <= upToIndex && bytes < bytesMax) {
-                Item item = buffered.getFirst();
+            while (!bufferedItems.isEmpty() && bufferedItems.getFirst().logIndex <= upToIndex && bytes < bytesMax) {
+                Item item = bufferedItems.getFirst();
                 Optional<SaveMessages.Row> row = Optional.empty();
                 if (item.range.isPresent()) {
                     LogEntry entry = entries.get(item.logIndex);
@@ -231,12 +233,12 @@ final class UnreadCopySource implements CopySource {
                     row = Optional.of(new SaveMessages.Row(item.range.get().count(), payload));
                 }
                 add(item, row);
-                buffered.removeFirst();
+                bufferedItems.removeFirst();
             }
         }
 
         private List<LogEntry> read() {
-            long[] indexes = buffered.stream()
+            long[] indexes = bufferedItems.stream()
                     .filter(item -> item.range.isPresent())
                     .mapToLong(Item::logIndex)
                     .distinct()
@@ -265,14 +267,14 @@ final class UnreadCopySource implements CopySource {
 
         Optional<Command> build() {
             Map<QueueCursor, Long> nextTaken = new LinkedHashMap<>();
-            buffered.forEach(item -> nextTaken.putIfAbsent(item.queue, item.logIndex));
+            bufferedItems.forEach(item -> nextTaken.putIfAbsent(item.queue, item.logIndex));
             List<SaveMessages.QueuePart> built = new ArrayList<>();
             parts.forEach((queue, part) -> built.add(new SaveMessages.QueuePart(
                     queue.topic.topicId(),
                     queue.queueId,
                     part.firstOffset,
                     part.firstLogIndex,
-                    nextTaken.getOrDefault(queue, queue.dueIndex),
+                    nextTaken.getOrDefault(queue, queue.trimBarrierIndex),
                     part.rows)));
             return built.isEmpty() ? Optional.empty() : Optional.of(new SaveMessages(clock.millis(), built));
         }

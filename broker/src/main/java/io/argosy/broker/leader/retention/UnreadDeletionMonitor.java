@@ -38,7 +38,7 @@ public final class UnreadDeletionMonitor {
      * The minimum interval between warnings for one consumer group and topic, so that an abandoned consumer group does
      * not flood the server's log file.
      */
-    static final long WARN_NANOS = TimeUnit.HOURS.toNanos(1);
+    static final long WARN_INTERVAL_NANOS = TimeUnit.HOURS.toNanos(1);
 
     /**
      * The number of a topic's messages that were deleted before a consumer group read them.
@@ -57,7 +57,7 @@ public final class UnreadDeletionMonitor {
 
     private volatile List<Loss> losses = List.of();
     private volatile List<TopicLoss> topicLosses = List.of();
-    private volatile boolean counted;
+    private volatile boolean countsLoaded;
 
     // Confined to the scanning thread.
     private final Map<Key, Warning> warnings = new HashMap<>();
@@ -76,7 +76,7 @@ public final class UnreadDeletionMonitor {
         this.topics = topics;
         this.deletions = deletions;
         this.nanoClock = nanoClock;
-        this.counted = deletions.getAsLong() == 0;
+        this.countsLoaded = deletions.getAsLong() == 0;
         this.nextScanNanos = nanoClock.getAsLong();
     }
 
@@ -97,8 +97,8 @@ public final class UnreadDeletionMonitor {
     }
 
     /** Returns false after a restart, until a scan has read the stored counts. Callable from any thread. */
-    public boolean hasCounted() {
-        return counted;
+    public boolean hasLoadedCounts() {
+        return countsLoaded;
     }
 
     /**
@@ -120,14 +120,14 @@ public final class UnreadDeletionMonitor {
                 .filter(loss -> loss.messages() > 0)
                 .sorted(Comparator.comparingLong(TopicLoss::messages).reversed())
                 .toList();
-        losses = find();
-        counted = true;
+        losses = findLosses();
+        countsLoaded = true;
         long endNanos = nanoClock.getAsLong();
         nextScanNanos = endNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_FACTOR * (endNanos - startNanos));
         return leading ? warn(endNanos) : 0;
     }
 
-    private List<Loss> find() {
+    private List<Loss> findLosses() {
         List<Loss> found = new ArrayList<>();
         for (String group : groups.groups()) {
             Map<Integer, Long> byTopic = new TreeMap<>();
@@ -148,7 +148,7 @@ public final class UnreadDeletionMonitor {
         for (Loss loss : losses) {
             Key key = new Key(loss.group, loss.topic.topicId());
             current.add(key);
-            if (takeWarning(key, loss.messages, nowNanos)) {
+            if (tryAcquireWarning(key, loss.messages, nowNanos)) {
                 logWarning(loss);
                 logged++;
             }
@@ -156,7 +156,7 @@ public final class UnreadDeletionMonitor {
         for (TopicLoss loss : topicLosses) {
             Key key = new Key("", loss.topic().topicId());
             current.add(key);
-            if (takeWarning(key, loss.messages(), nowNanos)) {
+            if (tryAcquireWarning(key, loss.messages(), nowNanos)) {
                 logWarning(loss);
                 logged++;
             }
@@ -166,9 +166,9 @@ public final class UnreadDeletionMonitor {
     }
 
     /** Returns whether a warning is due, and if so records it as logged. */
-    private boolean takeWarning(Key key, long messages, long nowNanos) {
+    private boolean tryAcquireWarning(Key key, long messages, long nowNanos) {
         Warning last = warnings.get(key);
-        boolean due = last == null || (messages > last.messages && nowNanos - last.atNanos >= WARN_NANOS);
+        boolean due = last == null || (messages > last.messages && nowNanos - last.atNanos >= WARN_INTERVAL_NANOS);
         if (due) {
             warnings.put(key, new Warning(nowNanos, messages));
         }
@@ -183,7 +183,7 @@ public final class UnreadDeletionMonitor {
                 loss.group,
                 loss.topic.name(),
                 loss.messages,
-                ShellQuoting.quoteLast(loss.group));
+                ShellQuoting.quoteLastArgument(loss.group));
     }
 
     private static void logWarning(TopicLoss loss) {

@@ -24,7 +24,7 @@ public record WriteBlockedTopic(TopicView topic, Optional<String> group, long li
                                 ? "a consumer group of another namespace has not read"
                                 : "no consumer group has read");
         String consumers = shown.map(name -> "start more consumers of " + name + ", and run 'argosy group describe "
-                        + ShellQuoting.quoteLast(name) + "' to see its lag")
+                        + ShellQuoting.quoteLastArgument(name) + "' to see its lag")
                 .orElse(group.isPresent() ? "ask an operator to run 'argosy cluster status'" : "start a consumer");
         boolean reserved = topic.reserveBytes() > 0;
         return limitBytes > 0
@@ -32,7 +32,7 @@ public record WriteBlockedTopic(TopicView topic, Optional<String> group, long li
                         + ByteSizes.format(limitBytes)
                         + "; " + consumers + ", or " + (reserved ? "raise the" : "set a")
                         + " reserve with 'argosy topic alter --reserve SIZE "
-                        + ShellQuoting.quoteLast(topic.name()) + "'"
+                        + ShellQuoting.quoteLastArgument(topic.name()) + "'"
                 : rejects + "the log needs free space, but the topic retains old messages that " + unread + "; "
                         + consumers;
     }

@@ -27,7 +27,7 @@ public record ClientDescription(
         int replica,
         Duration idleTime,
         double consumedPerSecond,
-        DepartureKind end,
+        DepartureKind departure,
         Duration sinceDisconnect) {
 
     /** How a client left. */
@@ -39,8 +39,8 @@ public record ClientDescription(
         SILENCE
     }
 
-    /** @param more whether the list of names is truncated */
-    public record TruncatedTopicList(List<String> names, boolean more) {
+    /** @param truncated whether the list of names is truncated */
+    public record TruncatedTopicList(List<String> names, boolean truncated) {
 
         static final TruncatedTopicList NONE = new TruncatedTopicList(List.of(), false);
 
@@ -57,7 +57,7 @@ public record ClientDescription(
     }
 
     /** Returns a copy for a client that has just left. */
-    ClientDescription ended(DepartureKind how) {
+    ClientDescription asDeparted(DepartureKind how) {
         return new ClientDescription(
                 clientId, user, type, group, topics, library, replica, idleTime, 0, how, Duration.ZERO);
     }
@@ -66,7 +66,7 @@ public record ClientDescription(
      * Returns a copy as of a later time, with the durations since the last activity and since the departure increased
      * accordingly.
      */
-    ClientDescription aged(Duration time) {
+    ClientDescription withElapsedTime(Duration time) {
         return new ClientDescription(
                 clientId,
                 user,
@@ -77,7 +77,7 @@ public record ClientDescription(
                 replica,
                 idleTime.plus(time),
                 consumedPerSecond,
-                end,
+                departure,
                 sinceDisconnect.plus(time));
     }
 }

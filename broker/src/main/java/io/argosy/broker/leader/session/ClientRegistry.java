@@ -57,7 +57,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * The period of inactivity after which a client without a connection counts as gone. RocketMQ gRPC clients
      * reconnect after a second and send a heartbeat every 10 s.
      */
-    static final Duration WITHOUT_CONNECTION = Duration.ofSeconds(12);
+    static final Duration DISCONNECTED_EXPIRY = Duration.ofSeconds(12);
 
     private static final long REPORTED_LATE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -65,7 +65,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * How long a new leader treats unknown clients as alive. The slowest RocketMQ gRPC client sends a heartbeat every
      * 30 s.
      */
-    public static final Duration GRACE = Duration.ofSeconds(35);
+    public static final Duration NEW_LEADER_GRACE = Duration.ofSeconds(35);
 
     /**
      * The maximum number of tracked clients. Further clients are treated as dead, except shortly after a leader change,
@@ -89,18 +89,18 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * The maximum number of invalid subscription filters that are shown to operators for one consumer group. The others
      * appear once those are fixed.
      */
-    static final int INVALID_MAX = 20;
+    static final int INVALID_FILTERS_MAX = 20;
 
     private final LongSupplier nanoClock;
-    private final int self;
+    private final int selfId;
     private final TopicListInterner lists;
     private final DepartedClients departures = new DepartedClients();
     /** The clients by {@link ClientKey}. */
     private final ConcurrentHashMap<String, TrackedClient> clients = new ConcurrentHashMap<>();
     /** Maps a client ID to the newest {@link ClientKey} of an authenticated client with that ID. */
-    private final ConcurrentHashMap<String, String> withUser = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<String, String> keysByClientId = new ConcurrentHashMap<>();
     /** The number of known clients of each user. */
-    private final ConcurrentHashMap<String, Integer> ofUsers = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<String, Integer> clientCountsByUser = new ConcurrentHashMap<>();
 
     /** The clients that have closed at this replica since it last reported its clients to the leader. */
     private final ConcurrentLinkedQueue<String> goneSinceReport = new ConcurrentLinkedQueue<>();
@@ -109,33 +109,33 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     private final List<BiConsumer<String, Set<String>>> subscribedListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<String>> disconnectedListeners = new CopyOnWriteArrayList<>();
     /** The clients whose last connection has ended, until they reconnect or count as gone. */
-    private final Set<String> disconnected = ConcurrentHashMap.newKeySet();
+    private final Set<String> disconnectedClients = ConcurrentHashMap.newKeySet();
 
     private volatile long graceEndNanos;
     private volatile long ledSinceNanos;
     /**
      * The time at which this replica last reported its clients to the leader. Only one thread creates these reports.
      */
-    private long reportedNanos;
+    private long lastReportNanos;
 
     /**
      * Creates an empty registry.
      *
-     * @param self the ID of this replica; 0 if operators do not need to know where clients are connected
+     * @param selfId the ID of this replica; 0 if operators do not need to know where clients are connected
      * @param nanoClock a monotonic clock
      * @param memory the memory limit to which the clients' topic lists are charged
      */
-    public ClientRegistry(int self, LongSupplier nanoClock, LeaderMemoryBudget.Account memory) {
-        this.self = self;
+    public ClientRegistry(int selfId, LongSupplier nanoClock, LeaderMemoryBudget.Account memory) {
+        this.selfId = selfId;
         this.nanoClock = nanoClock;
         this.lists = new TopicListInterner(memory);
         this.ledSinceNanos = nanoClock.getAsLong();
-        this.graceEndNanos = ledSinceNanos + GRACE.toNanos();
-        this.reportedNanos = nanoClock.getAsLong();
+        this.graceEndNanos = ledSinceNanos + NEW_LEADER_GRACE.toNanos();
+        this.lastReportNanos = nanoClock.getAsLong();
     }
 
     private static final class TrackedClient {
-        volatile long seenNanos;
+        volatile long lastSeenNanos;
         /**
          * The time of the client's last request to this replica. Activity that other replicas report does not update
          * it.
@@ -162,7 +162,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         volatile Optional<TopicList> publishTopics = Optional.empty();
 
         /** The topics that the client publishes to, as reported by another replica. */
-        volatile TruncatedTopicList writesElsewhere = TruncatedTopicList.NONE;
+        volatile TruncatedTopicList remotePublishTopics = TruncatedTopicList.NONE;
 
         volatile ClientLibraryInfo library = ClientLibraryInfo.UNKNOWN;
 
@@ -170,12 +170,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         volatile int replica;
 
         /** Whether the client was removed and its topic lists were released. Guarded by this. */
-        boolean forgotten;
+        boolean removed;
 
         /**
          * Whether the client's current type, consumer group and subscriptions still have to be reported to the leader.
          */
-        volatile boolean unreported = true;
+        volatile boolean needsReport = true;
 
         /**
          * The time of the client's last activity, as of the last full report about this client to the leader. A new
@@ -220,7 +220,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      *     connection ends
      */
     public boolean touch(String clientId, Object connection) {
-        TrackedClient client = touched(clientId);
+        TrackedClient client = getAndTouch(clientId);
         if (client.hasConnection(connection)) {
             return false;
         }
@@ -240,7 +240,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      *
      * @return false if the connection is new, in which case nothing is recorded
      */
-    public boolean touchAgain(String clientId, Object connection) {
+    public boolean touchIfConnected(String clientId, Object connection) {
         TrackedClient client = clients.get(clientId);
         if (client == null || !client.hasConnection(connection)) {
             return false;
@@ -260,8 +260,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return client != null && isAlive(client);
     }
 
-    public int countOf(String user) {
-        return ofUsers.getOrDefault(user, 0);
+    public int clientCountOf(String user) {
+        return clientCountsByUser.getOrDefault(user, 0);
     }
 
     /**
@@ -279,7 +279,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                     .toList();
             if (client.connections.isEmpty()) {
                 client.disconnectedNanos = nanoClock.getAsLong();
-                disconnected.add(clientId);
+                disconnectedClients.add(clientId);
             }
         }
         disconnectedListeners.forEach(listener -> listener.accept(clientId));
@@ -292,10 +292,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     /** Records a direct or forwarded request of the client. This is on the hot path of every request. */
     public void touch(String clientId) {
-        touched(clientId);
+        getAndTouch(clientId);
     }
 
-    private TrackedClient touched(String clientId) {
+    private TrackedClient getAndTouch(String clientId) {
         TrackedClient client = getOrAdd(clientId);
         touch(client);
         return client;
@@ -303,7 +303,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     private void touch(TrackedClient client) {
         long nowNanos = nanoClock.getAsLong();
-        client.seenNanos = nowNanos;
+        client.lastSeenNanos = nowNanos;
         client.seenLocallyNanos = nowNanos;
         client.seenLocally = true;
         if (client.gone) {
@@ -316,11 +316,11 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     public void onActivity(String clientId, ClientKind type, String group) {
         touch(clientId);
         TrackedClient client = clients.get(clientId);
-        if (client != null && (client.type != type || !client.group.equals(group) || client.replica != self)) {
+        if (client != null && (client.type != type || !client.group.equals(group) || client.replica != selfId)) {
             client.type = type;
             client.group = group;
-            client.replica = self;
-            client.unreported = true;
+            client.replica = selfId;
+            client.needsReport = true;
         }
     }
 
@@ -329,7 +329,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         TrackedClient client = clients.get(clientId);
         if (client != null && !client.library.equals(library)) {
             client.library = library;
-            client.unreported = true;
+            client.needsReport = true;
         }
     }
 
@@ -351,14 +351,14 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     private void setTopics(TrackedClient client, Optional<TopicList> list, boolean reads) {
         Optional<TopicList> unused = list;
         synchronized (client) {
-            if (!client.forgotten) {
+            if (!client.removed) {
                 unused = reads ? client.subscriptions : client.publishTopics;
                 if (reads) {
                     client.subscriptions = list;
                 } else {
                     client.publishTopics = list;
                 }
-                client.unreported |= !list.equals(unused);
+                client.needsReport |= !list.equals(unused);
             }
         }
         unused.ifPresent(lists::release);
@@ -390,12 +390,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /** Releases the resources of a client that was removed from the map. */
-    private void forget(String clientId, TrackedClient client) {
-        withUser.remove(ClientKey.clientId(clientId), clientId);
-        ofUsers.computeIfPresent(ClientKey.user(clientId), (user, count) -> count == 1 ? null : count - 1);
+    private void releaseClient(String clientId, TrackedClient client) {
+        keysByClientId.remove(ClientKey.clientId(clientId), clientId);
+        clientCountsByUser.computeIfPresent(ClientKey.user(clientId), (user, count) -> count == 1 ? null : count - 1);
         List<TopicList> unused = new ArrayList<>(2);
         synchronized (client) {
-            client.forgotten = true;
+            client.removed = true;
             client.subscriptions.ifPresent(unused::add);
             client.publishTopics.ifPresent(unused::add);
             client.subscriptions = Optional.empty();
@@ -459,7 +459,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     private boolean isAlive(TrackedClient client) {
-        return !client.gone && nanoClock.getAsLong() - client.seenNanos < EXPIRY.toNanos();
+        return !client.gone && nanoClock.getAsLong() - client.lastSeenNanos < EXPIRY.toNanos();
     }
 
     /**
@@ -468,7 +468,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * an older version.
      */
     private boolean isAliveWithUser(String clientId) {
-        String key = withUser.get(clientId);
+        String key = keysByClientId.get(clientId);
         return key != null && isActive(key);
     }
 
@@ -514,10 +514,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     }
 
     /** Returns whether a live client has announced that it subscribes or publishes to the topic. */
-    public boolean isAnnounced(String topic) {
+    public boolean isTopicAnnounced(String topic) {
         return clients.values().stream()
                 .filter(this::isAlive)
-                .anyMatch(client -> client.writesElsewhere.names().contains(topic)
+                .anyMatch(client -> client.remotePublishTopics.names().contains(topic)
                         || Stream.concat(client.subscriptions.stream(), client.publishTopics.stream())
                                 .anyMatch(list -> list.filters().containsKey(topic)));
     }
@@ -545,7 +545,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     public List<ClientDescription> list(String after, int max, String group) {
         long nowNanos = nanoClock.getAsLong();
         Map<String, ClientDescription> left = new HashMap<>();
-        departures.all(nowNanos, (clientId, client) -> {
+        departures.forEach(nowNanos, (clientId, client) -> {
             if (isListed(clientId, client.group(), after, group)) {
                 left.put(clientId, client);
             }
@@ -585,7 +585,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 topics,
                 client.library,
                 client.replica,
-                Duration.ofNanos(Math.max(0, nowNanos - client.seenNanos)),
+                Duration.ofNanos(Math.max(0, nowNanos - client.lastSeenNanos)),
                 client.rate.map(taking -> taking.perSecond(nowNanos)).orElse(0.0),
                 DepartureKind.NONE,
                 Duration.ZERO);
@@ -594,13 +594,13 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     private static TruncatedTopicList publishTopics(TrackedClient client) {
         return client.publishTopics
                 .map(list -> TruncatedTopicList.of(list.filters().keySet()))
-                .orElse(client.writesElsewhere);
+                .orElse(client.remotePublishTopics);
     }
 
     private void recordDeparture(String clientId, TrackedClient client, DepartureKind how) {
         if (client.isIdentified()) {
             long nowNanos = nanoClock.getAsLong();
-            departures.add(clientId, describe(clientId, client, nowNanos).ended(how), nowNanos);
+            departures.add(clientId, describe(clientId, client, nowNanos).asDeparted(how), nowNanos);
         }
     }
 
@@ -641,7 +641,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         clients.forEach((clientId, client) -> {
             if (!client.group.isEmpty() && isAlive(client)) {
                 GroupSubscriptions reading = readings.computeIfAbsent(client.group, first -> new GroupSubscriptions());
-                client.subscriptions.ifPresentOrElse(reading::add, reading::addUnknown);
+                client.subscriptions.ifPresentOrElse(reading::add, reading::markIncomplete);
             }
         });
         return readings;
@@ -657,7 +657,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
     /** A client's invalid filter expression for a topic. The client receives no messages from that topic. */
     public record InvalidFilter(String clientId, String topic, boolean sql, String expression, String reason) {}
 
-    /** Returns up to {@link #INVALID_MAX} invalid filters of the consumer group's live members, sorted. */
+    /** Returns up to {@link #INVALID_FILTERS_MAX} invalid filters of the consumer group's live members, sorted. */
     public List<InvalidFilter> invalidFilters(String group) {
         return keysOf(group).stream()
                 .flatMap(clientId ->
@@ -665,12 +665,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                                 .flatMap(list -> list.filters().entrySet().stream())
                                 .filter(topic -> topic.getValue().filter().isEmpty())
                                 .sorted(Map.Entry.comparingByKey())
-                                .map(topic -> rejected(clientId, topic.getKey(), topic.getValue())))
-                .limit(INVALID_MAX)
+                                .map(topic -> toInvalidFilter(clientId, topic.getKey(), topic.getValue())))
+                .limit(INVALID_FILTERS_MAX)
                 .toList();
     }
 
-    private static InvalidFilter rejected(String clientId, String topic, SharedFilter filter) {
+    private static InvalidFilter toInvalidFilter(String clientId, String topic, SharedFilter filter) {
         RawFilterExpression expression = filter.expression();
         return new InvalidFilter(
                 ClientKey.clientId(clientId), topic, expression.sql(), expression.text(), filter.problem());
@@ -682,23 +682,23 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         // Clients that disconnected from this replica may be alive elsewhere, so treat them as unknown.
         clients.forEach((clientId, client) -> {
             if (client.goneLocally && clients.remove(clientId, client)) {
-                forget(clientId, client);
+                releaseClient(clientId, client);
             }
         });
         ledSinceNanos = nanoClock.getAsLong();
-        graceEndNanos = ledSinceNanos + GRACE.toNanos();
+        graceEndNanos = ledSinceNanos + NEW_LEADER_GRACE.toNanos();
     }
 
     /** Removes the clients that have been inactive for too long. Call it about once a second. */
     public void expire() {
         long nowNanos = nanoClock.getAsLong();
-        disconnected.removeIf(clientId -> isResolved(clientId, nowNanos));
+        disconnectedClients.removeIf(clientId -> resolveDisconnect(clientId, nowNanos));
         clients.forEach((clientId, client) -> {
-            if (nowNanos - client.seenNanos >= EXPIRY.toNanos() && clients.remove(clientId, client)) {
+            if (nowNanos - client.lastSeenNanos >= EXPIRY.toNanos() && clients.remove(clientId, client)) {
                 if (!client.gone) {
                     recordDeparture(clientId, client, DepartureKind.SILENCE);
                 }
-                forget(clientId, client);
+                releaseClient(clientId, client);
                 if (!client.gone) {
                     notifyGone(clientId);
                 }
@@ -710,7 +710,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      * Decides whether a disconnected client is gone, and notifies the listeners if so. Returns false while the client
      * may still reconnect.
      */
-    private boolean isResolved(String clientId, long nowNanos) {
+    private boolean resolveDisconnect(String clientId, long nowNanos) {
         TrackedClient client = clients.get(clientId);
         // Do not declare the client dead if it has reconnected, or in two other cases. First, if it disconnected before
         // this replica became the leader: a leader change ends the streams that forward requests, although their
@@ -718,11 +718,11 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         // replicas report activity slightly late.
         if (client == null
                 || !client.connections.isEmpty()
-                || client.seenNanos - client.disconnectedNanos > REPORTED_LATE_NANOS
+                || client.lastSeenNanos - client.disconnectedNanos > REPORTED_LATE_NANOS
                 || client.disconnectedNanos - ledSinceNanos < 0) {
             return true;
         }
-        if (nowNanos - client.disconnectedNanos < WITHOUT_CONNECTION.toNanos()) {
+        if (nowNanos - client.disconnectedNanos < DISCONNECTED_EXPIRY.toNanos()) {
             return false;
         }
         if (!client.gone) {
@@ -760,9 +760,9 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         TrackedClient client = clients.get(key);
         if (client == null) {
             client = add(key);
-            client.seenNanos = seenNanos;
-        } else if (seenNanos - client.seenNanos > 0) {
-            client.seenNanos = seenNanos;
+            client.lastSeenNanos = seenNanos;
+        } else if (seenNanos - client.lastSeenNanos > 0) {
+            client.lastSeenNanos = seenNanos;
             client.gone = false;
             client.goneLocally = false;
         }
@@ -771,12 +771,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         if (sighting.getClientType() != ClientKind.UNSPECIFIED.number() && clients.get(key) == client) {
             client.type = ClientKind.ofNumber(sighting.getClientType()).orElse(ClientKind.UNSPECIFIED);
             client.group = sighting.getGroup();
-            setTopics(client, list(ClientKey.user(key), sighting), true);
+            setTopics(client, acquireSubscribedTopics(ClientKey.user(key), sighting), true);
             if (sighting.getReplicaId() != 0) {
                 client.replica = sighting.getReplicaId();
                 client.library = new ClientLibraryInfo(
                         sighting.getLanguage(), sighting.getVersion(), sighting.getAddress(), sighting.getNamespace());
-                client.writesElsewhere =
+                client.remotePublishTopics =
                         new TruncatedTopicList(sighting.getWrittenTopicsList(), sighting.getMoreWrittenTopics());
             }
         }
@@ -794,21 +794,21 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         int[] listsBytes = {0};
         clients.forEach((clientId, client) -> {
             if (everything) {
-                client.unreported = true;
+                client.needsReport = true;
             }
             long seenNanos = client.seenLocallyNanos;
-            if (client.seenLocally && !client.gone && (client.unreported || seenNanos - reportedNanos >= 0)) {
+            if (client.seenLocally && !client.gone && (client.needsReport || seenNanos - lastReportNanos >= 0)) {
                 ClientSighting.Builder sighting = report.addSeenBuilder()
                         .setClientId(ClientKey.clientId(clientId))
                         .setUser(ClientKey.user(clientId))
                         .setAgeMillis((int) TimeUnit.NANOSECONDS.toMillis(nowNanos - seenNanos));
-                if (client.unreported || seenNanos - client.reportedSeenNanos >= REPORT_REFRESH.toNanos()) {
+                if (client.needsReport || seenNanos - client.reportedSeenNanos >= REPORT_REFRESH.toNanos()) {
                     // Clear the flag first, so that a concurrent change is included in the next report.
-                    client.unreported = false;
+                    client.needsReport = false;
                     client.reportedSeenNanos = seenNanos;
                     sighting.setClientType(client.type.number()).setGroup(client.group);
                     if (listsBytes[0] >= LISTS_BYTES_MAX) {
-                        client.unreported = true;
+                        client.needsReport = true;
                     } else {
                         client.subscriptions.ifPresent(list -> addSubscriptions(list, sighting));
                         describe(client, sighting);
@@ -820,7 +820,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         for (String gone = goneSinceReport.poll(); gone != null; gone = goneSinceReport.poll()) {
             report.addGone(ClientKey.clientId(gone)).addGoneUsers(ClientKey.user(gone));
         }
-        reportedNanos = nowNanos;
+        lastReportNanos = nowNanos;
         return report.build();
     }
 
@@ -841,7 +841,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 .setAddress(client.library.address())
                 .setNamespace(client.library.namespace())
                 .addAllWrittenTopics(written.names())
-                .setMoreWrittenTopics(written.more());
+                .setMoreWrittenTopics(written.truncated());
     }
 
     private TrackedClient getOrAdd(String clientId) {
@@ -851,19 +851,19 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     private TrackedClient add(String clientId) {
         TrackedClient fresh = new TrackedClient();
-        fresh.seenNanos = nanoClock.getAsLong();
+        fresh.lastSeenNanos = nanoClock.getAsLong();
         if (clients.size() >= CLIENTS_MAX) {
             return fresh;
         }
         if (!ClientKey.user(clientId).isEmpty()) {
-            withUser.put(ClientKey.clientId(clientId), clientId);
+            keysByClientId.put(ClientKey.clientId(clientId), clientId);
         }
         TrackedClient other = clients.putIfAbsent(clientId, fresh);
         if (other != null) {
             return other;
         }
         if (!ClientKey.user(clientId).isEmpty()) {
-            ofUsers.merge(ClientKey.user(clientId), 1, Integer::sum);
+            clientCountsByUser.merge(ClientKey.user(clientId), 1, Integer::sum);
         }
         return fresh;
     }
@@ -883,7 +883,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         }
     }
 
-    private Optional<TopicList> list(String user, ClientSighting sighting) {
+    private Optional<TopicList> acquireSubscribedTopics(String user, ClientSighting sighting) {
         if (!sighting.getSubscriptionsKnown()) {
             return Optional.empty();
         }

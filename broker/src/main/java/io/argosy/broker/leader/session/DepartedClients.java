@@ -11,7 +11,7 @@ final class DepartedClients {
     static final Duration RETENTION = Duration.ofHours(1);
 
     /** The maximum number of departed clients that are remembered. The oldest are dropped first. */
-    static final int MAX = 10_000;
+    static final int CLIENTS_MAX = 10_000;
 
     private record Departure(String key, ClientDescription client, long atNanos) {}
 
@@ -20,7 +20,7 @@ final class DepartedClients {
 
     synchronized void add(String key, ClientDescription client, long nowNanos) {
         dropOld(nowNanos);
-        if (departures.size() >= MAX) {
+        if (departures.size() >= CLIENTS_MAX) {
             departures.removeFirst();
         }
         departures.addLast(new Departure(key, client, nowNanos));
@@ -30,17 +30,17 @@ final class DepartedClients {
      * Forgets the departed clients that timed out at this replica, because they may only have moved to another replica.
      */
     synchronized void dropTimedOut() {
-        departures.removeIf(departure -> departure.client.end() == ClientDescription.DepartureKind.SILENCE);
+        departures.removeIf(departure -> departure.client.departure() == ClientDescription.DepartureKind.SILENCE);
     }
 
     /**
      * Visits each departed client with its {@link io.argosy.server.session.ClientKey}, oldest first. The times since
      * its last activity and its departure are brought up to date.
      */
-    synchronized void all(long nowNanos, BiConsumer<String, ClientDescription> consumer) {
+    synchronized void forEach(long nowNanos, BiConsumer<String, ClientDescription> consumer) {
         dropOld(nowNanos);
-        departures.forEach(departure ->
-                consumer.accept(departure.key, departure.client.aged(Duration.ofNanos(nowNanos - departure.atNanos))));
+        departures.forEach(departure -> consumer.accept(
+                departure.key, departure.client.withElapsedTime(Duration.ofNanos(nowNanos - departure.atNanos))));
     }
 
     private void dropOld(long nowNanos) {

@@ -5,14 +5,14 @@ import java.util.concurrent.TimeUnit;
 /** Measures events per second over the last 30 to 60 seconds. Thread-safe. */
 final class EventRateMeter {
 
-    private static final long SPAN_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private long startNanos;
     private long count;
     /** The number of events in the previous interval. */
-    private long countBefore;
+    private long previousCount;
 
-    private long nanosBefore;
+    private long previousWindowNanos;
 
     EventRateMeter(long nowNanos) {
         this.startNanos = nowNanos;
@@ -25,19 +25,19 @@ final class EventRateMeter {
 
     synchronized double perSecond(long nowNanos) {
         rollOver(nowNanos);
-        double seconds = (nowNanos - startNanos + nanosBefore) / 1e9;
-        return (count + countBefore) / Math.max(1, seconds);
+        double seconds = (nowNanos - startNanos + previousWindowNanos) / 1e9;
+        return (count + previousCount) / Math.max(1, seconds);
     }
 
     private void rollOver(long nowNanos) {
         long nanos = nowNanos - startNanos;
-        if (nanos < SPAN_NANOS) {
+        if (nanos < WINDOW_NANOS) {
             return;
         }
-        boolean justOver = nanos < 2 * SPAN_NANOS;
-        countBefore = justOver ? count : 0;
-        nanosBefore = SPAN_NANOS;
+        boolean justOver = nanos < 2 * WINDOW_NANOS;
+        previousCount = justOver ? count : 0;
+        previousWindowNanos = WINDOW_NANOS;
         count = 0;
-        startNanos = justOver ? startNanos + SPAN_NANOS : nowNanos;
+        startNanos = justOver ? startNanos + WINDOW_NANOS : nowNanos;
     }
 }

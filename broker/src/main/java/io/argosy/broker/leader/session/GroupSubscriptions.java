@@ -22,18 +22,18 @@ public final class GroupSubscriptions {
         incomplete |= list.filters().isEmpty();
     }
 
-    void addUnknown() {
+    void markIncomplete() {
         incomplete = true;
     }
 
     /** Returns whether a consumer has subscribed to the topic. */
-    public boolean reads(String topic) {
+    public boolean subscribesTo(String topic) {
         return lists.stream().anyMatch(list -> list.filters().containsKey(topic));
     }
 
     /** Returns whether a consumer has subscribed to the topic, or has unknown subscriptions. */
-    public boolean mayRead(String topic) {
-        return incomplete || reads(topic);
+    public boolean mightSubscribeTo(String topic) {
+        return incomplete || subscribesTo(topic);
     }
 
     public boolean hasInvalidFilter() {

@@ -116,7 +116,7 @@ final class TopicListInterner {
      * @return the list; empty if there is no memory for it
      */
     synchronized Optional<TopicList> acquire(String user, Map<String, RawFilterExpression> topics) {
-        LeaderMemoryBudget.Account share = memory.of(user);
+        LeaderMemoryBudget.Account share = memory.forUser(user);
         Map<String, SharedFilter> shared = new HashMap<>();
         for (Map.Entry<String, RawFilterExpression> topic : topics.entrySet()) {
             SharedFilter filter = filters.get(topic.getValue());

@@ -14,5 +14,5 @@ public interface TransactionCheckSource {
      *
      * @param callback receives the checks, on any thread
      */
-    void next(ClientReport report, Consumer<List<ProducerQuestion>> callback);
+    void nextChecks(ClientReport report, Consumer<List<ProducerQuestion>> callback);
 }

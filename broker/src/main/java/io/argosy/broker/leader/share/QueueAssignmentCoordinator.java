@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
 public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
 
     /** Maximum number of members per consumer group and topic. Most additional members would get no queue. */
-    static final int READERS_MAX = 1_000;
+    static final int MEMBERS_MAX = 1_000;
 
     /** Maximum number of members of all consumer groups together. Each takes about 1 KB. */
     static final int READERS_OF_ALL_MAX = 10_000;
@@ -53,7 +53,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
      *     in the replicated state; depends on the cluster's feature level
      */
     public record ConsumerGroupAccess(
-            Supplier<List<String>> names, BooleanSupplier hasAllSharers, GroupCreator creation) {}
+            Supplier<List<String>> names, BooleanSupplier hasAllSharers, GroupCreator creator) {}
 
     /** Creates a consumer group unless it exists. */
     public interface GroupCreator {
@@ -81,7 +81,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
      * Tests, for a consumer group and a topic, whether live members may still own queues that an earlier leader
      * assigned to them.
      */
-    private BiPredicate<String, TopicView> sharedBefore = (group, topic) -> false;
+    private BiPredicate<String, TopicView> mayHavePriorOwners = (group, topic) -> false;
 
     public QueueAssignmentCoordinator(
             TopicCatalog topics,
@@ -105,7 +105,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         this.topicAccess = topicAccess;
         this.leadership = leadership;
         this.timers = timers;
-        leadership.onChange(() -> runOnTimer(this::followLeadership));
+        leadership.onChange(() -> runOnTimer(this::syncLeadership));
         topics.onChange(change -> runOnTimer(() -> onTopicChanged(nameOf(change))));
     }
 
@@ -134,12 +134,12 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         if (asked.leaving()) {
             serve.run();
         } else {
-            groups.creation.withGroup(asked.group(), completion, serve);
+            groups.creator.withGroup(asked.group(), completion, serve);
         }
     }
 
     private void serve(CallContext context, AssignmentRequest asked, Completion<BitSet> completion) {
-        followLeadership();
+        syncLeadership();
         GroupTopicName key = new GroupTopicName(asked.group(), asked.topic());
         if (!leading) {
             completion.notLeader();
@@ -157,7 +157,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         Optional<TopicView> topic = topics.topic(key.topic);
         QueueRebalancer known = rebalancers.get(key);
         String user = context.identity().user();
-        if (known == null || !known.has(asked.member())) {
+        if (known == null || !known.hasMember(asked.member())) {
             Optional<String> full = limitError(key, user, known == null ? 0 : known.size());
             if (full.isPresent()) {
                 completion.reject(ErrorCode.TOO_MANY_REQUESTS, full.get());
@@ -173,14 +173,14 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
 
         sharing.poll(
                 new QueueRebalancer.MemberRequest(
-                        asked.member(), user, asked.sequence(), asked.strategy(), held, pollTime(context, asked)),
+                        asked.member(), user, asked.sequence(), asked.strategy(), held, pollTimeout(context, asked)),
                 completion);
         completion.onCancel(() -> runOnTimer(() -> sharing.cancelRequest(completion)));
     }
 
     private Optional<String> limitError(GroupTopicName key, String user, int readers) {
-        if (readers >= READERS_MAX) {
-            return Optional.of("group " + key.group + " has " + READERS_MAX + " consumers in topic " + key.topic
+        if (readers >= MEMBERS_MAX) {
+            return Optional.of("group " + key.group + " has " + MEMBERS_MAX + " consumers in topic " + key.topic
                     + " already, which is the limit: close some");
         }
         int all = rebalancers.values().stream().mapToInt(QueueRebalancer::size).sum();
@@ -194,7 +194,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
         if (!user.isEmpty()
                 && all >= free
                 && rebalancers.values().stream()
-                                .mapToInt(sharing -> sharing.sizeOf(user))
+                                .mapToInt(sharing -> sharing.memberCountOf(user))
                                 .sum()
                         >= free) {
             return Optional.of("user '" + user + "' has used up its share of the " + readersOfAllMax
@@ -204,7 +204,8 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     }
 
     private QueueRebalancer createRebalancer(GroupTopicName key, Optional<TopicView> topic) {
-        boolean settled = topic.map(view -> !sharedBefore.test(key.group, view)).orElse(true);
+        boolean settled =
+                topic.map(view -> !mayHavePriorOwners.test(key.group, view)).orElse(true);
         QueueRebalancer sharing = new QueueRebalancer(
                 timers, topic.map(TopicView::queueCount).orElse(0), settled, () -> rebalancers.remove(key));
         rebalancers.put(key, sharing);
@@ -212,7 +213,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
     }
 
     /** Returns how long the request may wait, so that the response is sent before its deadline. */
-    private Duration pollTime(CallContext context, AssignmentRequest asked) {
+    private Duration pollTimeout(CallContext context, AssignmentRequest asked) {
         long leftNanos = context.deadlineNanos() - timers.nanoTime() - RESPONSE_MARGIN_NANOS;
         long askedNanos = asked.waitMax().toNanos();
         return Duration.ofNanos(Math.max(
@@ -226,21 +227,21 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
                 .forEach(entry -> entry.getValue().resize(queueCount));
     }
 
-    private void followLeadership() {
+    private void syncLeadership() {
         LeadershipView.View view = leadership.view();
-        if (view.self() == leading && (!leading || view.term() == term)) {
+        if (view.isLeader() == leading && (!leading || view.term() == term)) {
             return;
         }
-        rebalancers.values().forEach(QueueRebalancer::end);
+        rebalancers.values().forEach(QueueRebalancer::close);
         rebalancers.clear();
-        leading = view.self();
+        leading = view.isLeader();
         term = view.term();
         if (leading) {
             Set<Integer> topicIds =
                     topics.all().stream().map(TopicView::topicId).collect(Collectors.toSet());
             Predicate<String> wasThere =
                     groups.hasAllSharers.getAsBoolean() ? Set.copyOf(groups.names.get())::contains : any -> true;
-            sharedBefore = (group, topic) -> topicIds.contains(topic.topicId()) && wasThere.test(group);
+            mayHavePriorOwners = (group, topic) -> topicIds.contains(topic.topicId()) && wasThere.test(group);
             long delayNanos = QueueRebalancer.WAIT_MAX
                     .plus(QueueRebalancer.SESSION_TIMEOUT)
                     .toNanos();
@@ -254,7 +255,7 @@ public final class QueueAssignmentCoordinator implements QueueAssignmentApi {
      */
     private void endGracePeriod(long since) {
         if (leading && term == since) {
-            sharedBefore = (group, topic) -> false;
+            mayHavePriorOwners = (group, topic) -> false;
             rebalancers.values().forEach(QueueRebalancer::endGracePeriod);
         }
     }

@@ -21,7 +21,7 @@ final class QueueAssignor {
      * @param held the queues that each member currently owns; the sets must be disjoint
      * @return the queues assigned to each member
      */
-    static Map<String, BitSet> of(Strategy strategy, int queueCount, SortedMap<String, BitSet> held) {
+    static Map<String, BitSet> assign(Strategy strategy, int queueCount, SortedMap<String, BitSet> held) {
         if (held.isEmpty()) {
             return Map.of();
         }
@@ -47,7 +47,7 @@ final class QueueAssignor {
         int next = 0;
         for (int i = 0; i < members.size(); i++) {
             BitSet queues = new BitSet(queueCount);
-            int end = next + share(queueCount, members.size(), i);
+            int end = next + queueCountFor(queueCount, members.size(), i);
             queues.set(next, end);
             result.put(members.get(i), queues);
             next = end;
@@ -67,15 +67,19 @@ final class QueueAssignor {
         BitSet free = new BitSet(queueCount);
         free.set(0, queueCount);
         for (int i = 0; i < members.size(); i++) {
-            BitSet kept =
-                    lowest(held.getOrDefault(members.get(i), new BitSet()), free, share(queueCount, members.size(), i));
+            BitSet kept = lowestQueues(
+                    held.getOrDefault(members.get(i), new BitSet()),
+                    free,
+                    queueCountFor(queueCount, members.size(), i));
             free.andNot(kept);
             result.put(members.get(i), kept);
         }
         int next = free.nextSetBit(0);
         for (int i = 0; i < members.size(); i++) {
             BitSet queues = result.computeIfAbsent(members.get(i), member -> new BitSet());
-            for (int lacking = share(queueCount, members.size(), i) - queues.cardinality(); lacking > 0; lacking--) {
+            for (int lacking = queueCountFor(queueCount, members.size(), i) - queues.cardinality();
+                    lacking > 0;
+                    lacking--) {
                 queues.set(next);
                 next = free.nextSetBit(next + 1);
             }
@@ -91,11 +95,11 @@ final class QueueAssignor {
      * Returns how many queues the member at the given position gets. If the queues do not divide evenly, the first
      * members get one extra.
      */
-    private static int share(int queueCount, int members, int place) {
+    private static int queueCountFor(int queueCount, int members, int place) {
         return queueCount / members + (place < queueCount % members ? 1 : 0);
     }
 
-    private static BitSet lowest(BitSet from, BitSet allowed, int countMax) {
+    private static BitSet lowestQueues(BitSet from, BitSet allowed, int countMax) {
         BitSet result = new BitSet();
         from.stream().filter(allowed::get).limit(countMax).forEach(result::set);
         return result;

@@ -37,24 +37,24 @@ final class QueueRebalancer {
      *
      * @param user the member's user; empty if it has no access key
      * @param sequence a number that increases with each request of the member
-     * @param owned the queues that the member currently reads
+     * @param ownedQueues the queues that the member currently reads
      */
     record MemberRequest(
-            String member, String user, long sequence, Strategy strategy, BitSet owned, Duration maxWait) {}
+            String member, String user, long sequence, Strategy strategy, BitSet ownedQueues, Duration maxWait) {}
 
     private static final class Member {
         private String user = "";
         private long sequence;
         private Strategy strategy = Strategy.STICKY;
         /** The queues that the member reported in its last request. */
-        private BitSet reported = new BitSet();
+        private BitSet reportedQueues = new BitSet();
         /**
          * The queues that the member may be reading. They include queues that were assigned to it since its last
          * request, and queues that it was told to release but still holds.
          */
-        private BitSet possiblyReading = new BitSet();
+        private BitSet possiblyOwnedQueues = new BitSet();
 
-        private Optional<Completion<BitSet>> waiting = Optional.empty();
+        private Optional<Completion<BitSet>> pendingPoll = Optional.empty();
         private MonotonicScheduler.Handle pollTimer = () -> {};
         private MonotonicScheduler.Handle sessionTimer = () -> {};
 
@@ -65,7 +65,7 @@ final class QueueRebalancer {
     }
 
     private final MonotonicScheduler timers;
-    private final Runnable whenEmpty;
+    private final Runnable onEmpty;
     private final SortedMap<String, Member> members = new TreeMap<>();
     private int queueCount;
     /**
@@ -74,17 +74,17 @@ final class QueueRebalancer {
      */
     private boolean ownersKnown;
 
-    private Map<String, BitSet> plan = Map.of();
+    private Map<String, BitSet> targetAssignment = Map.of();
 
     /**
      * @param ownersKnown whether it is certain that no member has a queue from an earlier leader
-     * @param whenEmpty runs when the last member has left
+     * @param onEmpty runs when the last member has left
      */
-    QueueRebalancer(MonotonicScheduler timers, int queueCount, boolean ownersKnown, Runnable whenEmpty) {
+    QueueRebalancer(MonotonicScheduler timers, int queueCount, boolean ownersKnown, Runnable onEmpty) {
         this.timers = timers;
         this.queueCount = queueCount;
         this.ownersKnown = ownersKnown;
-        this.whenEmpty = whenEmpty;
+        this.onEmpty = onEmpty;
     }
 
     int size() {
@@ -92,13 +92,13 @@ final class QueueRebalancer {
     }
 
     /** Returns the number of members that belong to the user. */
-    int sizeOf(String user) {
+    int memberCountOf(String user) {
         return (int) members.values().stream()
                 .filter(member -> member.user.equals(user))
                 .count();
     }
 
-    boolean has(String member) {
+    boolean hasMember(String member) {
         return members.containsKey(member);
     }
 
@@ -106,33 +106,33 @@ final class QueueRebalancer {
         boolean joins = !members.containsKey(request.member);
         Member member = members.computeIfAbsent(request.member, name -> new Member());
         if (request.sequence < member.sequence) {
-            response.complete(request.owned);
+            response.complete(request.ownedQueues);
             return;
         }
-        respond(member, member.reported);
+        respond(member, member.reportedQueues);
         member.stopTimers();
         member.user = request.user;
         member.sequence = request.sequence;
-        member.reported = request.owned;
-        member.waiting = Optional.of(response);
-        member.pollTimer = timers.schedule(request.maxWait.toNanos(), () -> respond(member, member.reported));
+        member.reportedQueues = request.ownedQueues;
+        member.pendingPoll = Optional.of(response);
+        member.pollTimer = timers.schedule(request.maxWait.toNanos(), () -> respond(member, member.reportedQueues));
         member.sessionTimer = timers.schedule(
                 request.maxWait.plus(SESSION_TIMEOUT).toNanos(), () -> leave(request.member, request.sequence));
 
-        BitSet possiblyReading = (BitSet) request.owned.clone();
+        BitSet possiblyReading = (BitSet) request.ownedQueues.clone();
         members.values().stream()
                 .filter(other -> other != member)
-                .forEach(other -> possiblyReading.andNot(other.possiblyReading));
-        boolean putDown = !member.possiblyReading.equals(possiblyReading);
+                .forEach(other -> possiblyReading.andNot(other.possiblyOwnedQueues));
+        boolean putDown = !member.possiblyOwnedQueues.equals(possiblyReading);
         boolean planned = ownersKnown && !joins && member.strategy == request.strategy;
         member.strategy = request.strategy;
-        member.possiblyReading = possiblyReading;
+        member.possiblyOwnedQueues = possiblyReading;
         if (!planned) {
             plan();
         } else if (putDown) {
             updateAll();
         } else {
-            update(request.member, member, occupiedQueues());
+            respondIfChanged(request.member, member, occupiedQueues());
         }
     }
 
@@ -146,7 +146,7 @@ final class QueueRebalancer {
         member.stopTimers();
         respond(member, new BitSet());
         if (members.isEmpty()) {
-            whenEmpty.run();
+            onEmpty.run();
         } else {
             plan();
         }
@@ -158,9 +158,9 @@ final class QueueRebalancer {
      */
     void cancelRequest(Completion<BitSet> response) {
         members.values().stream()
-                .filter(member -> member.waiting.filter(response::equals).isPresent())
+                .filter(member -> member.pendingPoll.filter(response::equals).isPresent())
                 .forEach(member -> {
-                    member.waiting = Optional.empty();
+                    member.pendingPoll = Optional.empty();
                     member.pollTimer.cancel();
                 });
     }
@@ -186,11 +186,11 @@ final class QueueRebalancer {
     /**
      * Fails the waiting assignment requests and removes all members, because this replica's term as leader has ended.
      */
-    void end() {
+    void close() {
         for (Member member : members.values()) {
             member.stopTimers();
-            member.waiting.ifPresent(Completion::notLeader);
-            member.waiting = Optional.empty();
+            member.pendingPoll.ifPresent(Completion::notLeader);
+            member.pendingPoll = Optional.empty();
         }
         members.clear();
     }
@@ -201,9 +201,9 @@ final class QueueRebalancer {
      */
     private void plan() {
         SortedMap<String, BitSet> owned = new TreeMap<>();
-        members.forEach((name, member) -> owned.put(name, member.possiblyReading));
+        members.forEach((name, member) -> owned.put(name, member.possiblyOwnedQueues));
         ownersKnown |= occupiedQueues().nextClearBit(0) >= queueCount;
-        plan = ownersKnown ? QueueAssignor.of(strategy(), queueCount, owned) : owned;
+        targetAssignment = ownersKnown ? QueueAssignor.assign(strategy(), queueCount, owned) : owned;
         updateAll();
     }
 
@@ -218,26 +218,27 @@ final class QueueRebalancer {
 
     private BitSet occupiedQueues() {
         BitSet taken = new BitSet();
-        members.values().forEach(member -> taken.or(member.possiblyReading));
+        members.values().forEach(member -> taken.or(member.possiblyOwnedQueues));
         return taken;
     }
 
     private void updateAll() {
         BitSet taken = occupiedQueues();
-        members.forEach((name, member) -> update(name, member, taken));
+        members.forEach((name, member) -> respondIfChanged(name, member, taken));
     }
 
     /**
      * Responds to a member's waiting request if the member's assignment differs from the queues that it reported as
      * held.
      */
-    private void update(String name, Member member, BitSet taken) {
-        if (member.waiting.isPresent()) {
+    private void respondIfChanged(String name, Member member, BitSet taken) {
+        if (member.pendingPoll.isPresent()) {
             BitSet othersRead = (BitSet) taken.clone();
-            othersRead.andNot(member.possiblyReading);
-            BitSet mayRead = (BitSet) plan.getOrDefault(name, new BitSet()).clone();
+            othersRead.andNot(member.possiblyOwnedQueues);
+            BitSet mayRead =
+                    (BitSet) targetAssignment.getOrDefault(name, new BitSet()).clone();
             mayRead.andNot(othersRead);
-            if (!mayRead.equals(member.reported)) {
+            if (!mayRead.equals(member.reportedQueues)) {
                 respond(member, mayRead);
             }
         }
@@ -245,10 +246,10 @@ final class QueueRebalancer {
 
     private static void respond(Member member, BitSet queues) {
         member.pollTimer.cancel();
-        Optional<Completion<BitSet>> waiting = member.waiting;
-        member.waiting = Optional.empty();
+        Optional<Completion<BitSet>> waiting = member.pendingPoll;
+        member.pendingPoll = Optional.empty();
         waiting.ifPresent(response -> {
-            member.possiblyReading.or(queues);
+            member.possiblyOwnedQueues.or(queues);
             response.complete(queues);
         });
     }

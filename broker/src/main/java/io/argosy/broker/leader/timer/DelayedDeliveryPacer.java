@@ -39,7 +39,7 @@ final class DelayedDeliveryPacer {
     private final LongSupplier sendCount;
 
     private long inFlightBytes;
-    private long sendsSeen;
+    private long lastSendCount;
     private long idleFromMillis;
     private boolean draining;
     private long drainStartMillis;
@@ -55,14 +55,14 @@ final class DelayedDeliveryPacer {
     }
 
     void onProposed(int messages, long bytes) {
-        inFlightBytes += charge(messages, bytes);
+        inFlightBytes += costBytes(messages, bytes);
     }
 
     void onCompleted(int messages, long bytes) {
-        inFlightBytes -= charge(messages, bytes);
+        inFlightBytes -= costBytes(messages, bytes);
     }
 
-    static long charge(int messages, long bytes) {
+    static long costBytes(int messages, long bytes) {
         return bytes + (long) messages * MESSAGE_OVERHEAD_BYTES;
     }
 
@@ -88,23 +88,23 @@ final class DelayedDeliveryPacer {
      * Returns how much longer the delivery of delayed messages is paused in favor of producers; 0 if it is not paused.
      */
     long pauseMillis(long nowMillis) {
-        return remaining(pauseEndMillis - nowMillis, PAUSE_MILLIS_MAX);
+        return remainingMillis(pauseEndMillis - nowMillis, PAUSE_MILLIS_MAX);
     }
 
     private boolean producersAreActive(long nowMillis) {
         long sends = sendCount.getAsLong();
-        if (sends != sendsSeen) {
-            sendsSeen = sends;
+        if (sends != lastSendCount) {
+            lastSendCount = sends;
             idleFromMillis = nowMillis + IDLE_MILLIS;
         }
-        return remaining(idleFromMillis - nowMillis, IDLE_MILLIS) > 0;
+        return remainingMillis(idleFromMillis - nowMillis, IDLE_MILLIS) > 0;
     }
 
     /**
      * Returns the remaining time {@code millis}, or 0 if that is negative or above {@code millisMax}. A time above the
      * maximum means that the wall clock was set back.
      */
-    private static long remaining(long millis, long millisMax) {
+    private static long remainingMillis(long millis, long millisMax) {
         return millis > 0 && millis <= millisMax ? millis : 0;
     }
 }

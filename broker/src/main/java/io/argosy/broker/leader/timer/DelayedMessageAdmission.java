@@ -27,10 +27,10 @@ public record DelayedMessageAdmission(
         BooleanSupplier clockIsCompared,
         Function<TopicView, Optional<String>> budgetProblem) {
 
-    static final Duration MAX = Duration.ofDays(366);
+    static final Duration DELAY_MAX = Duration.ofDays(366);
 
     /** Returns whether all replicas support FIFO topics. */
-    public boolean mayOrder() {
+    public boolean supportsFifo() {
         return features.isOn(Feature.ORDER);
     }
 
@@ -40,7 +40,7 @@ public record DelayedMessageAdmission(
     }
 
     /** Returns whether all replicas identify a client by its user name together with its client ID. */
-    public boolean knowsUsers() {
+    public boolean supportsUserNames() {
         return features.isOn(Feature.USER_SCOPED_CLIENTS);
     }
 
@@ -56,16 +56,17 @@ public record DelayedMessageAdmission(
     }
 
     /** Returns an error if the topic has no room for more delayed and transactional messages. */
-    public Optional<BrokerError> overBudget(TopicView topic) {
+    public Optional<BrokerError> checkBudget(TopicView topic) {
         return budgetProblem.apply(topic).map(text -> new BrokerError(ErrorCode.TOO_MANY_REQUESTS, text));
     }
 
     /** Returns an error if the delivery time is invalid, or the feature level allows no such messages. */
     public Optional<BrokerError> problem(PendingReleaseCondition condition, long nowMillis) {
-        return condition instanceof PendingReleaseCondition.Time time && time.millis() > nowMillis + MAX.toMillis()
+        return condition instanceof PendingReleaseCondition.Time time
+                        && time.millis() > nowMillis + DELAY_MAX.toMillis()
                 ? Optional.of(new BrokerError(
                         ErrorCode.ILLEGAL_DELIVERY_TIME,
-                        "the delivery time must be at most " + MAX.toDays() + " days from now"))
+                        "the delivery time must be at most " + DELAY_MAX.toDays() + " days from now"))
                 : features.disabledReason(Feature.DELAY).map(text -> new BrokerError(ErrorCode.UNSUPPORTED, text));
     }
 }

@@ -34,13 +34,13 @@ public record DelayedMessageRecaller(
         long ticket = delays.pendingTable()
                 .tickets()
                 .fromClient(known.ticket())
-                .orElseThrow(() -> new BrokerError(ErrorCode.NOT_FOUND, RecallHandle.NOT_RESTORED));
+                .orElseThrow(() -> new BrokerError(ErrorCode.NOT_FOUND, RecallHandle.NOT_RESTORED_TEXT));
         CancelPendingMessage command = new CancelPendingMessage(clock.millis(), ticket, known.topicId());
         proposer.propose(command, CancelResult.class, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<CancelResult> done) {
                 respond(completion, known, done.result(), clock.millis());
             } else {
-                outcome.end(completion);
+                outcome.failRequest(completion);
             }
         });
     }

@@ -48,7 +48,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
      * A new leader postpones the delivery of delayed messages until it has compared its clock with the other replicas.
      * This is the maximum number of postponements, which add up to two seconds.
      */
-    private static final int COMPARISONS_MAX = 20;
+    private static final int CLOCK_CHECKS_MAX = 20;
     /**
      * The maximum interval between scans for due messages. A timer alone is not enough, because the wall clock may be
      * adjusted.
@@ -79,19 +79,19 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     /**
      * The earliest due message that could not be delivered, because the log entry that holds its body is unreadable.
      */
-    private Optional<DueTicket> firstUnread = Optional.empty();
+    private Optional<DueTicket> firstUnreadable = Optional.empty();
 
     private boolean rewindScheduled;
     /**
      * Whether the last attempt to move due messages into their queues has failed. If so, the next scan for due messages
      * waits for the retry timer.
      */
-    private boolean rejected;
+    private boolean lastProposalRejected;
 
     private boolean leading;
-    private int comparisonsLeft;
-    private Runnable cancelAlarm = () -> {};
-    private long alarmMillis = Long.MAX_VALUE;
+    private int clockChecksLeft;
+    private Runnable cancelWakeUp = () -> {};
+    private long wakeUpMillis = Long.MAX_VALUE;
 
     /**
      * Creates the scheduler and starts the first scan for due messages.
@@ -132,7 +132,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
      */
     public boolean deliverDue(Instant time) {
         execute(this::scan);
-        return pendingTable.nextTime(0).orElse(Long.MAX_VALUE) > time.toEpochMilli();
+        return pendingTable.nextDueTime(0).orElse(Long.MAX_VALUE) > time.toEpochMilli();
     }
 
     private void execute(Runnable task) {
@@ -164,19 +164,19 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     }
 
     private void scan() {
-        boolean leads = leadership.view().self();
+        boolean leads = leadership.view().isLeader();
         if (leads != leading) {
             leading = leads;
             // Scan from the beginning, because a snapshot may have added delayed messages without notifying this
             // scheduler.
             scanStart = BEGINNING;
-            comparisonsLeft = COMPARISONS_MAX;
+            clockChecksLeft = CLOCK_CHECKS_MAX;
         }
         if (!leading) {
             return;
         }
-        if (comparisonsLeft > 0 && !clockIsCompared.getAsBoolean()) {
-            comparisonsLeft--;
+        if (clockChecksLeft > 0 && !clockIsCompared.getAsBoolean()) {
+            clockChecksLeft--;
             wakeAt(clock.millis() + RETRY_MILLIS);
             return;
         }
@@ -199,21 +199,21 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             }
             return left.isEmpty();
         });
-        release(due, freeBytes, nowMillis).ifPresent(next -> left.add(0, next));
+        enqueueDue(due, freeBytes, nowMillis).ifPresent(next -> left.add(0, next));
         if (left.isEmpty()) {
             scanStart = new DueTicket(nowMillis + 1, 0);
-            OptionalLong next = pendingTable.nextTime(nowMillis + 1);
+            OptionalLong next = pendingTable.nextDueTime(nowMillis + 1);
             wakeAt(Math.min(next.orElse(Long.MAX_VALUE), nowMillis + RESCAN_MILLIS));
             scheduleRewind();
         } else {
             scanStart = left.get(0);
-            rejected = false;
+            lastProposalRejected = false;
             execute(this::continueScan);
         }
     }
 
     private void continueScan() {
-        if (!rejected) {
+        if (!lastProposalRejected) {
             scan();
         }
     }
@@ -225,14 +225,14 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private long messagesThatFit(long freeBytes) {
         PendingMessageTable.Totals totals = pendingTable.totals();
         long averageBytes = Math.max(0, totals.bytes()) / Math.max(1, totals.messages());
-        return Math.max(SCAN_MIN, Math.min(SCAN_MAX, freeBytes / DelayedDeliveryPacer.charge(1, averageBytes)));
+        return Math.max(SCAN_MIN, Math.min(SCAN_MAX, freeBytes / DelayedDeliveryPacer.costBytes(1, averageBytes)));
     }
 
     /**
      * Proposes to enqueue due messages, up to a total size of about {@code freeBytes}. Returns the first message that
      * did not fit.
      */
-    private Optional<DueTicket> release(List<DueTicket> due, long freeBytes, long nowMillis) {
+    private Optional<DueTicket> enqueueDue(List<DueTicket> due, long freeBytes, long nowMillis) {
         PendingEnqueueBatcher releases = new PendingEnqueueBatcher(nowMillis, this::propose);
         List<DueTicket> over = new ArrayList<>();
         PendingMessageBodyReader reads = new PendingMessageBodyReader(pendingReader);
@@ -252,11 +252,12 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             } catch (RuntimeException e) {
                 // Skip this message instead of throwing. The messages that this loop has already collected are marked
                 // as in flight, and would never be delivered if the loop were aborted.
-                if (firstUnread.isEmpty()) {
+                if (firstUnreadable.isEmpty()) {
                     log.warn("delayed messages are overdue, retrying reason={}", e.toString());
                 }
-                firstUnread =
-                        firstUnread.filter(first -> first.compareTo(next) < 0).or(() -> Optional.of(next));
+                firstUnreadable = firstUnreadable
+                        .filter(first -> first.compareTo(next) < 0)
+                        .or(() -> Optional.of(next));
                 continue;
             }
             if (found.isEmpty()) {
@@ -264,7 +265,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             }
             PendingMessage message = found.get();
             inFlight.add(next);
-            takenBytes += DelayedDeliveryPacer.charge(1, message.bytes().remaining());
+            takenBytes += DelayedDeliveryPacer.costBytes(1, message.bytes().remaining());
             if (!message.isPending()) {
                 if (features.isOn(Feature.ATOMIC_SEND)) {
                     over.add(next);
@@ -285,15 +286,15 @@ public final class DelayedMessageScheduler implements AutoCloseable {
      * messages, so that the retries cannot starve later messages.
      */
     private void scheduleRewind() {
-        if (firstUnread.isPresent() && !rewindScheduled) {
+        if (firstUnreadable.isPresent() && !rewindScheduled) {
             rewindScheduled = true;
             var unused = timer.after(RESCAN_MILLIS, () -> runSafely(this::rewind));
         }
     }
 
     private void rewind() {
-        firstUnread.ifPresent(this::rewindTo);
-        firstUnread = Optional.empty();
+        firstUnreadable.ifPresent(this::rewindTo);
+        firstUnreadable = Optional.empty();
         rewindScheduled = false;
         scan();
     }
@@ -328,21 +329,21 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             scan();
             return;
         }
-        rejected = true;
+        lastProposalRejected = true;
         about.forEach(this::rewindTo);
         wakeAt(clock.millis() + RETRY_MILLIS);
     }
 
     private void wakeAt(long millis) {
-        if (alarmMillis <= millis) {
+        if (wakeUpMillis <= millis) {
             return;
         }
-        cancelAlarm.run();
-        alarmMillis = millis;
-        cancelAlarm = timer.after(
+        cancelWakeUp.run();
+        wakeUpMillis = millis;
+        cancelWakeUp = timer.after(
                 Math.max(0, millis - clock.millis()),
                 () -> runSafely(() -> {
-                    alarmMillis = Long.MAX_VALUE;
+                    wakeUpMillis = Long.MAX_VALUE;
                     scan();
                 }));
     }

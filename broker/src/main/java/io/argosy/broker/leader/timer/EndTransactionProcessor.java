@@ -27,7 +27,7 @@ import java.util.function.ObjIntConsumer;
 public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessChecker topicAccess)
         implements EndTransactionApi {
 
-    private static final int ENDS_MAX = 10_000;
+    private static final int TRANSACTIONS_MAX = 10_000;
 
     @Override
     public void end(Caller caller, EndRequest request, Completion<List<Optional<BrokerError>>> completion) {
@@ -36,9 +36,10 @@ public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessC
         for (TicketRange range : ranges) {
             count += Integer.toUnsignedLong(range.count());
         }
-        if (count == 0 || count > ENDS_MAX) {
+        if (count == 0 || count > TRANSACTIONS_MAX) {
             throw new BrokerError(
-                    ErrorCode.BAD_REQUEST, count + " transactions in one request; 1 to " + ENDS_MAX + " are allowed");
+                    ErrorCode.BAD_REQUEST,
+                    count + " transactions in one request; 1 to " + TRANSACTIONS_MAX + " are allowed");
         }
         if (!ranges.isEmpty() && (!request.ends().isEmpty() || ranges.stream().anyMatch(range -> range.count() == 0))) {
             throw new BrokerError(
@@ -57,7 +58,7 @@ public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessC
         };
         for (int i = 0; i < request.ends().size(); i++) {
             int number = i;
-            endOne(caller, request.ends().get(i), ended -> collect.accept(ended, number));
+            endTransaction(caller, request.ends().get(i), ended -> collect.accept(ended, number));
         }
         ranges.stream()
                 .mapToInt(TicketRange::topicId)
@@ -66,12 +67,12 @@ public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessC
         int before = 0;
         for (TicketRange range : ranges) {
             int first = before;
-            resolver.end(request.brokerGroup(), range, (ended, number) -> collect.accept(ended, first + number));
+            resolver.resolve(request.brokerGroup(), range, (ended, number) -> collect.accept(ended, first + number));
             before += range.count();
         }
     }
 
-    private void endOne(Caller caller, TransactionEnd end, Consumer<EndResult> listener) {
+    private void endTransaction(Caller caller, TransactionEnd end, Consumer<EndResult> listener) {
         if (end.resolution() == Resolution.UNKNOWN) {
             listener.accept(EndResult.DONE);
             return;
@@ -82,7 +83,7 @@ public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessC
             return;
         }
         topicAccess.requirePublish(caller, id.get().topicId());
-        resolver.end(id.get(), end.resolution() == Resolution.COMMIT, listener);
+        resolver.resolve(id.get(), end.resolution() == Resolution.COMMIT, listener);
     }
 
     private static void complete(Completion<List<Optional<BrokerError>>> completion, List<EndResult> results) {
@@ -104,9 +105,9 @@ public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessC
     private static Optional<BrokerError> error(EndResult ended) {
         return switch (ended) {
             case DONE -> Optional.empty();
-            case OPPOSITE -> invalid("the transaction has already ended with the opposite outcome");
-            case UNKNOWN_TRANSACTION -> invalid("the transaction ended long ago, or never began");
-            case ELSEWHERE -> invalid("the transaction belongs to another broker group");
+            case OPPOSITE -> invalidIdError("the transaction has already ended with the opposite outcome");
+            case UNKNOWN_TRANSACTION -> invalidIdError("the transaction ended long ago, or never began");
+            case ELSEWHERE -> invalidIdError("the transaction belongs to another broker group");
             case UNREADABLE ->
                 Optional.of(BrokerError.retryLater("the leader cannot read the half message now; try again"));
             case BUSY, NOT_LEADER, OUTCOME_UNKNOWN ->
@@ -114,7 +115,7 @@ public record EndTransactionProcessor(TransactionResolver resolver, TopicAccessC
         };
     }
 
-    private static Optional<BrokerError> invalid(String reason) {
+    private static Optional<BrokerError> invalidIdError(String reason) {
         return Optional.of(new BrokerError(ErrorCode.INVALID_TRANSACTION_ID, reason));
     }
 }

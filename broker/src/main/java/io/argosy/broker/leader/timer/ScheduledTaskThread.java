@@ -19,7 +19,7 @@ public interface ScheduledTaskThread extends AutoCloseable {
     @Override
     void close();
 
-    static ScheduledTaskThread onThread(String name) {
+    static ScheduledTaskThread create(String name) {
         ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named(name));
         return new ScheduledTaskThread() {
             @Override

@@ -12,19 +12,19 @@ final class TransactionCheckImmunity {
 
     static final String PROPERTY = "CHECK_IMMUNITY_TIME_IN_SECONDS";
 
-    private static final long SECONDS_MAX = DelayedMessageAdmission.MAX.toSeconds();
+    private static final long SECONDS_MAX = DelayedMessageAdmission.DELAY_MAX.toSeconds();
 
     private TransactionCheckImmunity() {}
 
     /**
      * Returns the delay before the first transaction status check, as the message requests it. The delay is at least
-     * {@link TransactionCheckScheduler#FIRST_MILLIS}, which also applies if the requested value is not a number.
+     * {@link TransactionCheckScheduler#FIRST_CHECK_MILLIS}, which also applies if the requested value is not a number.
      */
     static long millisOf(EditableMessage half) {
         long millis = half.transactionRecoveryDuration()
                 .map(asked -> millis(asked.getSeconds()) + asked.getNanos() / 1_000_000)
                 .orElseGet(() -> millis(seconds(half.property(PROPERTY, "0"))));
-        return Math.max(TransactionCheckScheduler.FIRST_MILLIS, millis);
+        return Math.max(TransactionCheckScheduler.FIRST_CHECK_MILLIS, millis);
     }
 
     private static long millis(long seconds) {

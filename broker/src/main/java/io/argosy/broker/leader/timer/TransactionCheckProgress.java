@@ -8,7 +8,7 @@ import io.argosy.broker.state.pending.PendingMessage;
 public interface TransactionCheckProgress {
 
     /** Returns the number of status checks that producers have received for the transaction. */
-    int checks(PendingMessage half);
+    int checkCount(PendingMessage half);
 
     /**
      * Returns the milliseconds until the transaction's next status check, or 0 if all its checks have been sent.

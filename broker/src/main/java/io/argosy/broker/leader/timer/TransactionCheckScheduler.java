@@ -50,9 +50,9 @@ public final class TransactionCheckScheduler
     private static final Logger log = LoggerFactory.getLogger(TransactionCheckScheduler.class);
 
     /** The age of a transaction at its first status check. */
-    public static final long FIRST_MILLIS = TimeUnit.SECONDS.toMillis(6);
+    public static final long FIRST_CHECK_MILLIS = TimeUnit.SECONDS.toMillis(6);
 
-    static final long NEXT_MILLIS = TimeUnit.SECONDS.toMillis(30);
+    static final long INTERVAL_MILLIS = TimeUnit.SECONDS.toMillis(30);
     /** The maximum number of status checks per transaction, as in RocketMQ. */
     public static final int CHECKS_MAX = 15;
 
@@ -60,10 +60,10 @@ public final class TransactionCheckScheduler
      * How long the leader waits for a replica to confirm that it has delivered a transaction status check to a
      * producer. Afterwards the check is offered to the replicas again.
      */
-    static final long GIVEN_MILLIS = TimeUnit.SECONDS.toMillis(10);
+    static final long CONFIRM_TIMEOUT_MILLIS = TimeUnit.SECONDS.toMillis(10);
 
     /** The message property that tells the producer which status check of the transaction this is, counting from 1. */
-    static final String CHECK_TIMES = "TRANSACTION_CHECK_TIMES";
+    static final String CHECK_COUNT_PROPERTY = "TRANSACTION_CHECK_TIMES";
 
     /**
      * The size limit of the transaction status checks in one response to a replica, well below the maximum frame size.
@@ -82,8 +82,8 @@ public final class TransactionCheckScheduler
     private final StatusCheckEncoder checkEncoder;
     private final InstantSource clock;
     private final ScheduledTaskThread timer;
-    private final TransactionCheckTracker open;
-    private View ledAs = View.NONE;
+    private final TransactionCheckTracker tracker;
+    private View leaderView = View.NONE;
 
     /**
      * Creates the scheduler.
@@ -110,7 +110,7 @@ public final class TransactionCheckScheduler
         this.checkEncoder = checkEncoder;
         this.clock = clock;
         this.timer = timer;
-        this.open = new TransactionCheckTracker(pendingTable, memory, clock);
+        this.tracker = new TransactionCheckTracker(pendingTable, memory, clock);
         leadership.onChange(() -> timer.execute(this::resetOnNewTerm));
     }
 
@@ -119,21 +119,21 @@ public final class TransactionCheckScheduler
      * again, so an operator should inspect it.
      */
     public static boolean isParked(long ageMillis) {
-        return ageMillis > FIRST_MILLIS + CHECKS_MAX * NEXT_MILLIS;
+        return ageMillis > FIRST_CHECK_MILLIS + CHECKS_MAX * INTERVAL_MILLIS;
     }
 
     @Override
-    public int checks(PendingMessage half) {
-        return open.progress(half).checks();
+    public int checkCount(PendingMessage half) {
+        return tracker.progress(half).checkCount();
     }
 
     @Override
     public long nextCheckMillis(PendingMessage half) {
-        TransactionCheckTracker.Progress progress = open.progress(half);
-        if (progress.checks() == CHECKS_MAX) {
+        TransactionCheckTracker.Progress progress = tracker.progress(half);
+        if (progress.checkCount() == CHECKS_MAX) {
             return 0;
         }
-        long nextMillis = progress.nextMillis();
+        long nextMillis = progress.nextCheckMillis();
         try {
             // A producer can use a message property to postpone the first status check of its transaction. Read that
             // property from the stored message. The in-memory tracker has it only after a producer of the topic has
@@ -162,7 +162,7 @@ public final class TransactionCheckScheduler
                             EditableMessage.parse(half.bytes().duplicate()));
         } catch (IOException e) {
             // Use the default delay. The parse error is logged later, when the transaction's status check is built.
-            return half.dueMillis() + FIRST_MILLIS;
+            return half.dueMillis() + FIRST_CHECK_MILLIS;
         }
     }
 
@@ -172,20 +172,20 @@ public final class TransactionCheckScheduler
      */
     private void resetOnNewTerm() {
         View view = leadership.view();
-        if (!view.equals(ledAs)) {
-            ledAs = view;
-            open.clear();
+        if (!view.equals(leaderView)) {
+            leaderView = view;
+            tracker.clear();
         }
     }
 
     @Override
-    public void next(ClientReport report, Consumer<List<ProducerQuestion>> callback) {
+    public void nextChecks(ClientReport report, Consumer<List<ProducerQuestion>> callback) {
         timer.execute(() -> {
             List<ProducerQuestion> questions = new ArrayList<>();
             try {
                 resetOnNewTerm();
-                if (ledAs.self()) {
-                    report.getAskedList().forEach(open::checkSent);
+                if (leaderView.isLeader()) {
+                    report.getAskedList().forEach(tracker::onCheckSent);
                     assignChecks(report, questions);
                 }
             } catch (StoreClosedException e) {
@@ -211,10 +211,10 @@ public final class TransactionCheckScheduler
         long[] bytes = {0};
         int[] left = {0};
         PendingMessageBodyReader reads = new PendingMessageBodyReader(pendingReader);
-        open.offerDue(wanted, report.getTellsAsked() ? GIVEN_MILLIS : NEXT_MILLIS, half -> {
+        tracker.offerDueChecks(wanted, report.getTellsAsked() ? CONFIRM_TIMEOUT_MILLIS : INTERVAL_MILLIS, half -> {
             Set<String> there = users.get(half.topicId());
             if (there != null && !half.user().isEmpty() && !there.contains(half.user())) {
-                open.release(half.ticket());
+                tracker.unassignCheck(half.ticket());
                 left[0]++;
                 return left[0] < RESPONSE_CHECKS_MAX;
             }
@@ -228,14 +228,14 @@ public final class TransactionCheckScheduler
             long firstMillis =
                     whole.map(TransactionCheckScheduler::firstCheckMillis).orElse(0L);
             if (firstMillis > clock.millis()) {
-                open.postpone(half.ticket(), firstMillis);
+                tracker.postpone(half.ticket(), firstMillis);
                 return true;
             }
             Optional<ProducerQuestion> question = whole.flatMap(this::statusCheck);
             if (question.isEmpty()) {
                 // Count this status check as sent, so that a transaction whose message cannot be parsed is not retried
                 // forever.
-                open.checkSent(half.ticket());
+                tracker.onCheckSent(half.ticket());
             }
             question.ifPresent(questions::add);
             bytes[0] += question.map(
@@ -259,7 +259,7 @@ public final class TransactionCheckScheduler
                     "", half.queueId(), 0, half.dueMillis(), Optional.empty(), 1, Optional.empty());
             EditableMessage message = EditableMessage.parse(
                             encoder.message(half.bytes(), metadata).asReadOnlyByteBuffer())
-                    .putProperty(CHECK_TIMES, Integer.toString(checks(half) + 1));
+                    .putProperty(CHECK_COUNT_PROPERTY, Integer.toString(checkCount(half) + 1));
             RecallHandle id = new RecallHandle(
                     brokerGroup,
                     half.topicId(),

@@ -36,19 +36,19 @@ final class TransactionCheckTracker {
     static final int IMMUNE_MAX = 2000;
 
     /** If a topic has had no connected producer for this long, its open transactions may be evicted from memory. */
-    private static final long UNWANTED_MILLIS = TimeUnit.MINUTES.toMillis(1);
+    private static final long NO_PRODUCER_EXPIRY_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
     /** The number of status checks sent for a transaction, and the time of the next one. */
-    record Progress(int checks, long nextMillis) {}
+    record Progress(int checkCount, long nextCheckMillis) {}
 
     private static final class OpenTransaction {
         final long ticket;
         final Topic topic;
         final LeaderMemoryBudget.Account account;
-        volatile int checks;
-        volatile long nextMillis;
+        volatile int checkCount;
+        volatile long nextCheckMillis;
         /** Whether a replica has taken the status check and has not yet confirmed its delivery to a producer. */
-        boolean assigned;
+        boolean checkAssigned;
         /**
          * The time before which the producer wants no status check (check immunity); 0 if there is none or it has
          * passed.
@@ -67,13 +67,13 @@ final class TransactionCheckTracker {
          * The position up to which this topic's open transactions were loaded from the state store. An earlier
          * transaction that is still open, but no longer in memory, has used up all its status checks.
          */
-        volatile DueTicket scannedTo = new DueTicket(0, 0);
+        volatile DueTicket scanCursor = new DueTicket(0, 0);
 
         final TreeSet<OpenTransaction> queue =
-                new TreeSet<>(Comparator.comparingLong((OpenTransaction open) -> open.nextMillis)
+                new TreeSet<>(Comparator.comparingLong((OpenTransaction open) -> open.nextCheckMillis)
                         .thenComparingLong(open -> open.ticket));
-        long wantedMillis;
-        int immune;
+        long producerSeenMillis;
+        int immuneCount;
     }
 
     /**
@@ -85,7 +85,7 @@ final class TransactionCheckTracker {
     private final PendingMessageTable pendingTable;
     private final LeaderMemoryBudget.Account memory;
     private final InstantSource clock;
-    private final Map<Long, OpenTransaction> byTicket = new ConcurrentHashMap<>();
+    private final Map<Long, OpenTransaction> openByTicket = new ConcurrentHashMap<>();
     private final Map<Integer, Topic> topics = new ConcurrentHashMap<>();
 
     TransactionCheckTracker(PendingMessageTable pendingTable, LeaderMemoryBudget.Account memory, InstantSource clock) {
@@ -96,20 +96,20 @@ final class TransactionCheckTracker {
 
     /** Returns the status check progress of a transaction. Thread-safe. */
     Progress progress(PendingMessage half) {
-        OpenTransaction open = byTicket.get(half.ticket());
+        OpenTransaction open = openByTicket.get(half.ticket());
         if (open != null) {
-            return new Progress(open.checks, Math.max(open.nextMillis, open.immuneUntilMillis));
+            return new Progress(open.checkCount, Math.max(open.nextCheckMillis, open.immuneUntilMillis));
         }
         Topic topic = topics.get(half.topicId());
-        boolean over = topic != null && new DueTicket(half.dueMillis(), half.ticket()).compareTo(topic.scannedTo) < 0;
+        boolean over = topic != null && new DueTicket(half.dueMillis(), half.ticket()).compareTo(topic.scanCursor) < 0;
         return new Progress(
                 over ? TransactionCheckScheduler.CHECKS_MAX : 0,
-                half.dueMillis() + TransactionCheckScheduler.FIRST_MILLIS);
+                half.dueMillis() + TransactionCheckScheduler.FIRST_CHECK_MILLIS);
     }
 
     void clear() {
-        byTicket.values().forEach(open -> open.account.release(TRANSACTION_BYTES));
-        byTicket.clear();
+        openByTicket.values().forEach(open -> open.account.release(TRANSACTION_BYTES));
+        openByTicket.clear();
         topics.clear();
     }
 
@@ -117,29 +117,29 @@ final class TransactionCheckTracker {
      * Passes each open transaction of the given topics that is due for a status check to the callback. Unchecked
      * transactions come first, so that each gets its first check before any gets its second.
      *
-     * @param timeoutMillis the time after which a transaction is offered again, unless {@link #checkSent} is called
+     * @param timeoutMillis the time after which a transaction is offered again, unless {@link #onCheckSent} is called
      *     first
      * @param taker the callback, which returns false when it accepts no more transactions
      */
-    void offerDue(Set<Integer> topicIds, long timeoutMillis, Predicate<PendingMessage> taker) {
+    void offerDueChecks(Set<Integer> topicIds, long timeoutMillis, Predicate<PendingMessage> taker) {
         long nowMillis = clock.millis();
         long againMillis = nowMillis + timeoutMillis;
         Map<Integer, Topic> wanted = new HashMap<>();
         for (int topicId : topicIds) {
             Topic topic = topics.computeIfAbsent(topicId, id -> new Topic());
-            topic.wantedMillis = nowMillis;
+            topic.producerSeenMillis = nowMillis;
             wanted.put(topicId, topic);
         }
         Map<Integer, Topic> withRoom = new HashMap<>(wanted);
-        withRoom.values().removeIf(topic -> topic.immune >= IMMUNE_MAX);
+        withRoom.values().removeIf(topic -> topic.immuneCount >= IMMUNE_MAX);
         boolean more;
         int topicsBefore;
         do {
             topicsBefore = withRoom.size();
-            more = offerNew(withRoom, nowMillis, againMillis, taker);
+            more = offerFirstChecks(withRoom, nowMillis, againMillis, taker);
         } while (more && withRoom.size() < topicsBefore && clock.millis() - nowMillis < SCAN_MILLIS_MAX);
         if (more) {
-            offerAgain(wanted, nowMillis, againMillis, taker);
+            offerRepeatChecks(wanted, nowMillis, againMillis, taker);
         }
     }
 
@@ -150,21 +150,21 @@ final class TransactionCheckTracker {
      *
      * @return false if the callback accepts no more transactions
      */
-    private boolean offerNew(
+    private boolean offerFirstChecks(
             Map<Integer, Topic> wanted, long nowMillis, long againMillis, Predicate<PendingMessage> taker) {
         Optional<DueTicket> from =
-                wanted.values().stream().map(topic -> topic.scannedTo).min(Comparator.naturalOrder());
+                wanted.values().stream().map(topic -> topic.scanCursor).min(Comparator.naturalOrder());
         if (from.isEmpty() || pendingTable.totals().messages() == 0) {
             return true;
         }
         boolean[] more = {true};
         DueTicket[] end = {from.get()};
         Set<Integer> overShare = new HashSet<>();
-        pendingTable.scanHalves(from.get(), nowMillis - TransactionCheckScheduler.FIRST_MILLIS + 1, due -> {
+        pendingTable.scanHalfMessages(from.get(), nowMillis - TransactionCheckScheduler.FIRST_CHECK_MILLIS + 1, due -> {
             Optional<PendingMessage> half = pendingTable.find(due.ticket()).filter(TransactionCheckTracker::isOpen);
             Topic topic = half.map(found -> wanted.get(found.topicId())).orElse(null);
-            if (topic != null && due.compareTo(topic.scannedTo) >= 0) {
-                LeaderMemoryBudget.Account share = memory.of(half.get().user());
+            if (topic != null && due.compareTo(topic.scanCursor) >= 0) {
+                LeaderMemoryBudget.Account share = memory.forUser(half.get().user());
                 if (!reserveMemory(share, nowMillis)) {
                     if (!half.get().user().isEmpty()) {
                         overShare.add(half.get().topicId());
@@ -172,18 +172,18 @@ final class TransactionCheckTracker {
                     return false; // The scan resumes when other transactions have ended and freed memory.
                 }
                 OpenTransaction open = new OpenTransaction(due.ticket(), topic, share);
-                byTicket.put(due.ticket(), open);
-                open.assigned = true;
-                open.nextMillis = againMillis;
+                openByTicket.put(due.ticket(), open);
+                open.checkAssigned = true;
+                open.nextCheckMillis = againMillis;
                 topic.queue.add(open);
                 more[0] = taker.test(half.get());
             }
             end[0] = new DueTicket(due.millis(), due.ticket() + 1);
-            boolean topicIsFull = topic != null && topic.immune >= IMMUNE_MAX;
+            boolean topicIsFull = topic != null && topic.immuneCount >= IMMUNE_MAX;
             return more[0] && !topicIsFull && clock.millis() - nowMillis < SCAN_MILLIS_MAX;
         });
         for (Topic topic : wanted.values()) {
-            topic.scannedTo = topic.scannedTo.compareTo(end[0]) < 0 ? end[0] : topic.scannedTo;
+            topic.scanCursor = topic.scanCursor.compareTo(end[0]) < 0 ? end[0] : topic.scanCursor;
         }
         wanted.keySet().removeAll(overShare);
         return more[0];
@@ -198,9 +198,9 @@ final class TransactionCheckTracker {
             return true;
         }
         topics.values().removeIf(topic -> {
-            boolean unwanted = nowMillis - topic.wantedMillis >= UNWANTED_MILLIS;
+            boolean unwanted = nowMillis - topic.producerSeenMillis >= NO_PRODUCER_EXPIRY_MILLIS;
             if (unwanted) {
-                List.copyOf(topic.queue).forEach(this::forget);
+                List.copyOf(topic.queue).forEach(this::untrack);
             }
             return unwanted;
         });
@@ -211,19 +211,19 @@ final class TransactionCheckTracker {
      * Passes the tracked transactions that are due for another status check to the callback, round-robin across the
      * topics.
      */
-    private void offerAgain(
+    private void offerRepeatChecks(
             Map<Integer, Topic> wanted, long nowMillis, long againMillis, Predicate<PendingMessage> taker) {
         HashSet<Topic> left = new HashSet<>(wanted.values());
         while (!left.isEmpty()) {
             for (Topic topic : List.copyOf(left)) {
-                if (topic.queue.isEmpty() || topic.queue.first().nextMillis > nowMillis) {
+                if (topic.queue.isEmpty() || topic.queue.first().nextCheckMillis > nowMillis) {
                     left.remove(topic);
                     continue;
                 }
                 OpenTransaction open = topic.queue.first();
                 Optional<PendingMessage> half = pendingTable.find(open.ticket).filter(TransactionCheckTracker::isOpen);
                 if (half.isEmpty()) {
-                    forget(open);
+                    untrack(open);
                     continue;
                 }
                 if (open.immuneUntilMillis > nowMillis) {
@@ -231,7 +231,7 @@ final class TransactionCheckTracker {
                     continue;
                 }
                 setImmunity(open, 0);
-                open.assigned = true;
+                open.checkAssigned = true;
                 reschedule(open, againMillis);
                 if (!taker.test(half.get())) {
                     return;
@@ -241,18 +241,18 @@ final class TransactionCheckTracker {
     }
 
     /** Records that a producer has received the status check. */
-    void checkSent(long ticket) {
-        OpenTransaction open = byTicket.get(ticket);
-        if (open == null || !open.assigned) {
+    void onCheckSent(long ticket) {
+        OpenTransaction open = openByTicket.get(ticket);
+        if (open == null || !open.checkAssigned) {
             return; // The report is a duplicate, or the transaction has ended.
         }
-        open.assigned = false;
-        int checks = open.checks + 1;
-        open.checks = checks;
+        open.checkAssigned = false;
+        int checks = open.checkCount + 1;
+        open.checkCount = checks;
         if (checks == TransactionCheckScheduler.CHECKS_MAX) {
-            forget(open);
+            untrack(open);
         } else {
-            reschedule(open, clock.millis() + TransactionCheckScheduler.NEXT_MILLIS);
+            reschedule(open, clock.millis() + TransactionCheckScheduler.INTERVAL_MILLIS);
         }
     }
 
@@ -260,10 +260,10 @@ final class TransactionCheckTracker {
      * Makes a transaction's status check immediately available to other replicas. Called when the replica that asked
      * for checks has no connected producer that is allowed to answer this one.
      */
-    void release(long ticket) {
-        OpenTransaction open = byTicket.get(ticket);
+    void unassignCheck(long ticket) {
+        OpenTransaction open = openByTicket.get(ticket);
         if (open != null) {
-            open.assigned = false;
+            open.checkAssigned = false;
             reschedule(open, clock.millis() + 1);
         }
     }
@@ -274,29 +274,29 @@ final class TransactionCheckTracker {
      * memory.
      */
     void postpone(long ticket, long untilMillis) {
-        OpenTransaction open = byTicket.get(ticket);
+        OpenTransaction open = openByTicket.get(ticket);
         if (open != null) {
-            open.assigned = false;
+            open.checkAssigned = false;
             setImmunity(open, untilMillis);
-            reschedule(open, Math.min(untilMillis, clock.millis() + TransactionCheckScheduler.NEXT_MILLIS));
+            reschedule(open, Math.min(untilMillis, clock.millis() + TransactionCheckScheduler.INTERVAL_MILLIS));
         }
     }
 
     private static void setImmunity(OpenTransaction open, long untilMillis) {
-        open.topic.immune += Long.signum(untilMillis) - Long.signum(open.immuneUntilMillis);
+        open.topic.immuneCount += Long.signum(untilMillis) - Long.signum(open.immuneUntilMillis);
         open.immuneUntilMillis = untilMillis;
     }
 
     private static void reschedule(OpenTransaction open, long nextMillis) {
         open.topic.queue.remove(open);
-        open.nextMillis = nextMillis;
+        open.nextCheckMillis = nextMillis;
         open.topic.queue.add(open);
     }
 
-    private void forget(OpenTransaction open) {
+    private void untrack(OpenTransaction open) {
         setImmunity(open, 0);
         open.topic.queue.remove(open);
-        byTicket.remove(open.ticket);
+        openByTicket.remove(open.ticket);
         open.account.release(TRANSACTION_BYTES);
     }
 }

@@ -68,7 +68,7 @@ public final class TransactionResolver {
 
     private record Decision(int topicId, long ticket, boolean commit) {}
 
-    private record End(Decision decision, Consumer<EndResult> callback) {}
+    private record QueuedDecision(Decision decision, Consumer<EndResult> callback) {}
 
     private final String brokerGroup;
     private final CommandProposer proposer;
@@ -78,8 +78,8 @@ public final class TransactionResolver {
     private final Executor workers;
 
     // Guarded by this.
-    private final Deque<End> queued = new ArrayDeque<>();
-    private int rounds;
+    private final Deque<QueuedDecision> queuedDecisions = new ArrayDeque<>();
+    private int roundsInFlight;
 
     /** @param workers an executor whose tasks may read the state store and the log */
     public TransactionResolver(
@@ -98,7 +98,7 @@ public final class TransactionResolver {
     }
 
     /** Commits or rolls back one transaction for a client or an operator. Thread-safe. */
-    public void end(RecallHandle id, boolean commit, Consumer<EndResult> callback) {
+    public void resolve(RecallHandle id, boolean commit, Consumer<EndResult> callback) {
         // Reject a transaction ID from another broker group. Each broker group numbers its own transactions, so the ID
         // could match an unrelated transaction here.
         if (!id.brokerGroup().equals(brokerGroup)) {
@@ -112,13 +112,14 @@ public final class TransactionResolver {
         }
         boolean full;
         synchronized (this) {
-            full = queued.size() == QUEUED_MAX;
+            full = queuedDecisions.size() == QUEUED_MAX;
             if (!full) {
-                queued.add(new End(new Decision(id.topicId(), ticket.getAsLong(), commit), callback));
-                if (rounds == ROUNDS_MAX) {
+                queuedDecisions.add(
+                        new QueuedDecision(new Decision(id.topicId(), ticket.getAsLong(), commit), callback));
+                if (roundsInFlight == ROUNDS_MAX) {
                     return;
                 }
-                rounds++;
+                roundsInFlight++;
             }
         }
         if (full) {
@@ -134,18 +135,18 @@ public final class TransactionResolver {
      *
      * @param response called once per transaction, with its index in the range
      */
-    void end(String ofGroup, TicketRange run, ObjIntConsumer<EndResult> response) {
+    void resolve(String ofGroup, TicketRange run, ObjIntConsumer<EndResult> response) {
         Runnable singly = () -> {
             for (int i = 0; i < run.count(); i++) {
                 int number = i;
                 RecallHandle id = new RecallHandle(ofGroup, run.topicId(), new Commit(), run.firstTicket() + i, "");
-                end(id, run.commit(), ended -> response.accept(ended, number));
+                resolve(id, run.commit(), ended -> response.accept(ended, number));
             }
         };
         // Use a dedicated log entry only to commit several transactions at once. A single commit is cheaper to batch
         // with other requests.
         if (run.commit() && run.count() > 1 && ofGroup.equals(brokerGroup)) {
-            workers.execute(() -> commitWhole(run, response, singly));
+            workers.execute(() -> commitWholeBatch(run, response, singly));
         } else {
             singly.run();
         }
@@ -155,7 +156,7 @@ public final class TransactionResolver {
      * Tries to commit all transactional messages of one producer batch with a single log entry. If that does not commit
      * every message, falls back to committing each transaction individually.
      */
-    private void commitWhole(TicketRange run, ObjIntConsumer<EndResult> response, Runnable singly) {
+    private void commitWholeBatch(TicketRange run, ObjIntConsumer<EndResult> response, Runnable singly) {
         OptionalLong firstTicket = pendingTable.tickets().fromClient(run.firstTicket());
         Optional<CompactBatch> batch =
                 firstTicket.isPresent() ? wholeBatch(run, firstTicket.getAsLong()) : Optional.empty();
@@ -198,12 +199,12 @@ public final class TransactionResolver {
     private void runRound() {
         Map<Decision, List<Consumer<EndResult>>> ends = new LinkedHashMap<>();
         synchronized (this) {
-            while (!queued.isEmpty() && ends.size() < ROUND_ENDS_MAX) {
-                End end = queued.remove();
+            while (!queuedDecisions.isEmpty() && ends.size() < ROUND_ENDS_MAX) {
+                QueuedDecision end = queuedDecisions.remove();
                 ends.computeIfAbsent(end.decision, first -> new ArrayList<>(1)).add(end.callback);
             }
             if (ends.isEmpty()) {
-                rounds--;
+                roundsInFlight--;
                 return;
             }
         }
@@ -217,18 +218,18 @@ public final class TransactionResolver {
     private final class Round {
 
         private final List<Decision> decisions;
-        private final Map<Decision, List<Consumer<EndResult>>> unanswered;
+        private final Map<Decision, List<Consumer<EndResult>>> pendingCallbacks;
         private final long nowMillis = clock.millis();
         private final PendingMessageBodyReader reads = new PendingMessageBodyReader(pendingReader);
         /**
          * The number of this batch's log entries that are neither applied nor failed yet. The count includes an extra 1
          * while entries are still being proposed, so that it cannot reach zero early.
          */
-        private final AtomicInteger open = new AtomicInteger(1);
+        private final AtomicInteger outstandingEntries = new AtomicInteger(1);
 
         Round(Map<Decision, List<Consumer<EndResult>>> ends) {
             this.decisions = List.copyOf(ends.keySet());
-            this.unanswered = new ConcurrentHashMap<>(ends);
+            this.pendingCallbacks = new ConcurrentHashMap<>(ends);
         }
 
         void start() {
@@ -255,7 +256,7 @@ public final class TransactionResolver {
             if (found.isEmpty()) {
                 respondAfterConfirmation(decision);
             } else if (found.get().state() != PendingMessage.State.HALF) {
-                answer(decision, resultOf(found, decision.commit));
+                respond(decision, resultOf(found, decision.commit));
             } else if (decision.commit) {
                 commits.add(found.get());
             } else {
@@ -269,7 +270,7 @@ public final class TransactionResolver {
          * do not retry after this error.
          */
         private void respondAfterConfirmation(Decision decision) {
-            open.incrementAndGet();
+            outstandingEntries.incrementAndGet();
             var unused = proposer.confirmLeadership()
                     .whenCompleteAsync(
                             (index, failure) -> {
@@ -279,7 +280,7 @@ public final class TransactionResolver {
                                         // with NOT_LEADER so that the request is retried.
                                         boolean comesAgain = failure != null
                                                 || find(decision).isPresent();
-                                        answer(
+                                        respond(
                                                 decision,
                                                 comesAgain ? EndResult.NOT_LEADER : EndResult.UNKNOWN_TRANSACTION);
                                     });
@@ -302,17 +303,19 @@ public final class TransactionResolver {
             try {
                 task.run();
             } catch (PendingMessageReader.UnreadableException e) {
-                answer(decision, EndResult.UNREADABLE); // The error is logged once for the whole batch of transactions.
+                respond(
+                        decision,
+                        EndResult.UNREADABLE); // The error is logged once for the whole batch of transactions.
             } catch (StoreClosedException e) {
-                answer(decision, EndResult.OUTCOME_UNKNOWN);
+                respond(decision, EndResult.OUTCOME_UNKNOWN);
             } catch (RuntimeException e) {
                 log.error("a transaction cannot be ended now ticket={}", decision.ticket, e);
-                answer(decision, EndResult.OUTCOME_UNKNOWN);
+                respond(decision, EndResult.OUTCOME_UNKNOWN);
             }
         }
 
         private void propose(Command command, List<Decision> decisions) {
-            open.incrementAndGet();
+            outstandingEntries.incrementAndGet();
             proposer.propose(command, outcome -> workers.execute(() -> onOutcome(decisions, outcome)));
         }
 
@@ -323,7 +326,7 @@ public final class TransactionResolver {
                     // from the state store.
                     runSafely(
                             decision,
-                            () -> answer(
+                            () -> respond(
                                     decision,
                                     outcome.isDone()
                                             ? resultOf(find(decision), decision.commit)
@@ -334,15 +337,15 @@ public final class TransactionResolver {
             }
         }
 
-        private void answer(Decision decision, EndResult ended) {
-            List<Consumer<EndResult>> responses = unanswered.remove(decision);
+        private void respond(Decision decision, EndResult ended) {
+            List<Consumer<EndResult>> responses = pendingCallbacks.remove(decision);
             if (responses != null) {
                 responses.forEach(callback -> callback.accept(ended));
             }
         }
 
         private void onPartFinished() {
-            if (open.decrementAndGet() == 0) {
+            if (outstandingEntries.decrementAndGet() == 0) {
                 workers.execute(TransactionResolver.this::runRound);
             }
         }

@@ -59,7 +59,7 @@ public final class FeatureLevelHold {
     }
 
     /** Caps the feature level that this replica advertises as supported. The change is durable on return. */
-    public synchronized void hold(int newLevel) throws IOException {
+    public synchronized void capLevel(int newLevel) throws IOException {
         if (newLevel >= Feature.LEVEL_SUPPORTED) {
             Files.deleteIfExists(file);
         } else {

@@ -53,7 +53,7 @@ public final class FeatureLevelUpgrader {
      * The interval at which a new broker group polls its members for their feature levels. It is short, because the
      * first clients may already need the highest level.
      */
-    private static final Duration FIRST_INTERVAL = Duration.ofMillis(500);
+    private static final Duration INITIAL_POLL_INTERVAL = Duration.ofMillis(500);
 
     private static final Duration ROUND_TIMEOUT = Duration.ofSeconds(15);
 
@@ -77,14 +77,14 @@ public final class FeatureLevelUpgrader {
      * The higher feature level that this leader has proposed but that is not committed yet; 0 if there is none. A
      * replica that joins the broker group meanwhile must already support this level.
      */
-    private volatile int proposed;
+    private volatile int proposedLevel;
 
-    private volatile Optional<Duration> risesIn = Optional.empty();
+    private volatile Optional<Duration> timeUntilUpgrade = Optional.empty();
 
     // The following fields are confined to the thread that calls check.
     private Optional<PollRound> round = Optional.empty();
-    private long polledNanos;
-    private Optional<Members> counted = Optional.empty();
+    private long lastPollNanos;
+    private Optional<Members> polledMembers = Optional.empty();
     /** For each feature level, the time since which all members have continuously reported that they support it. */
     private final Map<Integer, Long> steadySinceNanos = new TreeMap<>();
 
@@ -94,7 +94,7 @@ public final class FeatureLevelUpgrader {
         record Raised(int level) implements Outcome {}
 
         /** The broker group is already at the highest feature level that this software version supports. */
-        record Newest(int level) implements Outcome {}
+        record AlreadyLatest(int level) implements Outcome {}
 
         /**
          * The level cannot be raised.
@@ -121,7 +121,7 @@ public final class FeatureLevelUpgrader {
                     || responses.values().stream().allMatch(CompletableFuture::isDone);
         }
 
-        OptionalInt of(ReplicaId member) {
+        OptionalInt levelOf(ReplicaId member) {
             CompletableFuture<Integer> response = responses.get(member);
             return response != null && response.isDone() && !response.isCompletedExceptionally()
                     ? OptionalInt.of(response.join())
@@ -131,7 +131,7 @@ public final class FeatureLevelUpgrader {
         /** Returns the highest feature level that all replicas support, or 0 if a replica did not respond. */
         int commonLevel() {
             return responses.keySet().stream()
-                    .mapToInt(member -> of(member).orElse(0))
+                    .mapToInt(member -> levelOf(member).orElse(0))
                     .min()
                     .orElse(0);
         }
@@ -158,12 +158,12 @@ public final class FeatureLevelUpgrader {
         this.inUse = inUse;
         this.clock = clock;
         this.nanoClock = nanoClock;
-        this.polledNanos = nanoClock.getAsLong() - POLL_INTERVAL.toNanos();
+        this.lastPollNanos = nanoClock.getAsLong() - POLL_INTERVAL.toNanos();
     }
 
     /** Returns the remaining time until the feature level rises automatically, or empty if no upgrade is scheduled. */
-    public Optional<Duration> risesIn() {
-        return risesIn;
+    public Optional<Duration> timeUntilUpgrade() {
+        return timeUntilUpgrade;
     }
 
     /**
@@ -183,10 +183,10 @@ public final class FeatureLevelUpgrader {
      * @param known the feature level that the new replica advertises
      * @return the result of {@code add}, or empty if the replica's level is too low
      */
-    public Optional<CompletableFuture<RaftAdminResult>> admit(
+    public Optional<CompletableFuture<RaftAdminResult>> admitReplica(
             int known, Supplier<CompletableFuture<RaftAdminResult>> add) {
         joiningReplicas.incrementAndGet();
-        if (known < Math.max(level.current(), proposed)) {
+        if (known < Math.max(level.current(), proposedLevel)) {
             joiningReplicas.decrementAndGet();
             return Optional.empty();
         }
@@ -204,38 +204,38 @@ public final class FeatureLevelUpgrader {
         Optional<Members> members = status.isLeader()
                 ? status.membership().map(membership -> new Members(status.term(), membership))
                 : Optional.empty();
-        if (!members.equals(counted)) {
-            counted = members;
+        if (!members.equals(polledMembers)) {
+            polledMembers = members;
             steadySinceNanos.clear();
             round = Optional.empty();
-            risesIn = Optional.empty();
+            timeUntilUpgrade = Optional.empty();
         }
         if (members.isEmpty()) {
             completeRequests(new Outcome.NotLeader(status.leader()));
             return;
         }
         if (level.current() >= Feature.LEVEL_SUPPORTED) {
-            risesIn = Optional.empty();
-            completeRequests(new Outcome.Newest(level.current()));
+            timeUntilUpgrade = Optional.empty();
+            completeRequests(new Outcome.AlreadyLatest(level.current()));
             return;
         }
         long now = nanoClock.getAsLong();
         if (round.isEmpty()
-                && (!requests.isEmpty() || now - polledNanos >= interval().toNanos())) {
-            polledNanos = now;
+                && (!requests.isEmpty() || now - lastPollNanos >= interval().toNanos())) {
+            lastPollNanos = now;
             round = Optional.of(startPoll(members.get(), status, now, ask));
         }
         if (round.isPresent() && round.get().isTimedOut(now)) {
             PollRound over = round.get();
             round = Optional.empty();
-            if (proposed <= level.current()) {
+            if (proposedLevel <= level.current()) {
                 count(over, status, now);
             }
         }
     }
 
     private Duration interval() {
-        return inUse.getAsBoolean() ? POLL_INTERVAL : FIRST_INTERVAL;
+        return inUse.getAsBoolean() ? POLL_INTERVAL : INITIAL_POLL_INTERVAL;
     }
 
     private PollRound startPoll(
@@ -253,7 +253,7 @@ public final class FeatureLevelUpgrader {
         int common = over.commonLevel();
         OptionalInt next = OptionalInt.empty();
         boolean atOnce = !requests.isEmpty() || !inUse.getAsBoolean();
-        risesIn = Optional.empty();
+        timeUntilUpgrade = Optional.empty();
         for (int higher = level.current() + 1; higher <= Feature.LEVEL_SUPPORTED; higher++) {
             if (higher > common) {
                 steadySinceNanos.remove(higher);
@@ -263,8 +263,8 @@ public final class FeatureLevelUpgrader {
             long leftNanos = STABLE_PERIOD.toNanos() - (now - steadySinceNanos.getOrDefault(higher, now));
             if (atOnce || leftNanos <= 0) {
                 next = OptionalInt.of(higher);
-            } else if (risesIn.isEmpty()) {
-                risesIn = Optional.of(Duration.ofNanos(leftNanos));
+            } else if (timeUntilUpgrade.isEmpty()) {
+                timeUntilUpgrade = Optional.of(Duration.ofNanos(leftNanos));
             }
         }
         // Raise the feature level only if the log is committed up to where it ended when the members were polled.
@@ -277,13 +277,13 @@ public final class FeatureLevelUpgrader {
     }
 
     private void raise(int next) {
-        proposed = next;
+        proposedLevel = next;
         if (joiningReplicas.get() > 0) {
-            proposed = 0; // Retry at the next check.
+            proposedLevel = 0; // Retry at the next check.
             return;
         }
         proposer.propose(new RaiseFeatureLevel(clock.millis(), next), outcome -> {
-            proposed = 0;
+            proposedLevel = 0;
             if (outcome.isDone()) {
                 log.info("feature level raised; older versions can no longer open this data level={}", next);
                 completeRequests(new Outcome.Raised(next));
@@ -299,7 +299,7 @@ public final class FeatureLevelUpgrader {
     private String blockedReason(PollRound over) {
         List<String> reasons = new ArrayList<>();
         over.responses().forEach((member, response) -> {
-            OptionalInt known = over.of(member);
+            OptionalInt known = over.levelOf(member);
             if (known.isEmpty()) {
                 reasons.add("replica " + member
                         + " does not respond: start it, or remove it from the group with 'argosy raft remove --replica "

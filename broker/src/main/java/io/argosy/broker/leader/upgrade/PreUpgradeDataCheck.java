@@ -22,7 +22,7 @@ public final class PreUpgradeDataCheck implements BooleanSupplier {
     private final TopicCatalog topics;
     private final MessageLog log;
     private final long startedMillis;
-    private Optional<Boolean> found = Optional.empty();
+    private Optional<Boolean> cachedResult = Optional.empty();
 
     /**
      * Creates the check.
@@ -40,13 +40,13 @@ public final class PreUpgradeDataCheck implements BooleanSupplier {
         if (topics.all().isEmpty()) {
             return false;
         }
-        if (found.isEmpty()) {
-            found = Optional.of(beganBefore());
+        if (cachedResult.isEmpty()) {
+            cachedResult = Optional.of(logPredatesStart());
         }
-        return found.get();
+        return cachedResult.get();
     }
 
-    private boolean beganBefore() {
+    private boolean logPredatesStart() {
         try {
             for (LogEntry entry : log.readBlocking(1, SCAN_BYTES)) {
                 if (entry.type() == EntryType.COMMAND) {

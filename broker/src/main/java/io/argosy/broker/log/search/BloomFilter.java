@@ -26,7 +26,7 @@ final class BloomFilter {
         return bits;
     }
 
-    static ByteBuffer all() {
+    static ByteBuffer matchAll() {
         return ByteBuffer.allocate(8).putLong(0, -1);
     }
 
@@ -35,7 +35,7 @@ final class BloomFilter {
      *
      * @param bits a filter built by {@link #of}, from the buffer's position to its limit
      */
-    static boolean mayHave(ByteBuffer bits, long mark) {
+    static boolean mightContain(ByteBuffer bits, long mark) {
         long size = bits.remaining() * 8L;
         long step = BytesHash.mix(mark) | 1;
         for (int probe = 0; probe < PROBES; probe++) {

@@ -30,12 +30,12 @@ record EntryMessageExtractor(TopicCatalog topics) {
     void find(LogEntry entry, SearchMatcher matcher, Consumer<MessageLogOccurrence> found) {
         for (MessageEntry messages : MessageEntry.allOf(entry)) {
             messages.visit(
-                    batch -> single(entry, messages, batch, matcher, found),
-                    batch -> compact(entry, messages, batch, matcher, found));
+                    batch -> findInMessages(entry, messages, batch, matcher, found),
+                    batch -> findInCompactBatch(entry, messages, batch, matcher, found));
         }
     }
 
-    private static void single(
+    private static void findInMessages(
             LogEntry entry,
             MessageEntry messages,
             PublishBatch batch,
@@ -54,7 +54,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
             for (int left = target.count(); left > 0; left--) {
                 int length = batch.messageLength(ordinal);
                 if (matcher.matches(bytes, position, length, target.topicId())) {
-                    conditions = conditions == null ? messages.conditions() : conditions;
+                    conditions = conditions == null ? messages.releaseConditions() : conditions;
                     ByteBuffer own = ByteBuffer.allocate(length)
                             .put(bytes.slice(position, length))
                             .flip();
@@ -79,7 +79,7 @@ record EntryMessageExtractor(TopicCatalog topics) {
      * Finds the matching messages in a batch from the Argosy client. Finds none if the topic is deleted or the bodies
      * cannot be decompressed.
      */
-    private void compact(
+    private void findInCompactBatch(
             LogEntry entry,
             MessageEntry messages,
             CompactBatch batch,
@@ -92,9 +92,9 @@ record EntryMessageExtractor(TopicCatalog topics) {
         }
         Optional<CompactBatchExpander> expansion = topics.topic(batch.topicId())
                 .map(TopicView::name)
-                .flatMap(name -> batch.openBodies().map(bodies -> new CompactBatchExpander(batch, bodies, name)));
+                .flatMap(name -> batch.decompressBodies().map(bodies -> new CompactBatchExpander(batch, bodies, name)));
         Optional<ConditionalEnqueue.Cause> reason = messages.cause();
-        List<PendingReleaseCondition> conditions = messages.conditions();
+        List<PendingReleaseCondition> conditions = messages.releaseConditions();
         expansion.ifPresent(open -> ordinals.forEach(ordinal -> found.accept(new MessageLogOccurrence(
                 entry.index(),
                 entry.term(),

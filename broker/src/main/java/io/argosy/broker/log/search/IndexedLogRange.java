@@ -3,14 +3,15 @@ package io.argosy.broker.log.search;
 /**
  * A range of the log that one Bloom filter covers.
  *
- * @param from the index of the first entry
- * @param to the index of the last entry
+ * @param fromIndex the index of the first entry
+ * @param toIndex the index of the last entry
  * @param firstMillis the earliest command timestamp; 0 if the range has no command
  * @param lastMillis the latest command timestamp
  * @param logBytes the total size of the entries
  * @param location the location of the filter on disk
  */
-record IndexedLogRange(long from, long to, long firstMillis, long lastMillis, long logBytes, FilterLocation location) {
+record IndexedLogRange(
+        long fromIndex, long toIndex, long firstMillis, long lastMillis, long logBytes, FilterLocation location) {
 
     /**
      * The location of a Bloom filter in a file of the search index.
@@ -20,5 +21,6 @@ record IndexedLogRange(long from, long to, long firstMillis, long lastMillis, lo
      *     log entries that it covers
      * @param keysByTopic whether the filter has the old format, in which the hash of a message key depends on the topic
      */
-    record FilterLocation(long file, long position, int filterBytes, int momentsBytes, int crc, boolean keysByTopic) {}
+    record FilterLocation(
+            long file, long position, int filterBytes, int commitTimesBytes, int crc, boolean keysByTopic) {}
 }

@@ -29,19 +29,19 @@ final class IndexedLogScanner {
      * A newest-first search reads the log forward, buffers the matches and then reverses them. This is the maximum
      * number of buffered matches, which equals one page of results.
      */
-    private static final int HELD_MAX = 1000;
+    private static final int BUFFERED_MAX = 1000;
 
-    private static final long HELD_BYTES_MAX = SearchPageBuilder.BYTES_MAX;
+    private static final long BUFFERED_BYTES_MAX = SearchPageBuilder.BYTES_MAX;
 
     /**
      * An inclusive range of log indexes to scan.
      *
-     * @param part the enclosing range that has a Bloom filter; empty if these entries are not indexed
+     * @param indexedRange the enclosing range that has a Bloom filter; empty if these entries are not indexed
      */
-    private record ScanRange(long from, long to, Optional<IndexedLogRange> part) {}
+    private record ScanRange(long fromIndex, long toIndex, Optional<IndexedLogRange> indexedRange) {}
 
     private final LogIndexer index;
-    private final SequentialLogReader scan;
+    private final SequentialLogReader reader;
     private final BooleanSupplier timedOut;
     private int stride = STRIDE_MIN;
 
@@ -52,12 +52,12 @@ final class IndexedLogScanner {
      */
     IndexedLogScanner(LogIndexer index, MessageLog log, Predicate<SequentialLogReader> timedOut) {
         this.index = index;
-        this.scan = new SequentialLogReader(log);
-        this.timedOut = () -> timedOut.test(scan);
+        this.reader = new SequentialLogReader(log);
+        this.timedOut = () -> timedOut.test(reader);
     }
 
-    SequentialLogReader scan() {
-        return scan;
+    SequentialLogReader reader() {
+        return reader;
     }
 
     /** Returns whether the search has reached its limit on time or on bytes read. */
@@ -75,11 +75,11 @@ final class IndexedLogScanner {
     Optional<Long> entries(long from, long to, Predicate<FilterData> sieve, Predicate<LogEntry> visitor) {
         long at = from;
         while (at <= to) {
-            ScanRange span = after(at, to);
-            if (mayHave(span, sieve) && !visit(span, span.to, visitor)) {
+            ScanRange span = rangeFrom(at, to);
+            if (mightContain(span, sieve) && !visit(span, span.toIndex, visitor)) {
                 return Optional.empty();
             }
-            at = span.to + 1;
+            at = span.toIndex + 1;
             if (at <= to && timedOut.getAsBoolean()) {
                 return Optional.of(at);
             }
@@ -111,7 +111,7 @@ final class IndexedLogScanner {
             SearchPosition to,
             Predicate<MessageLogOccurrence> visitor) {
         boolean[] enough = {false};
-        return entries(from.logIndex(), to.logIndex(), matcher::mayBeIn, entry -> {
+        return entries(from.logIndex(), to.logIndex(), matcher::mightMatch, entry -> {
                     messages.find(entry, matcher, occurrence -> {
                         if (!enough[0]
                                 && occurrence.position().compareTo(from) > 0
@@ -132,11 +132,11 @@ final class IndexedLogScanner {
             Predicate<MessageLogOccurrence> visitor) {
         long at = from.logIndex();
         while (at >= to.logIndex()) {
-            ScanRange span = before(at, to.logIndex());
+            ScanRange span = rangeUpTo(at, to.logIndex());
             SearchPosition below = from;
-            boolean more = mayHave(span, matcher::mayBeIn);
+            boolean more = mightContain(span, matcher::mightMatch);
             while (more) {
-                NewestMatches newest = newest(messages, matcher, span, to, below);
+                NewestMatches newest = newestMatches(messages, matcher, span, to, below);
                 while (!newest.buffered.isEmpty()) {
                     MessageLogOccurrence next = newest.buffered.removeLast();
                     below = next.position();
@@ -149,7 +149,7 @@ final class IndexedLogScanner {
                     return Optional.of(below);
                 }
             }
-            at = span.from - 1;
+            at = span.fromIndex - 1;
             if (at >= to.logIndex() && timedOut.getAsBoolean()) {
                 return Optional.of(SearchPosition.after(at));
             }
@@ -170,21 +170,21 @@ final class IndexedLogScanner {
         void add(MessageLogOccurrence next) {
             buffered.addLast(next);
             bytes += next.bytes().remaining();
-            while (buffered.size() > HELD_MAX || (bytes > HELD_BYTES_MAX && buffered.size() > 1)) {
+            while (buffered.size() > BUFFERED_MAX || (bytes > BUFFERED_BYTES_MAX && buffered.size() > 1)) {
                 bytes -= buffered.removeFirst().bytes().remaining();
                 overflowed = true;
             }
         }
     }
 
-    private NewestMatches newest(
+    private NewestMatches newestMatches(
             EntryMessageExtractor messages,
             SearchMatcher matcher,
             ScanRange span,
             SearchPosition after,
             SearchPosition below) {
         NewestMatches newest = new NewestMatches();
-        visit(span, Math.min(span.to, below.logIndex()), entry -> {
+        visit(span, Math.min(span.toIndex, below.logIndex()), entry -> {
             messages.find(entry, matcher, occurrence -> {
                 if (occurrence.position().compareTo(after) > 0
                         && occurrence.position().compareTo(below) < 0) {
@@ -197,35 +197,38 @@ final class IndexedLogScanner {
     }
 
     private boolean visit(ScanRange span, long to, Predicate<LogEntry> visitor) {
-        long before = scan.bytes();
-        boolean all = scan.visit(span.from, to, visitor);
-        if (span.part.isEmpty()) {
-            stride = scan.bytes() - before < STRIDE_BYTES ? Math.min(STRIDE_MAX, 2 * stride) : STRIDE_MIN;
+        long before = reader.bytes();
+        boolean all = reader.visit(span.fromIndex, to, visitor);
+        if (span.indexedRange.isEmpty()) {
+            stride = reader.bytes() - before < STRIDE_BYTES ? Math.min(STRIDE_MAX, 2 * stride) : STRIDE_MIN;
         }
         return all;
     }
 
-    private ScanRange after(long at, long last) {
-        Map.Entry<Long, IndexedLogRange> part = index.files().parts().floorEntry(at);
-        if (part != null && part.getValue().to() >= at) {
-            return new ScanRange(at, Math.min(last, part.getValue().to()), Optional.of(part.getValue()));
+    private ScanRange rangeFrom(long at, long last) {
+        Map.Entry<Long, IndexedLogRange> part = index.files().ranges().floorEntry(at);
+        if (part != null && part.getValue().toIndex() >= at) {
+            return new ScanRange(at, Math.min(last, part.getValue().toIndex()), Optional.of(part.getValue()));
         }
-        Long next = index.files().parts().higherKey(at);
+        Long next = index.files().ranges().higherKey(at);
         long end = Math.min(last, at + stride - 1);
         return new ScanRange(at, next == null ? end : Math.min(end, next - 1), Optional.empty());
     }
 
-    private ScanRange before(long at, long first) {
-        Map.Entry<Long, IndexedLogRange> part = index.files().parts().floorEntry(at);
-        if (part != null && part.getValue().to() >= at) {
+    private ScanRange rangeUpTo(long at, long first) {
+        Map.Entry<Long, IndexedLogRange> part = index.files().ranges().floorEntry(at);
+        if (part != null && part.getValue().toIndex() >= at) {
             return new ScanRange(Math.max(first, part.getKey()), at, Optional.of(part.getValue()));
         }
         long begin = Math.max(first, at - stride + 1);
         return new ScanRange(
-                part == null ? begin : Math.max(begin, part.getValue().to() + 1), at, Optional.empty());
+                part == null ? begin : Math.max(begin, part.getValue().toIndex() + 1), at, Optional.empty());
     }
 
-    private boolean mayHave(ScanRange span, Predicate<FilterData> sieve) {
-        return span.part.flatMap(index.files()::data).map(sieve::test).orElse(true);
+    private boolean mightContain(ScanRange span, Predicate<FilterData> sieve) {
+        return span.indexedRange
+                .flatMap(index.files()::readFilter)
+                .map(sieve::test)
+                .orElse(true);
     }
 }

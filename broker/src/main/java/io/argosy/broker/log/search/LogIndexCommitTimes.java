@@ -9,13 +9,13 @@ import java.util.OptionalLong;
  */
 final class LogIndexCommitTimes {
 
-    private static final int MAX = 1024;
+    private static final int SAMPLES_MAX = 1024;
 
     /** The value that stands for an unknown commit time in serialized samples. */
     private static final long UNKNOWN = 0;
 
-    private final long[] indexes = new long[MAX];
-    private final long[] times = new long[MAX];
+    private final long[] indexes = new long[SAMPLES_MAX];
+    private final long[] times = new long[SAMPLES_MAX];
     private int count;
     private long unknownUpTo;
 
@@ -27,12 +27,12 @@ final class LogIndexCommitTimes {
      * Records that all entries up to the index were committed by the given time. Indexes and times must not decrease.
      */
     synchronized void add(long index, long millis) {
-        if (count == MAX) {
-            for (int i = 1; i < MAX; i += 2) {
+        if (count == SAMPLES_MAX) {
+            for (int i = 1; i < SAMPLES_MAX; i += 2) {
                 indexes[i / 2] = indexes[i];
                 times[i / 2] = times[i];
             }
-            count = MAX / 2;
+            count = SAMPLES_MAX / 2;
         }
         indexes[count] = index;
         times[count] = millis;
@@ -42,7 +42,7 @@ final class LogIndexCommitTimes {
     /**
      * Returns the earliest recorded time by which the log entry was known to be committed, or empty if there is none.
      */
-    synchronized OptionalLong of(long index) {
+    synchronized OptionalLong commitTimeOf(long index) {
         for (int i = 0; index > unknownUpTo && i < count; i++) {
             if (indexes[i] >= index) {
                 return OptionalLong.of(times[i]);
@@ -52,7 +52,7 @@ final class LogIndexCommitTimes {
     }
 
     /** Drops the recorded commit times up to the given log index. */
-    synchronized void forget(long upToIndex) {
+    synchronized void removeUpTo(long upToIndex) {
         markUnknownUpTo(upToIndex);
         int kept = 0;
         for (int i = 0; i < count; i++) {
@@ -86,7 +86,7 @@ final class LogIndexCommitTimes {
      *
      * @param bytes the output of {@link #encode}, from the buffer's position to its limit
      */
-    static OptionalLong in(ByteBuffer bytes, long index) {
+    static OptionalLong findInSerialized(ByteBuffer bytes, long index) {
         for (int at = bytes.position(); at + 16 <= bytes.limit(); at += 16) {
             if (bytes.getLong(at) >= index) {
                 long millis = bytes.getLong(at + 8);

@@ -35,7 +35,7 @@ public final class LogIndexer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(LogIndexer.class);
 
     /** The amount of log that one Bloom filter covers. */
-    static final long PART_BYTES = 8 << 20;
+    static final long RANGE_BYTES = 8 << 20;
 
     /**
      * How long the indexer sleeps when there are no new log entries, and after indexing entries that had to be read
@@ -55,19 +55,19 @@ public final class LogIndexer implements AutoCloseable {
     private final MessageLog messageLog;
     private final InstantSource clock;
     private final SearchIndexFiles files;
-    private final long partBytes;
+    private final long rangeBytes;
     private final LongPredicate isBusyAfter;
     private final Thread thread;
     private final LogIndexCommitTimes commitTimes = new LogIndexCommitTimes();
     private volatile boolean closed;
 
     // The log range that is being indexed. Confined to the indexer thread.
-    private long from = 1;
-    private long next = 1;
+    private long rangeStartIndex = 1;
+    private long nextIndex = 1;
     private long bytes;
     private long firstMillis;
     private long lastMillis;
-    private long[] marks = new long[1 << 12];
+    private long[] hashes = new long[1 << 12];
     private int count;
     /**
      * Whether the log range that is being indexed has an unreadable entry. Such a range gets a Bloom filter that
@@ -76,8 +76,8 @@ public final class LogIndexer implements AutoCloseable {
     private boolean corrupt;
 
     private long recordedIndex = -1;
-    private long removals = -1;
-    private long knownFirst;
+    private long seenRemovalCount = -1;
+    private long knownFirstIndex;
 
     private long seenLogBytes = Long.MAX_VALUE;
     private boolean busy;
@@ -85,7 +85,7 @@ public final class LogIndexer implements AutoCloseable {
      * The log index below which entries were left unindexed because of a high write rate; 0 if none were. The indexer
      * returns to them when the rate falls.
      */
-    private long skippedTo;
+    private long skippedToIndex;
 
     @SuppressWarnings("ThreadPriorityCheck") // The priority is only a hint, and nothing depends on it.
     private LogIndexer(
@@ -93,10 +93,10 @@ public final class LogIndexer implements AutoCloseable {
             MessageLog messageLog,
             InstantSource clock,
             SearchIndexFiles files,
-            long partBytes,
+            long rangeBytes,
             LongPredicate isBusyAfter) {
         this.isBusyAfter = isBusyAfter;
-        this.partBytes = partBytes;
+        this.rangeBytes = rangeBytes;
         this.node = node;
         this.messageLog = messageLog;
         this.clock = clock;
@@ -123,8 +123,8 @@ public final class LogIndexer implements AutoCloseable {
                 clock,
                 disk,
                 directory,
-                PART_BYTES,
-                new HighWriteRateDetector(nanoClock)::isHighAfter);
+                RANGE_BYTES,
+                new HighWriteRateDetector(nanoClock)::recordAndCheckRate);
     }
 
     /**
@@ -152,14 +152,14 @@ public final class LogIndexer implements AutoCloseable {
     }
 
     /** Returns the earliest time at which this replica saw the entry committed, or empty if that is unknown. */
-    OptionalLong committedBy(long index) {
-        OptionalLong open = commitTimes.of(index);
-        Map.Entry<Long, IndexedLogRange> part = files.parts().floorEntry(index);
-        if (part == null || part.getValue().to() < index) {
+    OptionalLong commitTimeOf(long index) {
+        OptionalLong open = commitTimes.commitTimeOf(index);
+        Map.Entry<Long, IndexedLogRange> part = files.ranges().floorEntry(index);
+        if (part == null || part.getValue().toIndex() < index) {
             return open;
         }
-        return files.data(part.getValue())
-                .map(data -> LogIndexCommitTimes.in(data.commitTimes(), index))
+        return files.readFilter(part.getValue())
+                .map(data -> LogIndexCommitTimes.findInSerialized(data.commitTimes(), index))
                 .orElse(OptionalLong.empty());
     }
 
@@ -174,7 +174,7 @@ public final class LogIndexer implements AutoCloseable {
                 log.debug("the log is being replaced", e);
             } catch (IOException | RuntimeException e) {
                 log.warn("cannot write the search index; searches read the log directly", e);
-                startRange(next);
+                startRange(nextIndex);
                 rest = ERROR_PAUSE_NANOS;
             }
             if (rest > 0 && !closed) {
@@ -197,71 +197,71 @@ public final class LogIndexer implements AutoCloseable {
             commitTimes.add(applied, clock.millis());
             recordedIndex = applied;
         }
-        if (busy && next <= applied && messageLog.cached(next).isEmpty()) {
-            skippedTo = applied + 1;
-            continueAt(skippedTo);
-        } else if (!busy && skippedTo > 0) {
+        if (busy && nextIndex <= applied && messageLog.cachedEntry(nextIndex).isEmpty()) {
+            skippedToIndex = applied + 1;
+            continueAt(skippedToIndex);
+        } else if (!busy && skippedToIndex > 0) {
             continueAt(1);
-            skippedTo = 0;
+            skippedToIndex = 0;
         }
         long first = messageLog.firstIndex();
-        Map.Entry<Long, IndexedLogRange> oldest = files.parts().firstEntry();
-        if (oldest != null && oldest.getValue().to() < first) {
+        Map.Entry<Long, IndexedLogRange> oldest = files.ranges().firstEntry();
+        if (oldest != null && oldest.getValue().toIndex() < first) {
             files.trim(first);
         }
         // Searching the whole log for unindexed entries is slow. Do it only if Bloom filters were removed or the start
         // of the log has moved.
-        long removed = files.removals();
-        boolean all = removed != removals || first > from || first < knownFirst;
-        removals = removed;
-        knownFirst = first;
-        long gap = firstGap(all ? Math.max(first, skippedTo) : from);
-        if (gap != from) {
+        long removed = files.removalCount();
+        boolean all = removed != seenRemovalCount || first > rangeStartIndex || first < knownFirstIndex;
+        seenRemovalCount = removed;
+        knownFirstIndex = first;
+        long gap = firstUnindexed(all ? Math.max(first, skippedToIndex) : rangeStartIndex);
+        if (gap != rangeStartIndex) {
             startRange(gap);
         }
-        Map.Entry<Long, IndexedLogRange> following = files.parts().higherEntry(next - 1);
+        Map.Entry<Long, IndexedLogRange> following = files.ranges().higherEntry(nextIndex - 1);
         long end = Math.min(applied, following == null ? Long.MAX_VALUE : following.getKey() - 1);
-        if (next > end) {
+        if (nextIndex > end) {
             return false;
         }
         SequentialLogReader scan = new SequentialLogReader(messageLog);
-        boolean whole = scan.visit(next, end, entry -> {
+        boolean whole = scan.visit(nextIndex, end, entry -> {
             addEntry(entry);
-            return bytes < partBytes && !closed && !(busy && scan.diskBytes() > 0);
+            return bytes < rangeBytes && !closed && !(busy && scan.diskBytes() > 0);
         });
-        corrupt |= scan.corrupt() > 0;
+        corrupt |= scan.corruptCount() > 0;
         if (whole) {
-            next = end + 1; // Advance even if the last entries were corrupt.
+            nextIndex = end + 1; // Advance even if the last entries were corrupt.
         }
-        if (bytes >= partBytes || (following != null && next > end)) {
-            close(next - 1);
-            return scan.diskBytes() < partBytes / 2;
+        if (bytes >= rangeBytes || (following != null && nextIndex > end)) {
+            close(nextIndex - 1);
+            return scan.diskBytes() < rangeBytes / 2;
         }
         return false;
     }
 
     /** Returns the first log index at or after {@code first} that no Bloom filter covers. */
-    private long firstGap(long first) {
+    private long firstUnindexed(long first) {
         long gap = Math.max(1, first);
-        Map.Entry<Long, IndexedLogRange> part = files.parts().floorEntry(gap);
-        while (part != null && part.getValue().to() >= gap) {
-            gap = part.getValue().to() + 1;
-            part = files.parts().floorEntry(gap);
+        Map.Entry<Long, IndexedLogRange> part = files.ranges().floorEntry(gap);
+        while (part != null && part.getValue().toIndex() >= gap) {
+            gap = part.getValue().toIndex() + 1;
+            part = files.ranges().floorEntry(gap);
         }
         return gap;
     }
 
     /** Writes the Bloom filter for the entries indexed so far, and starts a new filter at the given log index. */
     private void continueAt(long index) throws IOException {
-        if (next > from) {
-            close(next - 1);
+        if (nextIndex > rangeStartIndex) {
+            close(nextIndex - 1);
         }
         startRange(index);
     }
 
     private void startRange(long index) {
-        from = index;
-        next = index;
+        rangeStartIndex = index;
+        nextIndex = index;
         bytes = 0;
         firstMillis = 0;
         lastMillis = 0;
@@ -270,45 +270,45 @@ public final class LogIndexer implements AutoCloseable {
     }
 
     private void addEntry(LogEntry entry) {
-        next = entry.index() + 1;
+        nextIndex = entry.index() + 1;
         bytes += entry.frameBytes();
         if (entry.type() == EntryType.COMMAND) {
             long millis = Command.timestampMillisOf(entry.payload());
             firstMillis = firstMillis == 0 ? millis : Math.min(firstMillis, millis);
             lastMillis = Math.max(lastMillis, millis);
-            SearchIndexHashes.of(entry, this::add);
+            SearchIndexHashes.forEachHash(entry, this::add);
         }
     }
 
     private void add(long mark) {
-        if (count == marks.length) {
-            marks = Arrays.copyOf(marks, 2 * count);
+        if (count == hashes.length) {
+            hashes = Arrays.copyOf(hashes, 2 * count);
         }
-        marks[count++] = mark;
+        hashes[count++] = mark;
     }
 
     private void close(long to) throws IOException {
-        Arrays.sort(marks, 0, count);
+        Arrays.sort(hashes, 0, count);
         int distinct = 0;
         for (int i = 0; i < count; i++) {
-            if (i == 0 || marks[i] != marks[i - 1]) {
-                marks[distinct++] = marks[i];
+            if (i == 0 || hashes[i] != hashes[i - 1]) {
+                hashes[distinct++] = hashes[i];
             }
         }
         files.add(
                 new IndexedLogRange(
-                        from,
+                        rangeStartIndex,
                         to,
                         firstMillis,
                         lastMillis,
                         bytes,
                         new IndexedLogRange.FilterLocation(0, 0, 0, 0, 0, false)),
-                corrupt ? BloomFilter.all() : BloomFilter.of(marks, distinct),
-                commitTimes.encode(from, to));
-        if (skippedTo == 0) {
+                corrupt ? BloomFilter.matchAll() : BloomFilter.of(hashes, distinct),
+                commitTimes.encode(rangeStartIndex, to));
+        if (skippedToIndex == 0) {
             // The commit times of these log entries are on disk now, so drop them from memory. Do not drop any while
             // earlier entries are unindexed because of a high write rate: their times are still needed.
-            commitTimes.forget(to);
+            commitTimes.removeUpTo(to);
         }
         startRange(to + 1);
     }

@@ -49,7 +49,7 @@ final class MessageEventCollector {
     private static final long PROOF_MILLIS_MAX = 1000;
 
     /** The events after which a consumer group is finished with a message, unless the group's offset is reset. */
-    private static final Set<EventType> DONE =
+    private static final Set<EventType> TERMINAL_EVENTS =
             EnumSet.of(EventType.ACKNOWLEDGED, EventType.PASSED_OVER, EventType.DEAD_LETTER);
 
     private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
@@ -69,7 +69,7 @@ final class MessageEventCollector {
      * The log entries that stored the message as a delayed or uncommitted transactional message. The key is the
      * internal ID that the broker gave the message when it stored that entry.
      */
-    private final Map<Long, MessageLogOccurrence> waiting = new HashMap<>();
+    private final Map<Long, MessageLogOccurrence> pendingOccurrences = new HashMap<>();
 
     private final Map<GroupPosition, Lease> leases = new HashMap<>();
 
@@ -79,14 +79,14 @@ final class MessageEventCollector {
      */
     private final Map<GroupPosition, Long> lastResets = new HashMap<>();
 
-    private final ProtoMessageValidator scan = new ProtoMessageValidator();
+    private final ProtoMessageValidator validator = new ProtoMessageValidator();
     private Optional<ByteBuffer> message = Optional.empty();
-    private long first = Long.MAX_VALUE;
+    private long firstLogIndex = Long.MAX_VALUE;
     private boolean complete = true;
 
     MessageEventCollector(MessageSearch messages) {
         this.messages = messages;
-        this.scanner = messages.deadlineSearch();
+        this.scanner = messages.newDeadlineScanner();
     }
 
     Optional<ByteBuffer> message() {
@@ -102,7 +102,7 @@ final class MessageEventCollector {
     }
 
     long readBytes() {
-        return scanner.scan().bytes();
+        return scanner.reader().bytes();
     }
 
     /** Returns the events in log order. */
@@ -123,7 +123,7 @@ final class MessageEventCollector {
                 .filter(other ->
                         other.logIndex() > event.logIndex() && !other.group().isEmpty())
                 .mapToLong(Event::millis);
-        return event.committedBy(LongStream.concat(taken, event.committedMillis().stream())
+        return event.withCommitTime(LongStream.concat(taken, event.committedMillis().stream())
                 .filter(proof -> proof >= event.millis() && proof - event.millis() <= PROOF_MILLIS_MAX)
                 .min());
     }
@@ -147,20 +147,24 @@ final class MessageEventCollector {
             marks.add(SearchIndexHashes.ofPosition(position.topicId(), position.queueId(), position.offset()));
             marks.add(SearchIndexHashes.ofQueue(position.topicId(), position.queueId()));
         });
-        waiting.keySet().forEach(ticket -> marks.add(SearchIndexHashes.ofTicket(ticket)));
-        complete &= scanner.entries(Math.max(first, messages.first()), last, part -> part.mayHaveAny(marks), entry -> {
-                    onEntry(entry);
-                    return events.size() < EVENTS_MAX;
-                })
+        pendingOccurrences.keySet().forEach(ticket -> marks.add(SearchIndexHashes.ofTicket(ticket)));
+        complete &= scanner.entries(
+                        Math.max(firstLogIndex, messages.firstIndex()),
+                        last,
+                        part -> part.mightContainAny(marks),
+                        entry -> {
+                            onEntry(entry);
+                            return events.size() < EVENTS_MAX;
+                        })
                 .isEmpty();
-        complete &= events.size() < EVENTS_MAX && scanner.scan().corrupt() == 0;
+        complete &= events.size() < EVENTS_MAX && scanner.reader().corruptCount() == 0;
     }
 
     /**
      * Returns whether the consumer group receives the copy of the message at this queue position. A copy that was
      * resent from a dead-letter queue may be addressed to a single group.
      */
-    boolean isFor(String group, QueuePosition position) {
+    boolean isVisibleToGroup(String group, QueuePosition position) {
         return targetGroups.getOrDefault(position, group).equals(group);
     }
 
@@ -178,9 +182,9 @@ final class MessageEventCollector {
         if (message.isEmpty()) {
             message = Optional.of(occurrence.bytes());
         }
-        first = Math.min(first, occurrence.logIndex());
+        firstLogIndex = Math.min(firstLogIndex, occurrence.logIndex());
         if (occurrence.condition().isPresent()) {
-            waiting.put(occurrence.ticket(), occurrence.withoutBytes());
+            pendingOccurrences.put(occurrence.ticket(), occurrence.withoutBytes());
             PendingReleaseCondition condition = occurrence.condition().get();
             add(
                     occurrence,
@@ -191,7 +195,7 @@ final class MessageEventCollector {
                     condition instanceof PendingReleaseCondition.Time time ? time.millis() : 0);
             return events.size() < EVENTS_MAX;
         }
-        OptionalLong offset = messages.stored()
+        OptionalLong offset = messages.sources()
                 .queues()
                 .offsetOf(occurrence.topicId(), occurrence.queueId(), occurrence.logIndex(), occurrence.ordinal());
         if (offset.isPresent()) {
@@ -211,13 +215,13 @@ final class MessageEventCollector {
      * been deleted since.
      */
     private boolean wasRejected(int topicId, int queueId, long logIndex, int ordinal) {
-        QueueIndex queues = messages.stored().queues();
-        if (messages.stored().topics().topic(topicId).isEmpty()
+        QueueIndex queues = messages.sources().queues();
+        if (messages.sources().topics().topic(topicId).isEmpty()
                 || queues.offsetOf(topicId, queueId, logIndex, ordinal).isPresent()) {
             return false;
         }
         return queues.minOffset(topicId, queueId) == 0
-                || queues.before(topicId, queueId, queues.offsetFrom(topicId, queueId, logIndex))
+                || queues.rangeBefore(topicId, queueId, queues.offsetFrom(topicId, queueId, logIndex))
                         .isPresent();
     }
 
@@ -232,7 +236,7 @@ final class MessageEventCollector {
     private void addEnqueued(MessageLogOccurrence occurrence, long offset) {
         ConditionalEnqueue.Cause cause = occurrence.cause().orElse(null);
         if (cause instanceof ConditionalEnqueue.PendingDue) {
-            boolean timed = scan.scan(occurrence.bytes()) && scan.hasDeliveryTimestamp();
+            boolean timed = validator.scan(occurrence.bytes()) && validator.hasDeliveryTimestamp();
             add(occurrence, timed ? EventType.CAME_DUE : EventType.COMMITTED, offset, 0);
         } else if (cause != null && cause.movedMessage().isPresent()) {
             ConditionalEnqueue.LeasedMessage settled = cause.movedMessage().get();
@@ -274,13 +278,13 @@ final class MessageEventCollector {
                 "",
                 "",
                 false,
-                messages.index().committedBy(occurrence.logIndex())));
+                messages.index().commitTimeOf(occurrence.logIndex())));
     }
 
     private String property(ByteBuffer bytes, String name) {
         String[] found = {""};
-        if (scan.scan(bytes)) {
-            scan.userProperties((in, keyAt, keyLength, valueAt, valueLength) -> {
+        if (validator.scan(bytes)) {
+            validator.userProperties((in, keyAt, keyLength, valueAt, valueLength) -> {
                 if (text(in, keyAt, keyLength).equals(name)) {
                     found[0] = text(in, valueAt, valueLength);
                 }
@@ -312,8 +316,8 @@ final class MessageEventCollector {
                                         && position.queueId() == change.queue().queueId())
                                 .forEach(position -> onChange(entry, position, change)));
             case WITHDRAW -> {
-                MessageLogOccurrence held =
-                        waiting.get(CancelPendingMessage.decode(payload).ticket());
+                MessageLogOccurrence held = pendingOccurrences.get(
+                        CancelPendingMessage.decode(payload).ticket());
                 if (held != null) {
                     var position = new QueuePosition(held.topicId(), held.queueId(), QueuePosition.NONE);
                     add(entry, EventType.WITHDRAWN, position, "");
@@ -361,7 +365,7 @@ final class MessageEventCollector {
             leases.remove(reader);
             if (reset.base() > offset) {
                 onSkipped(entry, reader);
-            } else if (lastStep(entry, reader)
+            } else if (lastEventType(entry, reader)
                     .filter(step -> step != EventType.WENT_BACK)
                     .isPresent()) {
                 add(entry, EventType.WENT_BACK, position, reader.group);
@@ -384,8 +388,8 @@ final class MessageEventCollector {
         // hide it from the message's history.
         events.removeIf(event -> event.logIndex() == entry.index()
                 && event.type() == EventType.WENT_BACK
-                && reader.equals(readerOf(event)));
-        if (lastStep(entry, reader).filter(DONE::contains).isEmpty()) {
+                && reader.equals(groupPositionOf(event)));
+        if (lastEventType(entry, reader).filter(TERMINAL_EVENTS::contains).isEmpty()) {
             add(entry, EventType.PASSED_OVER, reader.position, reader.group);
         }
     }
@@ -394,14 +398,14 @@ final class MessageEventCollector {
      * Returns the consumer group's last event for the message, up to and including the given log entry; empty if there
      * is none.
      */
-    private Optional<EventType> lastStep(LogEntry entry, GroupPosition reader) {
+    private Optional<EventType> lastEventType(LogEntry entry, GroupPosition reader) {
         return events.stream()
-                .filter(event -> event.logIndex() <= entry.index() && reader.equals(readerOf(event)))
+                .filter(event -> event.logIndex() <= entry.index() && reader.equals(groupPositionOf(event)))
                 .reduce((event, next) -> next.logIndex() >= event.logIndex() ? next : event)
                 .map(Event::type);
     }
 
-    private static GroupPosition readerOf(Event event) {
+    private static GroupPosition groupPositionOf(Event event) {
         return new GroupPosition(event.group(), event.position());
     }
 

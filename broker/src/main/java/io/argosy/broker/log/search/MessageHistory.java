@@ -65,12 +65,12 @@ public record MessageHistory(
      *
      * @param millis the event time, by the leader's clock
      * @param position the message's queue position
-     * @param to the destination, if the message was dead-lettered or redriven
+     * @param destination the destination, if the message was dead-lettered or redriven
      * @param group the consumer group, or empty if the event concerns none
      * @param client the ID of the client that received the message
      * @param untilMillis when the message is due or becomes visible again; 0 if not applicable
      * @param failure the failure reason that the consumer reported, or empty
-     * @param last whether the failed attempt was the last one
+     * @param lastAttempt whether the failed attempt was the last one
      * @param committedMillis when the entry was committed, if this replica knows that to within a second
      */
     public record Event(
@@ -79,28 +79,40 @@ public record MessageHistory(
             long logIndex,
             long term,
             QueuePosition position,
-            Optional<QueuePosition> to,
+            Optional<QueuePosition> destination,
             String group,
             String client,
             int attempt,
             long untilMillis,
             String reason,
             String failure,
-            boolean last,
+            boolean lastAttempt,
             OptionalLong committedMillis) {
 
-        Event committedBy(OptionalLong time) {
-            return with(untilMillis, last, time);
+        Event withCommitTime(OptionalLong time) {
+            return copyWith(untilMillis, lastAttempt, time);
         }
 
         /** Returns a copy of this failed-delivery event, marked as the message's last delivery attempt. */
-        Event asLast() {
-            return with(0, true, committedMillis);
+        Event asLastAttempt() {
+            return copyWith(0, true, committedMillis);
         }
 
-        private Event with(long until, boolean isLast, OptionalLong time) {
+        private Event copyWith(long until, boolean isLast, OptionalLong time) {
             return new Event(
-                    type, millis, logIndex, term, position, to, group, client, attempt, until, reason, failure, isLast,
+                    type,
+                    millis,
+                    logIndex,
+                    term,
+                    position,
+                    destination,
+                    group,
+                    client,
+                    attempt,
+                    until,
+                    reason,
+                    failure,
+                    isLast,
                     time);
         }
     }
@@ -122,7 +134,7 @@ public record MessageHistory(
      * The current state of the message in one consumer group.
      *
      * @param filters the group's subscription filters if none of them matches the message; otherwise empty
-     * @param last whether the last delivery attempt has failed, so that the message is about to move to the dead-letter
+     * @param lastAttempt whether the last delivery attempt has failed, so that the message is about to move to the dead-letter
      *     queue
      */
     public record GroupStatus(
@@ -133,7 +145,7 @@ public record MessageHistory(
             String client,
             long untilMillis,
             List<String> filters,
-            boolean last) {
+            boolean lastAttempt) {
         public GroupStatus {
             filters = List.copyOf(filters);
         }

@@ -48,16 +48,16 @@ public record MessageHistoryExplainer(
                 .filter(event -> group.isEmpty()
                         || event.group().isEmpty()
                         || event.group().equals(group))
-                .filter(event -> event.group().isEmpty() || story.isFor(event.group(), event.position()))
+                .filter(event -> event.group().isEmpty() || story.isVisibleToGroup(event.group(), event.position()))
                 .toList();
         List<GroupStatus> fates = new ArrayList<>();
         for (QueuePosition position : story.positions()) {
             Set<String> groups = new HashSet<>();
-            progress.unread(position.topicId()).stream()
+            progress.firstUnreadOffsets(position.topicId()).stream()
                     .map(FirstUnreadOffset::group)
                     .filter(name ->
                             !name.startsWith(ResourceNames.REDRIVE_PREFIX) && (group.isEmpty() || name.equals(group)))
-                    .filter(name -> story.isFor(name, position))
+                    .filter(name -> story.isVisibleToGroup(name, position))
                     .forEach(groups::add);
             groups.forEach(name -> fates.add(
                     groupStatus(name, position, events, story.message().orElseThrow())));
@@ -77,7 +77,7 @@ public record MessageHistoryExplainer(
     private static List<Event> withLastAttempts(List<Event> events, List<GroupStatus> fates) {
         Set<GroupPosition> givenUp = new HashSet<>();
         fates.stream()
-                .filter(GroupStatus::last)
+                .filter(GroupStatus::lastAttempt)
                 .forEach(fate -> givenUp.add(new GroupPosition(fate.group(), fate.position())));
         List<Event> told = new ArrayList<>(events);
         for (int i = told.size() - 1; i >= 0; i--) {
@@ -86,7 +86,7 @@ public record MessageHistoryExplainer(
             if (event.type() == EventType.DEAD_LETTER) {
                 givenUp.add(reader);
             } else if (givenUp.remove(reader) && event.type() == EventType.RETURNED) {
-                told.set(i, event.asLast());
+                told.set(i, event.asLastAttempt());
             }
         }
         return told;
@@ -98,7 +98,7 @@ public record MessageHistoryExplainer(
         // Ignore the message's lease (its in-flight record) if the message never reached a consumer.
         Optional<Lease> lease =
                 known.flatMap(queue -> queue.lease(position.offset())).filter(Lease::wasDelivered);
-        List<String> unwanted = unwantedBy(group, position, message);
+        List<String> unwanted = excludingFilters(group, position, message);
         if (lease.isPresent() && !lease.get().isSkipped()) {
             Lease last = lease.get();
             boolean works = last.isInFlight(clock.millis());
@@ -106,7 +106,7 @@ public record MessageHistoryExplainer(
             boolean givenUp = !works
                     && !last.isStale()
                     && isLastAttempt.test(group, last.attempt())
-                    && !ResourceNames.isDlqTopic(messages.stored().topics().nameOf(position.topicId()));
+                    && !ResourceNames.isDlqTopic(messages.sources().topics().nameOf(position.topicId()));
             return new GroupStatus(
                     group,
                     position,
@@ -118,7 +118,8 @@ public record MessageHistoryExplainer(
                     givenUp);
         }
         if (known.filter(queue -> isFinished(queue, position.offset())).isEmpty()) {
-            return plain(group, position, unwanted.isEmpty() ? DeliveryState.UNREAD : DeliveryState.UNWANTED, unwanted);
+            return basicStatus(
+                    group, position, unwanted.isEmpty() ? DeliveryState.UNREAD : DeliveryState.UNWANTED, unwanted);
         }
         List<EventType> steps = events.stream()
                 .filter(event -> event.group().equals(group) && event.position().equals(position))
@@ -134,10 +135,11 @@ public record MessageHistoryExplainer(
         } else if (steps.contains(EventType.PASSED_OVER) && !steps.contains(EventType.ACKNOWLEDGED)) {
             state = DeliveryState.PASSED_OVER;
         }
-        return plain(group, position, state, state == DeliveryState.UNWANTED ? unwanted : List.of());
+        return basicStatus(group, position, state, state == DeliveryState.UNWANTED ? unwanted : List.of());
     }
 
-    private static GroupStatus plain(String group, QueuePosition position, DeliveryState state, List<String> filters) {
+    private static GroupStatus basicStatus(
+            String group, QueuePosition position, DeliveryState state, List<String> filters) {
         return new GroupStatus(group, position, state, 0, "", 0, filters, false);
     }
 
@@ -148,16 +150,16 @@ public record MessageHistoryExplainer(
     private static boolean isFinished(QueueProgress queue, long offset) {
         return queue.isAcked(offset)
                 || queue.lease(offset).filter(Lease::isSkipped).isPresent()
-                || (queue.followsCommits() && queue.pullOffset().orElse(0) > offset);
+                || (queue.usesCommittedOffset() && queue.pullOffset().orElse(0) > offset);
     }
 
     /**
      * Returns the consumer group's subscription filters if none of them matches the message. Returns an empty list if a
      * filter matches or the filters are unknown.
      */
-    private List<String> unwantedBy(String group, QueuePosition position, ByteBuffer message) {
+    private List<String> excludingFilters(String group, QueuePosition position, ByteBuffer message) {
         Set<MessageFilter> filters =
-                new HashSet<>(filtersOf.apply(group, messages.stored().topics().nameOf(position.topicId())));
+                new HashSet<>(filtersOf.apply(group, messages.sources().topics().nameOf(position.topicId())));
         progress.retainedFilters(group, position.topicId())
                 .forEach(kept -> parse(kept).ifPresent(filters::add));
         ProtoMessageValidator scan = new ProtoMessageValidator();

@@ -47,12 +47,13 @@ public final class MessageSearch {
     /**
      * One page of search results.
      *
-     * @param next the token of the next page; empty after the last page
+     * @param nextToken the token of the next page; empty after the last page
      * @param readBytes the number of log bytes read
      * @param diskBytes the part of {@code readBytes} that was not in the broker's cache
-     * @param end the token of the log's end at the time of the search, from which a caller can poll for new messages
+     * @param endToken the token of the log's end at the time of the search, from which a caller can poll for new messages
      */
-    public record Page(List<MessageSearchHit> messages, String next, long readBytes, long diskBytes, String end) {
+    public record Page(
+            List<MessageSearchHit> messages, String nextToken, long readBytes, long diskBytes, String endToken) {
         public Page {
             messages = List.copyOf(messages);
         }
@@ -65,23 +66,23 @@ public final class MessageSearch {
     private final LogIndexer index;
     private final RaftNode node;
     private final MessageLog log;
-    private final SearchSources stored;
+    private final SearchSources sources;
     private final LongSupplier nanoClock;
     private final EntryMessageExtractor messages;
     private final TrimmedMessageSearch trimmed;
     private final TopicMessagePager topicPages;
 
     public MessageSearch(
-            LogIndexer index, RaftNode node, MessageLog log, SearchSources stored, LongSupplier nanoClock) {
+            LogIndexer index, RaftNode node, MessageLog log, SearchSources sources, LongSupplier nanoClock) {
         this.index = index;
         this.node = node;
         this.log = log;
-        this.stored = stored;
+        this.sources = sources;
         this.nanoClock = nanoClock;
-        this.messages = new EntryMessageExtractor(stored.topics);
-        this.topicPages = new TopicMessagePager(stored.queues, stored.reader);
+        this.messages = new EntryMessageExtractor(sources.topics);
+        this.topicPages = new TopicMessagePager(sources.queues, sources.reader);
         this.trimmed = new TrimmedMessageSearch(
-                new TrimmedPendingSearch(stored.pendingTable), new SavedMessageSearch(stored.queues, topicPages));
+                new TrimmedPendingSearch(sources.pendingTable), new SavedMessageSearch(sources.queues, topicPages));
     }
 
     /**
@@ -90,10 +91,11 @@ public final class MessageSearch {
      * @throws IllegalArgumentException if the query's continuation token is invalid
      */
     public Page find(MessageSearchQuery query) {
-        Optional<SearchPosition> next = query.next().isEmpty() ? Optional.empty() : SearchPosition.parse(query.next());
-        if (next.isEmpty() && !query.next().isEmpty()) {
+        Optional<SearchPosition> next =
+                query.pageToken().isEmpty() ? Optional.empty() : SearchPosition.parse(query.pageToken());
+        if (next.isEmpty() && !query.pageToken().isEmpty()) {
             throw new IllegalArgumentException(
-                    "'" + query.next() + "' is not a valid position to continue the search from");
+                    "'" + query.pageToken() + "' is not a valid position to continue the search from");
         }
         SearchPosition end = SearchPosition.after(appliedIndex());
         // The continuation token may point beyond this replica's applied log, because the replica may have just
@@ -101,20 +103,20 @@ public final class MessageSearch {
         boolean isAhead = next.filter(at -> at.compareTo(end) > 0).isPresent();
         Page page = find(query, isAhead ? Optional.of(end) : next, end);
         SearchPosition after = isAhead && !query.newestFirst() ? next.get() : end;
-        return new Page(page.messages(), page.next(), page.readBytes(), page.diskBytes(), after.toString());
+        return new Page(page.messages(), page.nextToken(), page.readBytes(), page.diskBytes(), after.toString());
     }
 
     private Page find(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
         if (!query.id().isEmpty()) {
-            return ofId(query, next, end);
+            return findById(query, next, end);
         }
         if (!query.key().isEmpty()) {
-            return ofKey(query, next, end);
+            return findByKey(query, next, end);
         }
         long endNanos = nanoClock.getAsLong() + TIME_MAX.toNanos();
         return topicPages.page(
                 query,
-                stored.topics.topic(query.topicId()).map(TopicView::queueCount).orElse(0),
+                sources.topics.topic(query.topicId()).map(TopicView::queueCount).orElse(0),
                 next,
                 end,
                 bytes -> bytes >= BYTES_MAX || nanoClock.getAsLong() - endNanos >= 0);
@@ -124,8 +126,8 @@ public final class MessageSearch {
      * Searches for a message ID, starting at the creation time that the ID encodes. If nothing is found, searches
      * earlier log entries, because the producer's clock may be wrong.
      */
-    private Page ofId(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
-        IndexedLogScanner search = search();
+    private Page findById(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
+        IndexedLogScanner search = newScanner();
         SearchPageBuilder page = new SearchPageBuilder(query);
         long begin = earliestIndex(query.id());
         SearchMatcher matcher = SearchMatcher.id(query.id());
@@ -153,7 +155,7 @@ public final class MessageSearch {
             SearchPosition from,
             SearchPosition to,
             Predicate<MessageLogOccurrence> visitor) {
-        long first = first();
+        long first = firstIndex();
         SearchPosition border = SearchPosition.before(first);
         boolean[] enough = {false};
         Predicate<MessageLogOccurrence> noting = occurrence -> {
@@ -193,20 +195,21 @@ public final class MessageSearch {
         return id.matches("01[0-9A-F]{32}")
                 ? Math.min(
                         appliedIndex(),
-                        entryAt(MessageIdFormatter.createdAtMillis(Integer.parseUnsignedInt(id.substring(18, 26), 16))
-                                - CLOCK_SKEW_MILLIS))
-                : first();
+                        indexAtTime(
+                                MessageIdFormatter.createdAtMillis(Integer.parseUnsignedInt(id.substring(18, 26), 16))
+                                        - CLOCK_SKEW_MILLIS))
+                : firstIndex();
     }
 
-    private Page ofKey(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
-        IndexedLogScanner search = search();
+    private Page findByKey(MessageSearchQuery query, Optional<SearchPosition> next, SearchPosition end) {
+        IndexedLogScanner search = newScanner();
         SearchPageBuilder page = new SearchPageBuilder(query);
-        long first = first();
-        long since = query.fromMillis() <= 0 ? first : entryAt(query.fromMillis());
+        long first = firstIndex();
+        long since = query.fromMillis() <= 0 ? first : indexAtTime(query.fromMillis());
         SearchPosition low = since == first ? ORIGIN : SearchPosition.before(since);
         SearchPosition high = query.toMillis() == Long.MAX_VALUE
                 ? end
-                : earlier(end, SearchPosition.before(entryAt(query.toMillis())));
+                : earlier(end, SearchPosition.before(indexAtTime(query.toMillis())));
         SearchPosition from = query.newestFirst() ? earlier(next.orElse(high), high) : later(next.orElse(low), low);
         SearchPosition to = query.newestFirst() ? low : high;
         boolean isOver = query.newestFirst() ? from.compareTo(to) <= 0 : from.compareTo(to) >= 0;
@@ -222,7 +225,7 @@ public final class MessageSearch {
     }
 
     private static Page end(SearchPageBuilder page, IndexedLogScanner search, Optional<SearchPosition> rest) {
-        return page.end(rest, search.scan().bytes(), search.scan().diskBytes());
+        return page.build(rest, search.reader().bytes(), search.reader().diskBytes());
     }
 
     /**
@@ -232,22 +235,22 @@ public final class MessageSearch {
      */
     private Optional<MessageSearchHit> toHit(MessageLogOccurrence occurrence) {
         if (occurrence.condition().isPresent()) {
-            return stored.pendingTable
+            return sources.pendingTable
                     .find(occurrence.ticket())
                     .filter(PendingMessage::isPending)
-                    .map(waits -> found(
+                    .map(waits -> newHit(
                             occurrence,
                             OptionalLong.empty(),
                             occurrence.condition().get() instanceof PendingReleaseCondition.Time time
                                     ? OptionalLong.of(time.millis())
                                     : OptionalLong.empty()));
         }
-        OptionalLong offset = stored.queues.offsetOf(
+        OptionalLong offset = sources.queues.offsetOf(
                 occurrence.topicId(), occurrence.queueId(), occurrence.logIndex(), occurrence.ordinal());
-        return offset.isPresent() ? Optional.of(found(occurrence, offset, OptionalLong.empty())) : Optional.empty();
+        return offset.isPresent() ? Optional.of(newHit(occurrence, offset, OptionalLong.empty())) : Optional.empty();
     }
 
-    private static MessageSearchHit found(
+    private static MessageSearchHit newHit(
             MessageLogOccurrence occurrence, OptionalLong offset, OptionalLong dueMillis) {
         return new MessageSearchHit(
                 occurrence.bytes(),
@@ -261,21 +264,21 @@ public final class MessageSearch {
     // The following methods are also used to build message histories.
 
     /** Creates a log scanner with the limits on time and bytes read that apply to one page of results. */
-    private IndexedLogScanner search() {
-        return search(TIME_MAX.toNanos(), BYTES_MAX);
+    private IndexedLogScanner newScanner() {
+        return newScanner(TIME_MAX.toNanos(), BYTES_MAX);
     }
 
     /**
      * Creates a log scanner that may run until shortly before the caller's deadline. It is used for a message's
      * history, which cannot be paged.
      */
-    IndexedLogScanner deadlineSearch() {
+    IndexedLogScanner newDeadlineScanner() {
         Deadline deadline = Context.current().getDeadline();
         long nanos = deadline == null ? HISTORY_TIME_DEFAULT.toNanos() : deadline.timeRemaining(TimeUnit.NANOSECONDS);
-        return search(deadline == null ? nanos : nanos - nanos / RESPONSE_TIME_DIVISOR, Long.MAX_VALUE);
+        return newScanner(deadline == null ? nanos : nanos - nanos / RESPONSE_TIME_DIVISOR, Long.MAX_VALUE);
     }
 
-    private IndexedLogScanner search(long nanos, long bytesMax) {
+    private IndexedLogScanner newScanner(long nanos, long bytesMax) {
         long endNanos = nanoClock.getAsLong() + nanos;
         Context call = Context.current();
         return new IndexedLogScanner(
@@ -284,8 +287,8 @@ public final class MessageSearch {
                 scan -> scan.bytes() >= bytesMax || nanoClock.getAsLong() - endNanos >= 0 || call.isCancelled());
     }
 
-    SearchSources stored() {
-        return stored;
+    SearchSources sources() {
+        return sources;
     }
 
     LogIndexer index() {
@@ -293,7 +296,7 @@ public final class MessageSearch {
     }
 
     /** Returns the index of the first retained log entry. */
-    long first() {
+    long firstIndex() {
         return Math.max(1, log.firstIndex());
     }
 
@@ -304,8 +307,8 @@ public final class MessageSearch {
     /**
      * Returns the index of the first entry at or after the given time, or the applied index plus 1 if there is none.
      */
-    private long entryAt(long millis) {
-        long low = first();
+    private long indexAtTime(long millis) {
+        long low = firstIndex();
         long high = appliedIndex() + 1;
         SequentialLogReader scan = new SequentialLogReader(log);
         while (low < high) {

@@ -13,7 +13,7 @@ import java.util.Set;
  * @param fromMillis the start of the store time range, inclusive
  * @param toMillis the end of the store time range, exclusive
  * @param limit the maximum number of messages per page
- * @param next the continuation token from the previous page; empty for the first page
+ * @param pageToken the continuation token from the previous page; empty for the first page
  */
 public record MessageSearchQuery(
         String id,
@@ -24,7 +24,7 @@ public record MessageSearchQuery(
         long toMillis,
         boolean newestFirst,
         int limit,
-        String next) {
+        String pageToken) {
 
     public MessageSearchQuery {
         topicIds = Set.copyOf(topicIds);

@@ -19,7 +19,7 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
 
     /** The next messages to search in one queue. */
     private record Head(SavedQueue queue, ConsecutiveMessageRange range) {
-        SearchPosition first() {
+        SearchPosition firstPosition() {
             return new SearchPosition(range.logIndex(), range.firstOrdinal());
         }
     }
@@ -38,7 +38,7 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
             Predicate<MessageLogOccurrence> visitor) {
         boolean upwards = from.compareTo(to) <= 0;
         Comparator<SearchPosition> order = upwards ? Comparator.naturalOrder() : Comparator.reverseOrder();
-        PriorityQueue<Head> heads = new PriorityQueue<>(Comparator.comparing(Head::first, order));
+        PriorityQueue<Head> heads = new PriorityQueue<>(Comparator.comparing(Head::firstPosition, order));
         for (SavedQueue queue : queues.saved().queues()) {
             if (matcher.mayBeInTopic(queue.topicId())) {
                 long offset = queues.offsetFrom(queue.topicId(), queue.queueId(), from.logIndex() + (upwards ? 0 : 1));
@@ -60,7 +60,7 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
                     return Optional.empty();
                 }
             }
-            head(queue, TopicMessagePager.following(head.range, messages, !upwards), upwards)
+            head(queue, TopicMessagePager.nextOffset(head.range, messages, !upwards), upwards)
                     .ifPresent(heads::add);
             if (!heads.isEmpty() && !messages.isEmpty() && over.getAsBoolean()) {
                 SearchPosition last = position(messages.get(messages.size() - 1));
@@ -77,7 +77,7 @@ record SavedMessageSearch(QueueIndex queues, TopicMessagePager reader) {
         Optional<ConsecutiveMessageRange> run = upwards
                 ? queues.locate(queue.topicId(), queue.queueId(), offset, Integer.MAX_VALUE, 1).stream()
                         .findFirst()
-                : queues.before(queue.topicId(), queue.queueId(), Math.min(offset, queue.endOffset()));
+                : queues.rangeBefore(queue.topicId(), queue.queueId(), Math.min(offset, queue.endOffset()));
         return run.filter(found -> queue.contains(found.baseOffset())).map(found -> new Head(queue, found));
     }
 

@@ -35,7 +35,7 @@ final class SearchIndexFiles implements AutoCloseable {
 
     private static final int MAGIC = 0x41525132;
     private static final int MAGIC_KEYS_BY_TOPIC = 0x41525131;
-    private static final int HEAD_BYTES = 60;
+    private static final int HEADER_BYTES = 60;
     private static final int HEAD_CRC_AT = 56;
 
     /** The maximum number of Bloom filters in one index file. Disk space is freed only by deleting whole files. */
@@ -47,7 +47,7 @@ final class SearchIndexFiles implements AutoCloseable {
     private static final class OpenFile {
         final Path path;
         final FileChannel channel;
-        int parts;
+        int rangeCount;
         long lastIndex;
 
         OpenFile(Path path, FileChannel channel) {
@@ -63,9 +63,9 @@ final class SearchIndexFiles implements AutoCloseable {
 
     private final Path directory;
     private final Map<Long, OpenFile> files = new HashMap<>();
-    private final NavigableMap<Long, IndexedLogRange> parts = new ConcurrentSkipListMap<>();
-    private volatile long removals;
-    private long newest;
+    private final NavigableMap<Long, IndexedLogRange> ranges = new ConcurrentSkipListMap<>();
+    private volatile long removalCount;
+    private long newestFileNumber;
     /**
      * Whether the next Bloom filter is written to a new file. This avoids appending to an existing file whose end may
      * be corrupt.
@@ -82,7 +82,7 @@ final class SearchIndexFiles implements AutoCloseable {
         List<Path> found = List.of();
         try {
             disk.createDirectories(directory);
-            FileNameDigitMigration.restore(disk, directory);
+            FileNameDigitMigration.migrate(disk, directory);
             try (Stream<Path> paths = Files.list(directory)) {
                 found = paths.filter(path -> path.getFileName().toString().matches("\\d{1,18}" + SUFFIX))
                         .sorted()
@@ -103,7 +103,7 @@ final class SearchIndexFiles implements AutoCloseable {
     }
 
     private synchronized void load(long number, Path path) throws IOException {
-        newest = Math.max(newest, number);
+        newestFileNumber = Math.max(newestFileNumber, number);
         OpenFile file = new OpenFile(path, FileChannel.open(path, READ, WRITE));
         files.put(number, file);
         long at = 0;
@@ -111,7 +111,7 @@ final class SearchIndexFiles implements AutoCloseable {
         while (part.isPresent()) {
             register(file, part.get());
             IndexedLogRange.FilterLocation location = part.get().location();
-            at = location.position() + location.filterBytes() + location.momentsBytes();
+            at = location.position() + location.filterBytes() + location.commitTimesBytes();
             part = readHeader(file, number, at);
         }
     }
@@ -121,7 +121,7 @@ final class SearchIndexFiles implements AutoCloseable {
      * header is invalid.
      */
     private static Optional<IndexedLogRange> readHeader(OpenFile file, long number, long at) throws IOException {
-        ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
+        ByteBuffer head = ByteBuffer.allocate(HEADER_BYTES);
         if (!readFully(file.channel, head, at)
                 || (head.getInt(0) != MAGIC && head.getInt(0) != MAGIC_KEYS_BY_TOPIC)
                 || head.getInt(HEAD_CRC_AT) != crc(head.slice(0, HEAD_CRC_AT))) {
@@ -135,7 +135,7 @@ final class SearchIndexFiles implements AutoCloseable {
                 head.getLong(36),
                 new IndexedLogRange.FilterLocation(
                         number,
-                        at + HEAD_BYTES,
+                        at + HEADER_BYTES,
                         head.getInt(44),
                         head.getInt(48),
                         head.getInt(52),
@@ -143,19 +143,19 @@ final class SearchIndexFiles implements AutoCloseable {
     }
 
     private void register(OpenFile file, IndexedLogRange part) {
-        file.parts++;
-        file.lastIndex = Math.max(file.lastIndex, part.to());
-        parts.put(part.from(), part);
+        file.rangeCount++;
+        file.lastIndex = Math.max(file.lastIndex, part.toIndex());
+        ranges.put(part.fromIndex(), part);
     }
 
     /** Returns a counter that changes whenever Bloom filters are removed from the index. */
-    long removals() {
-        return removals;
+    long removalCount() {
+        return removalCount;
     }
 
     /** Returns the log ranges that have a Bloom filter, keyed by their first log index. */
-    NavigableMap<Long, IndexedLogRange> parts() {
-        return parts;
+    NavigableMap<Long, IndexedLogRange> ranges() {
+        return ranges;
     }
 
     /**
@@ -163,12 +163,12 @@ final class SearchIndexFiles implements AutoCloseable {
      * location in {@code part} is ignored.
      */
     synchronized void add(IndexedLogRange part, ByteBuffer filter, ByteBuffer commitTimes) throws IOException {
-        OpenFile file = files.get(newest);
-        if (needsNewFile || file == null || file.parts >= PARTS_OF_FILE_MAX) {
-            newest++;
-            Path path = directory.resolve(String.format(Locale.ROOT, "%010d%s", newest, SUFFIX));
+        OpenFile file = files.get(newestFileNumber);
+        if (needsNewFile || file == null || file.rangeCount >= PARTS_OF_FILE_MAX) {
+            newestFileNumber++;
+            Path path = directory.resolve(String.format(Locale.ROOT, "%010d%s", newestFileNumber, SUFFIX));
             file = new OpenFile(path, FileChannel.open(path, CREATE, READ, WRITE));
-            files.put(newest, file);
+            files.put(newestFileNumber, file);
             needsNewFile = false;
         }
         ByteBuffer data = ByteBuffer.allocate(filter.remaining() + commitTimes.remaining())
@@ -177,16 +177,16 @@ final class SearchIndexFiles implements AutoCloseable {
                 .flip();
         long at = file.channel.size();
         IndexedLogRange.FilterLocation location = new IndexedLogRange.FilterLocation(
-                newest, at + HEAD_BYTES, filter.remaining(), commitTimes.remaining(), crc(data), false);
-        ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES)
+                newestFileNumber, at + HEADER_BYTES, filter.remaining(), commitTimes.remaining(), crc(data), false);
+        ByteBuffer head = ByteBuffer.allocate(HEADER_BYTES)
                 .putInt(MAGIC)
-                .putLong(part.from())
-                .putLong(part.to())
+                .putLong(part.fromIndex())
+                .putLong(part.toIndex())
                 .putLong(part.firstMillis())
                 .putLong(part.lastMillis())
                 .putLong(part.logBytes())
                 .putInt(location.filterBytes())
-                .putInt(location.momentsBytes())
+                .putInt(location.commitTimesBytes())
                 .putInt(location.crc());
         head.putInt(crc(head.slice(0, HEAD_CRC_AT))).flip();
         write(file.channel, data, location.position());
@@ -195,24 +195,29 @@ final class SearchIndexFiles implements AutoCloseable {
         register(
                 file,
                 new IndexedLogRange(
-                        part.from(), part.to(), part.firstMillis(), part.lastMillis(), part.logBytes(), location));
+                        part.fromIndex(),
+                        part.toIndex(),
+                        part.firstMillis(),
+                        part.lastMillis(),
+                        part.logBytes(),
+                        location));
     }
 
     /**
      * Reads a log range's Bloom filter and the commit times of its entries. If they are corrupt, removes the range from
      * the index and returns empty.
      */
-    synchronized Optional<FilterData> data(IndexedLogRange part) {
+    synchronized Optional<FilterData> readFilter(IndexedLogRange part) {
         IndexedLogRange.FilterLocation location = part.location();
-        ByteBuffer data = ByteBuffer.allocate(location.filterBytes() + location.momentsBytes());
+        ByteBuffer data = ByteBuffer.allocate(location.filterBytes() + location.commitTimesBytes());
         if (!isIntact(location, data)) {
-            parts.remove(part.from(), part);
-            removals++;
+            ranges.remove(part.fromIndex(), part);
+            removalCount++;
             return Optional.empty();
         }
         return Optional.of(new FilterData(
                 data.slice(0, location.filterBytes()),
-                data.slice(location.filterBytes(), location.momentsBytes()),
+                data.slice(location.filterBytes(), location.commitTimesBytes()),
                 location.keysByTopic()));
     }
 
@@ -230,17 +235,17 @@ final class SearchIndexFiles implements AutoCloseable {
     /** The Bloom filter and commit times stored for one log range. */
     record FilterData(ByteBuffer filter, ByteBuffer commitTimes, boolean keysByTopic) {
 
-        boolean mayHaveAny(Collection<Long> marks) {
-            return marks.stream().anyMatch(mark -> BloomFilter.mayHave(filter, mark));
+        boolean mightContainAny(Collection<Long> marks) {
+            return marks.stream().anyMatch(mark -> BloomFilter.mightContain(filter, mark));
         }
     }
 
     /** Deletes the Bloom filters of the log ranges that end before the log's new first index. */
     synchronized void trim(long firstIndex) throws IOException {
-        parts.headMap(firstIndex, false).values().removeIf(part -> part.to() < firstIndex);
-        removals++;
+        ranges.headMap(firstIndex, false).values().removeIf(part -> part.toIndex() < firstIndex);
+        removalCount++;
         for (Map.Entry<Long, OpenFile> file : Map.copyOf(files).entrySet()) {
-            if (file.getKey() != newest && file.getValue().lastIndex < firstIndex) {
+            if (file.getKey() != newestFileNumber && file.getValue().lastIndex < firstIndex) {
                 files.remove(file.getKey());
                 file.getValue().channel.close();
                 Files.deleteIfExists(file.getValue().path);

@@ -38,12 +38,12 @@ final class SearchIndexHashes {
     private static final int BLOCKS_MAX = 64;
 
     // A separate seed for each kind of hash.
-    private static final long ID = 0x6d1f4c2ab5e80397L;
-    private static final long BATCH = 0x27b1c8f06e9d3a54L;
-    private static final long KEY = 0x59a3e7d10c48b62fL;
-    private static final long TICKET = 0x13c6f9280be57d4aL;
-    private static final long POSITION = 0x7e02d85b9f164ca3L;
-    private static final long QUEUE = 0x4b95a07e36d2c18fL;
+    private static final long ID_SEED = 0x6d1f4c2ab5e80397L;
+    private static final long BATCH_SEED = 0x27b1c8f06e9d3a54L;
+    private static final long KEY_SEED = 0x59a3e7d10c48b62fL;
+    private static final long TICKET_SEED = 0x13c6f9280be57d4aL;
+    private static final long POSITION_SEED = 0x7e02d85b9f164ca3L;
+    private static final long QUEUE_SEED = 0x4b95a07e36d2c18fL;
 
     private SearchIndexHashes() {}
 
@@ -52,7 +52,7 @@ final class SearchIndexHashes {
      * under the hash of its ID. A message that was sent in a batch is indexed under a hash for the whole batch.
      */
     static Set<Long> ofId(String messageId) {
-        long alone = BytesHash.hash(messageId, ID);
+        long alone = BytesHash.hash(messageId, ID_SEED);
         if (messageId.length() != MessageIdFormatter.LENGTH || !messageId.matches("01[0-9A-F]{32}")) {
             return Set.of(alone);
         }
@@ -64,7 +64,7 @@ final class SearchIndexHashes {
     }
 
     private static long batch(long producer, int idSeconds) {
-        return BytesHash.mix(BytesHash.mix(BATCH ^ producer) ^ idSeconds);
+        return BytesHash.mix(BytesHash.mix(BATCH_SEED ^ producer) ^ idSeconds);
     }
 
     /**
@@ -72,34 +72,34 @@ final class SearchIndexHashes {
      * would test a thousand hashes against each Bloom filter, and would always get a false positive.
      */
     static long ofKey(String key) {
-        return BytesHash.hash(key, KEY);
+        return BytesHash.hash(key, KEY_SEED);
     }
 
     /** Returns the hash of a message key as computed by the old index format, which included the topic. */
     static long ofKeyInTopic(int topicId, String key) {
-        return BytesHash.hash(key, KEY ^ topicId);
+        return BytesHash.hash(key, KEY_SEED ^ topicId);
     }
 
     private static long ofKey(ByteBuffer bytes, int position, int length) {
-        return BytesHash.hash(bytes, position, length, KEY);
+        return BytesHash.hash(bytes, position, length, KEY_SEED);
     }
 
     static long ofTicket(long ticket) {
-        return BytesHash.mix(TICKET ^ ticket);
+        return BytesHash.mix(TICKET_SEED ^ ticket);
     }
 
     /** Returns the hash for consumption events at the queue offset, in any consumer group. */
     static long ofPosition(int topicId, int queueId, long offset) {
-        return BytesHash.mix(ofQueue(topicId, queueId) ^ POSITION ^ (offset >>> BLOCK_BITS));
+        return BytesHash.mix(ofQueue(topicId, queueId) ^ POSITION_SEED ^ (offset >>> BLOCK_BITS));
     }
 
     /** Returns the hash for events that affect a whole queue, such as an offset reset. */
     static long ofQueue(int topicId, int queueId) {
-        return BytesHash.mix(QUEUE ^ ((long) topicId << 32 | queueId));
+        return BytesHash.mix(QUEUE_SEED ^ ((long) topicId << 32 | queueId));
     }
 
     /** Passes all hashes under which the log entry is indexed to {@code marks}, possibly with duplicates. */
-    static void of(LogEntry entry, LongConsumer marks) {
+    static void forEachHash(LogEntry entry, LongConsumer marks) {
         if (entry.type() != EntryType.COMMAND) {
             return;
         }
@@ -107,21 +107,22 @@ final class SearchIndexHashes {
         switch (Command.kindOf(payload)) {
             case WITHDRAW ->
                 marks.accept(ofTicket(CancelPendingMessage.decode(payload).ticket()));
-            case CONSUME -> UpdateConsumerProgress.decode(payload).changes().forEach(change -> of(change, marks));
-            default -> MessageEntry.allOf(entry).forEach(messages -> of(messages, marks));
+            case CONSUME ->
+                UpdateConsumerProgress.decode(payload).changes().forEach(change -> forEachHash(change, marks));
+            default -> MessageEntry.allOf(entry).forEach(messages -> forEachHash(messages, marks));
         }
     }
 
-    private static void of(PublishBatch batch, LongConsumer marks) {
+    private static void forEachHash(PublishBatch batch, LongConsumer marks) {
         ByteBuffer bytes = batch.encode();
         int position = batch.messagesPosition();
         for (int ordinal = 0; ordinal < batch.count(); ordinal++) {
             int length = batch.messageLength(ordinal);
             long id = SystemPropertyReader.messageIdOf(bytes, position, length);
             if (id != SystemPropertyReader.ABSENT) {
-                marks.accept(BytesHash.hash(bytes, (int) (id >> 32), (int) id, ID));
+                marks.accept(BytesHash.hash(bytes, (int) (id >> 32), (int) id, ID_SEED));
             }
-            SystemPropertyReader.texts(bytes, position, length, (in, at, size) -> {
+            SystemPropertyReader.visitKeys(bytes, position, length, (in, at, size) -> {
                 marks.accept(ofKey(in, at, size));
                 return true;
             });
@@ -129,14 +130,14 @@ final class SearchIndexHashes {
         }
     }
 
-    private static void of(CompactBatch batch, LongConsumer marks) {
+    private static void forEachHash(CompactBatch batch, LongConsumer marks) {
         marks.accept(batch(batch.producer(), batch.idSeconds()));
         if (!batch.hasAttributes()) {
             return;
         }
         CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
-            SystemPropertyReader.textsOf(
+            SystemPropertyReader.visitKeysIn(
                     batch.bytes(), cursor.systemPosition(), cursor.systemLength(), (in, at, size) -> {
                         marks.accept(ofKey(in, at, size));
                         return true;
@@ -144,34 +145,34 @@ final class SearchIndexHashes {
         }
     }
 
-    private static void of(MessageEntry messages, LongConsumer marks) {
-        messages.visit(batch -> of(batch, marks), batch -> of(batch, marks));
+    private static void forEachHash(MessageEntry messages, LongConsumer marks) {
+        messages.visit(batch -> forEachHash(batch, marks), batch -> forEachHash(batch, marks));
         messages.storedCause().ifPresent(cause -> {
             if (cause instanceof ConditionalEnqueue.AtomicSend atomic) {
-                atomic.acked().forEach(settled -> of(settled, marks));
+                atomic.acked().forEach(settled -> forEachHash(settled, marks));
             }
-            cause.movedMessage().ifPresent(settled -> of(settled, marks));
+            cause.movedMessage().ifPresent(settled -> forEachHash(settled, marks));
         });
     }
 
-    private static void of(ConditionalEnqueue.LeasedMessage done, LongConsumer marks) {
+    private static void forEachHash(ConditionalEnqueue.LeasedMessage done, LongConsumer marks) {
         marks.accept(ofPosition(done.topicId(), done.queueId(), done.offset()));
     }
 
-    private static void of(QueueChange changed, LongConsumer marks) {
+    private static void forEachHash(QueueChange changed, LongConsumer marks) {
         ProgressChange change = changed.change();
         int topicId = changed.queue().topicId();
         int queueId = changed.queue().queueId();
         if (change instanceof ProgressChange.Leased leased) {
-            of(topicId, queueId, leased.first(), leased.count(), marks);
+            forEachHash(topicId, queueId, leased.first(), leased.count(), marks);
         } else if (change instanceof ProgressChange.Acked acked) {
-            of(topicId, queueId, acked.first(), acked.count(), marks);
+            forEachHash(topicId, queueId, acked.first(), acked.count(), marks);
         } else if (!(change instanceof ProgressChange.PullCommitted)) {
             marks.accept(ofQueue(topicId, queueId));
         }
     }
 
-    private static void of(int topicId, int queueId, long first, int count, LongConsumer marks) {
+    private static void forEachHash(int topicId, int queueId, long first, int count, LongConsumer marks) {
         long firstBlock = first >>> BLOCK_BITS;
         long lastBlock = (first + count - 1) >>> BLOCK_BITS;
         if (lastBlock - firstBlock >= BLOCKS_MAX) {

@@ -14,7 +14,7 @@ import java.util.function.IntConsumer;
 interface SearchMatcher {
 
     /** Returns whether a log range may contain a match, according to its Bloom filter. */
-    boolean mayBeIn(SearchIndexFiles.FilterData part);
+    boolean mightMatch(SearchIndexFiles.FilterData part);
 
     default boolean mayBeInTopic(int topicId) {
         return true;
@@ -32,14 +32,15 @@ interface SearchMatcher {
         Set<Long> marks = SearchIndexHashes.ofId(id);
         return new SearchMatcher() {
             @Override
-            public boolean mayBeIn(SearchIndexFiles.FilterData part) {
-                return part.mayHaveAny(marks);
+            public boolean mightMatch(SearchIndexFiles.FilterData part) {
+                return part.mightContainAny(marks);
             }
 
             @Override
             public boolean matches(ByteBuffer bytes, int position, int length, int topicId) {
                 long found = SystemPropertyReader.messageIdOf(bytes, position, length);
-                return found != SystemPropertyReader.ABSENT && equal(bytes, (int) (found >> 32), (int) found, text);
+                return found != SystemPropertyReader.ABSENT
+                        && bytesEqual(bytes, (int) (found >> 32), (int) found, text);
             }
 
             @Override
@@ -65,8 +66,8 @@ interface SearchMatcher {
                 .toList();
         return new SearchMatcher() {
             @Override
-            public boolean mayBeIn(SearchIndexFiles.FilterData part) {
-                return part.mayHaveAny(part.keysByTopic() ? olderMarks : mark);
+            public boolean mightMatch(SearchIndexFiles.FilterData part) {
+                return part.mightContainAny(part.keysByTopic() ? olderMarks : mark);
             }
 
             @Override
@@ -78,8 +79,8 @@ interface SearchMatcher {
             public boolean matches(ByteBuffer bytes, int position, int length, int topicId) {
                 boolean[] found = {false};
                 if (topicIds.contains(topicId)) {
-                    SystemPropertyReader.texts(bytes, position, length, (in, at, size) -> {
-                        found[0] = equal(in, at, size, text);
+                    SystemPropertyReader.visitKeys(bytes, position, length, (in, at, size) -> {
+                        found[0] = bytesEqual(in, at, size, text);
                         return !found[0];
                     });
                 }
@@ -94,9 +95,9 @@ interface SearchMatcher {
                 CompactBatchCursor cursor = batch.cursor();
                 while (cursor.next()) {
                     int ordinal = cursor.ordinal();
-                    SystemPropertyReader.textsOf(
+                    SystemPropertyReader.visitKeysIn(
                             batch.bytes(), cursor.systemPosition(), cursor.systemLength(), (in, at, size) -> {
-                                boolean found = equal(in, at, size, text);
+                                boolean found = bytesEqual(in, at, size, text);
                                 if (found) {
                                     ordinals.accept(ordinal);
                                 }
@@ -107,7 +108,7 @@ interface SearchMatcher {
         };
     }
 
-    private static boolean equal(ByteBuffer bytes, int position, int length, byte[] text) {
+    private static boolean bytesEqual(ByteBuffer bytes, int position, int length, byte[] text) {
         return length == text.length && bytes.slice(position, length).equals(ByteBuffer.wrap(text));
     }
 }

@@ -12,31 +12,31 @@ final class SearchPageBuilder {
     static final long BYTES_MAX = 8 << 20;
 
     private final MessageSearchQuery query;
-    private final List<MessageSearchHit> found = new ArrayList<>();
-    private final ProtoMessageValidator scan = new ProtoMessageValidator();
+    private final List<MessageSearchHit> hits = new ArrayList<>();
+    private final ProtoMessageValidator validator = new ProtoMessageValidator();
     private long bytes;
-    private Optional<SearchPosition> last = Optional.empty();
+    private Optional<SearchPosition> lastPosition = Optional.empty();
 
     SearchPageBuilder(MessageSearchQuery query) {
         this.query = query;
     }
 
     boolean isFull() {
-        return found.size() >= query.limit() || bytes >= BYTES_MAX;
+        return hits.size() >= query.limit() || bytes >= BYTES_MAX;
     }
 
     boolean isEmpty() {
-        return found.isEmpty();
+        return hits.isEmpty();
     }
 
     /** Adds the message if it is within the query's time range and matches the query's filter. */
     void add(MessageSearchHit message, SearchPosition position) {
-        last = Optional.of(position);
+        lastPosition = Optional.of(position);
         if (message.storedMillis() >= query.fromMillis()
                 && message.storedMillis() < query.toMillis()
-                && (query.filter().isAll()
-                        || (scan.scan(message.bytes()) && query.filter().matches(scan)))) {
-            found.add(message);
+                && (query.filter().matchesAll()
+                        || (validator.scan(message.bytes()) && query.filter().matches(validator)))) {
+            hits.add(message);
             bytes += message.bytes().remaining();
         }
     }
@@ -46,8 +46,8 @@ final class SearchPageBuilder {
      *
      * @param rest the position at which to resume, if the search stopped before the page was full
      */
-    MessageSearch.Page end(Optional<SearchPosition> rest, long readBytes, long diskBytes) {
-        Optional<SearchPosition> next = isFull() ? last : rest;
-        return new MessageSearch.Page(found, next.map(SearchPosition::toString).orElse(""), readBytes, diskBytes, "");
+    MessageSearch.Page build(Optional<SearchPosition> rest, long readBytes, long diskBytes) {
+        Optional<SearchPosition> next = isFull() ? lastPosition : rest;
+        return new MessageSearch.Page(hits, next.map(SearchPosition::toString).orElse(""), readBytes, diskBytes, "");
     }
 }

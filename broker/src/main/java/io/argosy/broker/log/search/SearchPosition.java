@@ -8,14 +8,14 @@ import java.util.Optional;
  */
 record SearchPosition(long logIndex, int ordinal) implements Comparable<SearchPosition> {
 
-    private static final int AFTER_ALL = 1 << 16;
+    private static final int END_ORDINAL = 1 << 16;
 
     static SearchPosition before(long logIndex) {
         return new SearchPosition(logIndex, -1);
     }
 
     static SearchPosition after(long logIndex) {
-        return new SearchPosition(logIndex, AFTER_ALL);
+        return new SearchPosition(logIndex, END_ORDINAL);
     }
 
     static Optional<SearchPosition> parse(String text) {

@@ -16,7 +16,7 @@ final class SequentialLogReader {
     private final MessageLog log;
     private long bytes;
     private long diskBytes;
-    private long corrupt;
+    private long corruptCount;
 
     SequentialLogReader(MessageLog log) {
         this.log = log;
@@ -33,8 +33,8 @@ final class SequentialLogReader {
     }
 
     /** Returns the number of corrupt entries that were skipped. */
-    long corrupt() {
-        return corrupt;
+    long corruptCount() {
+        return corruptCount;
     }
 
     /**
@@ -45,7 +45,7 @@ final class SequentialLogReader {
     boolean visit(long from, long to, Predicate<LogEntry> visitor) {
         long index = Math.max(from, log.firstIndex());
         while (index <= to) {
-            for (LogEntry entry : next(index)) {
+            for (LogEntry entry : readBatch(index)) {
                 if (entry.index() > to) {
                     return true;
                 }
@@ -60,8 +60,8 @@ final class SequentialLogReader {
         return true;
     }
 
-    private List<LogEntry> next(long index) {
-        Optional<LogEntry> cached = log.cached(index);
+    private List<LogEntry> readBatch(long index) {
+        Optional<LogEntry> cached = log.cachedEntry(index);
         if (cached.isPresent()) {
             return List.of(cached.get());
         }
@@ -70,7 +70,7 @@ final class SequentialLogReader {
             entries.forEach(entry -> diskBytes += entry.frameBytes());
             return entries;
         } catch (CorruptEntryException e) {
-            corrupt++;
+            corruptCount++;
             return List.of();
         } catch (TrimmedException e) {
             return List.of();

@@ -27,7 +27,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
 
     /** The next messages to read from one queue, which are consecutive in both the queue and the log. */
     private record QueueHead(int queueId, ConsecutiveMessageRange range) {
-        SearchPosition first() {
+        SearchPosition firstPosition() {
             return new SearchPosition(range.logIndex(), range.firstOrdinal());
         }
     }
@@ -45,7 +45,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
             SearchPosition end,
             LongPredicate over) {
         SearchPageBuilder page = new SearchPageBuilder(query);
-        Comparator<QueueHead> order = Comparator.comparing(QueueHead::first);
+        Comparator<QueueHead> order = Comparator.comparing(QueueHead::firstPosition);
         PriorityQueue<QueueHead> heads = new PriorityQueue<>(query.newestFirst() ? order.reversed() : order);
         for (int queueId = 0; queueId < queueCount; queueId++) {
             head(query, queueId, startOffset(query, queueId, next, end), end).ifPresent(heads::add);
@@ -59,23 +59,24 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
             for (StoredMessage message : messages) {
                 bytes += message.bytes().remaining();
                 if (!page.isFull()) {
-                    page.add(found(message, query.topicId(), head.queueId), position(message));
+                    page.add(toHit(message, query.topicId(), head.queueId), position(message));
                 }
             }
-            head(query, head.queueId, following(head.range, messages, query.newestFirst()), end)
+            head(query, head.queueId, nextOffset(head.range, messages, query.newestFirst()), end)
                     .ifPresent(heads::add);
             if (over.test(bytes)) {
-                rest = Optional.ofNullable(heads.peek()).map(following -> justBefore(following, query.newestFirst()));
+                rest = Optional.ofNullable(heads.peek())
+                        .map(following -> positionBefore(following, query.newestFirst()));
             }
         }
-        return page.end(rest, bytes, 0);
+        return page.build(rest, bytes, 0);
     }
 
     /**
      * Returns the queue offset at which to continue after reading a range of consecutive messages. Skips the whole
      * range if none of its messages was readable.
      */
-    static long following(ConsecutiveMessageRange range, List<StoredMessage> read, boolean newestFirst) {
+    static long nextOffset(ConsecutiveMessageRange range, List<StoredMessage> read, boolean newestFirst) {
         if (read.isEmpty()) {
             return newestFirst ? range.baseOffset() : range.endOffset();
         }
@@ -83,7 +84,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         return newestFirst ? last : last + 1;
     }
 
-    private static MessageSearchHit found(StoredMessage message, int topicId, int queueId) {
+    private static MessageSearchHit toHit(StoredMessage message, int topicId, int queueId) {
         OptionalLong offset = OptionalLong.of(message.offset());
         return new MessageSearchHit(
                 message.bytes(), topicId, queueId, message.timestampMillis(), offset, OptionalLong.empty());
@@ -93,21 +94,21 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         return new SearchPosition(message.logIndex(), message.ordinal());
     }
 
-    private static SearchPosition justBefore(QueueHead head, boolean newestFirst) {
-        SearchPosition first = head.first();
+    private static SearchPosition positionBefore(QueueHead head, boolean newestFirst) {
+        SearchPosition first = head.firstPosition();
         return new SearchPosition(
                 first.logIndex(), newestFirst ? first.ordinal() + head.range.count() : first.ordinal() - 1);
     }
 
     /** Shortens a range of consecutive messages to as many as one page of results may need. */
     private static ConsecutiveMessageRange limitToPage(ConsecutiveMessageRange range, MessageSearchQuery query) {
-        int most = query.filter().isAll() ? Math.max(1, query.limit()) : FILTER_BATCH;
+        int most = query.filter().matchesAll() ? Math.max(1, query.limit()) : FILTER_BATCH;
         if (range.count() <= most) {
             return range;
         }
         return query.newestFirst()
-                ? range.between(range.endOffset() - most, range.endOffset())
-                : range.between(range.baseOffset(), range.baseOffset() + most);
+                ? range.subRange(range.endOffset() - most, range.endOffset())
+                : range.subRange(range.baseOffset(), range.baseOffset() + most);
     }
 
     /**
@@ -127,7 +128,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
             // The messages did not all fit into one read. Read only the second half, because the newest messages are
             // needed first.
             return read(
-                    topicId, queueId, range.between(range.baseOffset() + range.count() / 2, range.endOffset()), true);
+                    topicId, queueId, range.subRange(range.baseOffset() + range.count() / 2, range.endOffset()), true);
         }
         Collections.reverse(messages);
         return messages;
@@ -152,9 +153,9 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         }
         SearchPosition at = next.orElse(end);
         long offset = queues.offsetFrom(topicId, queueId, at.logIndex());
-        for (Optional<QueueHead> head = following(query, queueId, offset);
+        for (Optional<QueueHead> head = headFrom(query, queueId, offset);
                 head.isPresent() && head.get().range.logIndex() == at.logIndex();
-                head = following(query, queueId, offset)) {
+                head = headFrom(query, queueId, offset)) {
             ConsecutiveMessageRange range = head.get().range;
             int shown = at.ordinal() - range.firstOrdinal() + (query.newestFirst() ? 0 : 1);
             if (shown < range.count()) {
@@ -165,7 +166,7 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
         return offset;
     }
 
-    private Optional<QueueHead> following(MessageSearchQuery query, int queueId, long offset) {
+    private Optional<QueueHead> headFrom(MessageSearchQuery query, int queueId, long offset) {
         return queues.locate(query.topicId(), queueId, offset, Integer.MAX_VALUE, 1).stream()
                 .findFirst()
                 .map(range -> new QueueHead(queueId, range));
@@ -177,11 +178,11 @@ record TopicMessagePager(QueueIndex queues, QueueReader reader) {
      */
     private Optional<QueueHead> head(MessageSearchQuery query, int queueId, long offset, SearchPosition end) {
         return query.newestFirst()
-                ? queues.before(query.topicId(), queueId, offset)
+                ? queues.rangeBefore(query.topicId(), queueId, offset)
                         .filter(range -> range.timestampMillis() >= query.fromMillis())
                         .map(range -> new QueueHead(queueId, range))
-                : following(query, queueId, offset)
+                : headFrom(query, queueId, offset)
                         .filter(head -> head.range.timestampMillis() < query.toMillis()
-                                && head.first().compareTo(end) < 0);
+                                && head.firstPosition().compareTo(end) < 0);
     }
 }

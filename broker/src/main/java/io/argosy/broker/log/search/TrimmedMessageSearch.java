@@ -20,15 +20,15 @@ record TrimmedMessageSearch(TrimmedPendingSearch pending, SavedMessageSearch sav
             BooleanSupplier over,
             Predicate<MessageLogOccurrence> visitor) {
         var merge = new Object() {
-            SearchPosition done = from;
+            SearchPosition searchedUpTo = from;
             boolean stopped;
-            Optional<SearchPosition> rest = Optional.empty();
+            Optional<SearchPosition> resumePosition = Optional.empty();
 
             /** Visits the pending messages before the position, and returns whether the search continues. */
-            boolean catchUp(SearchPosition position) {
-                rest = pending.messages(matcher, done, position, over, this::visit);
-                done = position;
-                return !stopped && rest.isEmpty();
+            boolean visitPendingBefore(SearchPosition position) {
+                resumePosition = pending.messages(matcher, searchedUpTo, position, over, this::visit);
+                searchedUpTo = position;
+                return !stopped && resumePosition.isEmpty();
             }
 
             boolean visit(MessageLogOccurrence occurrence) {
@@ -37,8 +37,13 @@ record TrimmedMessageSearch(TrimmedPendingSearch pending, SavedMessageSearch sav
             }
         };
         Optional<SearchPosition> savedRest = saved.messages(
-                matcher, from, to, over, occurrence -> merge.catchUp(occurrence.position()) && merge.visit(occurrence));
-        boolean continues = !merge.stopped && merge.rest.isEmpty() && merge.catchUp(savedRest.orElse(to));
-        return continues ? savedRest : merge.rest;
+                matcher,
+                from,
+                to,
+                over,
+                occurrence -> merge.visitPendingBefore(occurrence.position()) && merge.visit(occurrence));
+        boolean continues =
+                !merge.stopped && merge.resumePosition.isEmpty() && merge.visitPendingBefore(savedRest.orElse(to));
+        return continues ? savedRest : merge.resumePosition;
     }
 }

@@ -38,7 +38,7 @@ record TrimmedPendingSearch(PendingMessageTable pendingTable) {
         boolean upwards = from.compareTo(to) <= 0;
         long[] last = {-1};
         boolean[] isLeft = {false};
-        pendingTable.scanOwnRows(
+        pendingTable.scanMessageRows(
                 ticketAfter(upwards ? from : to), ticketFrom(upwards ? to : from), !upwards, message -> {
                     if (last[0] >= 0 && over.getAsBoolean()) {
                         isLeft[0] = true;

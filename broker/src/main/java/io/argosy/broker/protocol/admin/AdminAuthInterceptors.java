@@ -40,7 +40,7 @@ final class AdminAuthInterceptors {
      * An internal gRPC trailer that names the resource to which access was denied. The auditing interceptor copies this
      * name into its audit event, and removes the trailer from the response.
      */
-    private static final Metadata.Key<byte[]> REJECTED_AT =
+    private static final Metadata.Key<byte[]> DENIED_RESOURCE =
             Metadata.Key.of("argosy-refused-at-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
     /**
@@ -58,7 +58,7 @@ final class AdminAuthInterceptors {
      */
     static Metadata deniedTrailers(String resource) {
         Metadata trailers = new Metadata();
-        trailers.put(REJECTED_AT, resource.getBytes(StandardCharsets.UTF_8));
+        trailers.put(DENIED_RESOURCE, resource.getBytes(StandardCharsets.UTF_8));
         return trailers;
     }
 
@@ -80,7 +80,7 @@ final class AdminAuthInterceptors {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-            boolean isPassedOn = headers.containsKey(PeerAdminClient.FORWARDED);
+            boolean isPassedOn = headers.containsKey(PeerAdminClient.FORWARDED_HEADER);
             PassedOnBy by;
             try {
                 by = isPassedOn ? originalCallerHeaders(headers) : PassedOnBy.getDefaultInstance();
@@ -95,10 +95,10 @@ final class AdminAuthInterceptors {
                                     .orElse("")
                             : by.getPrincipal(),
                     isHere ? addressOf(call) : by.getAddress(),
-                    isPrivate(call, authorizer),
+                    isSecureChannel(call, authorizer),
                     isPassedOn,
                     authorizer.table());
-            return Contexts.interceptCall(operator.in(Context.current()), call, headers, next);
+            return Contexts.interceptCall(operator.attachTo(Context.current()), call, headers, next);
         }
 
         private static PassedOnBy originalCallerHeaders(Metadata headers) throws InvalidProtocolBufferException {
@@ -116,7 +116,7 @@ final class AdminAuthInterceptors {
         UserAuthInterceptor(ClientAuthorizer authorizer) {
             this.authorizer = authorizer;
             this.auditor = authorizer.missing().auditor();
-            this.failedLogins = auditor.wrongSecrets();
+            this.failedLogins = auditor.failedLogins();
         }
 
         @Override
@@ -133,13 +133,13 @@ final class AdminAuthInterceptors {
                             Status.UNAUTHENTICATED,
                             "administrative commands on this port require a user and its secret");
                 }
-                auditor.failedLogin(address, AccessTable.accessKey(told.authorization()), identity.problem());
+                auditor.recordFailedLogin(address, AccessTable.accessKey(told.authorization()), identity.problem());
                 return reject(call, Status.UNAUTHENTICATED, identity.problem());
             }
             AdminCaller operator =
-                    new AdminCaller(identity.user(), "", address, isPrivate(call, authorizer), false, table);
+                    new AdminCaller(identity.user(), "", address, isSecureChannel(call, authorizer), false, table);
             ServerCall<Q, A> watched = new DenialAuditingCall<>(call, operator, auditor);
-            if (!operator.isPrivate() && table.signaturesExpire()) {
+            if (!operator.isSecureChannel() && table.signaturesExpire()) {
                 return reject(
                         watched,
                         Status.PERMISSION_DENIED,
@@ -147,7 +147,7 @@ final class AdminAuthInterceptors {
                                 + "': " + TlsUse.CLI_ADVICE);
             }
             Context targeted = Context.current().withValue(TARGET_REPLICA, headers.get(ClientHeaders.TARGET_REPLICA));
-            return Contexts.interceptCall(operator.in(targeted), watched, headers, next);
+            return Contexts.interceptCall(operator.attachTo(targeted), watched, headers, next);
         }
 
         private AuthenticationResult identify(AccessTable table, ClientHeaders told, String host) {
@@ -169,21 +169,21 @@ final class AdminAuthInterceptors {
 
     /** Records an audit event if the call ends with a permission-denied error. */
     private static final class DenialAuditingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-        private final AdminCaller operator;
+        private final AdminCaller caller;
         private final AccessAuditor auditor;
 
-        DenialAuditingCall(ServerCall<Q, A> call, AdminCaller operator, AccessAuditor auditor) {
+        DenialAuditingCall(ServerCall<Q, A> call, AdminCaller caller, AccessAuditor auditor) {
             super(call);
-            this.operator = operator;
+            this.caller = caller;
             this.auditor = auditor;
         }
 
         @Override
         public void close(Status end, Metadata trailers) {
-            @Nullable Iterable<byte[]> resources = trailers.removeAll(REJECTED_AT);
+            @Nullable Iterable<byte[]> resources = trailers.removeAll(DENIED_RESOURCE);
             if (end.getCode() == Status.Code.PERMISSION_DENIED) {
                 auditor.recordDenial(
-                        operator.toProto(),
+                        caller.toProto(),
                         String.valueOf(getMethodDescriptor().getBareMethodName()),
                         resources == null ? "" : new String(resources.iterator().next(), StandardCharsets.UTF_8),
                         String.valueOf(end.getDescription()));
@@ -193,17 +193,17 @@ final class AdminAuthInterceptors {
     }
 
     private static String addressOf(ServerCall<?, ?> call) {
-        return remote(call) instanceof InetSocketAddress address ? HostPortFormat.text(address) : "";
+        return remoteAddress(call) instanceof InetSocketAddress address ? HostPortFormat.text(address) : "";
     }
 
-    private static @Nullable SocketAddress remote(ServerCall<?, ?> call) {
+    private static @Nullable SocketAddress remoteAddress(ServerCall<?, ?> call) {
         return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     }
 
-    private static boolean isPrivate(ServerCall<?, ?> call, ClientAuthorizer authorizer) {
+    private static boolean isSecureChannel(ServerCall<?, ?> call, ClientAuthorizer authorizer) {
         return ClientConnection.isEncrypted(call)
                 || (authorizer.trustsLocalAddresses()
-                        && remote(call) instanceof InetSocketAddress address
+                        && remoteAddress(call) instanceof InetSocketAddress address
                         && address.getAddress().isLoopbackAddress());
     }
 }

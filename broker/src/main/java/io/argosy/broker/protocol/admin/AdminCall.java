@@ -38,7 +38,7 @@ final class AdminCall<A> {
     private final MethodDescriptor<?, A> method;
     private final StreamObserver<A> responses;
     private final BiFunction<ReplicaId, Duration, CompletableFuture<A>> atReplica;
-    private final AdminCaller operator = AdminCaller.current();
+    private final AdminCaller caller = AdminCaller.current();
 
     <Q> AdminCall(
             AdminDependencies dependencies,
@@ -49,7 +49,7 @@ final class AdminCall<A> {
         this.dependencies = dependencies;
         this.method = method;
         this.responses = responses;
-        this.atReplica = (replica, timeout) -> peerClient.forward(replica, operator, method, request, timeout);
+        this.atReplica = (replica, timeout) -> peerClient.forward(replica, caller, method, request, timeout);
     }
 
     StreamObserver<A> responses() {
@@ -58,7 +58,7 @@ final class AdminCall<A> {
 
     /** Unlike {@link AdminCaller#current}, this is callable from any thread. */
     AdminCaller caller() {
-        return operator;
+        return caller;
     }
 
     void respond(A response) {
@@ -75,7 +75,7 @@ final class AdminCall<A> {
     }
 
     /** Rejects the request with an invalid-argument error if {@code problem} is present, and returns whether it did. */
-    boolean isInvalid(Optional<String> problem) {
+    boolean rejectIfInvalid(Optional<String> problem) {
         problem.map(AdminResponses::invalid).ifPresent(this::end);
         return problem.isPresent();
     }
@@ -94,24 +94,24 @@ final class AdminCall<A> {
     }
 
     /** Rejects the request and returns true if creating the topic or consumer group would exceed the user's quota. */
-    boolean exceedsQuota(Resource resource, String name) {
+    boolean rejectIfOverQuota(Resource resource, String name) {
         return rejectIfOverQuota(dependencies
                 .leader()
                 .topicAccess()
-                .reserve(() -> new AuthenticationResult(operator.user(), ""), resource, name));
+                .reserveQuota(() -> new AuthenticationResult(caller.user(), ""), resource, name));
     }
 
     /** Rejects the request and returns true if giving the topic this number of queues would exceed the user's quota. */
-    boolean exceedsQueueQuota(String topic, int queueCount) {
+    boolean rejectIfOverQueueQuota(String topic, int queueCount) {
         return rejectIfOverQuota(dependencies
                 .leader()
                 .topicAccess()
-                .reserveQueues(() -> new AuthenticationResult(operator.user(), ""), topic, queueCount));
+                .reserveQueues(() -> new AuthenticationResult(caller.user(), ""), topic, queueCount));
     }
 
     /** Only the leader rejects, because a follower may still count a resource that was just deleted. */
     private boolean rejectIfOverQuota(Optional<BrokerError> quota) {
-        quota.ifPresent(error -> onLeader(() -> end(AdminResponses.failedPrecondition(error.text()))));
+        quota.ifPresent(error -> runOnLeader(() -> end(AdminResponses.failedPrecondition(error.text()))));
         return quota.isPresent();
     }
 
@@ -130,20 +130,20 @@ final class AdminCall<A> {
     }
 
     /** Returns whether all replicas support undoing destructive changes, such as the deletion of a topic. */
-    boolean canBeUndone() {
+    boolean supportsUndo() {
         return dependencies.state().features().isOn(Feature.UNDELETE);
     }
 
     /** Returns the time until which a resource that is deleted now can be restored, or 0 for a permanent deletion. */
-    long deletedUntil(boolean permanently, long nowMillis) {
-        return permanently || !canBeUndone() ? 0 : nowMillis + UndoWindow.DELETION.toMillis();
+    long restorableUntil(boolean permanently, long nowMillis) {
+        return permanently || !supportsUndo() ? 0 : nowMillis + UndoWindow.DELETION.toMillis();
     }
 
     /**
      * Runs the action on this replica, unless the request is addressed to another replica of the broker group. In that
      * case, forwards the request there.
      */
-    void onTargetReplica(Runnable action) {
+    void runOnTarget(Runnable action) {
         String wanted = AdminAuthInterceptors.TARGET_REPLICA.get();
         if (wanted == null) {
             action.run();
@@ -193,7 +193,7 @@ final class AdminCall<A> {
     }
 
     /** Runs the action if this replica is the leader, and otherwise forwards the request to the leader. */
-    void onLeader(Runnable action) {
+    void runOnLeader(Runnable action) {
         RaftStatus status = dependencies.node().status();
         if (status.isLeader()) {
             action.run();
@@ -203,10 +203,10 @@ final class AdminCall<A> {
     }
 
     /**
-     * Runs the action on the leader, like {@link #onLeader(Runnable)}. If the leader does not respond quickly, sends
+     * Runs the action on the leader, like {@link #runOnLeader(Runnable)}. If the leader does not respond quickly, sends
      * {@code other} as a fallback response.
      */
-    void onLeaderOr(A other, Runnable action) {
+    void runOnLeaderOr(A other, Runnable action) {
         RaftStatus status = dependencies.node().status();
         if (status.isLeader()) {
             action.run();
@@ -224,7 +224,7 @@ final class AdminCall<A> {
     }
 
     private void forward(Optional<ReplicaId> leader, Duration timeout, Consumer<AdminStatus> otherwise) {
-        if (operator.isForwarded() || leader.isEmpty()) {
+        if (caller.isForwarded() || leader.isEmpty()) {
             otherwise.accept(AdminResponses.noLeader(dependencies.groupName()));
             return;
         }
@@ -263,7 +263,7 @@ final class AdminCall<A> {
      * @param type the class of the command's result
      * @param applied converts the result to the response; runs on the applier thread
      */
-    <R> void change(Command command, Class<R> type, Function<R, A> applied) {
+    <R> void propose(Command command, Class<R> type, Function<R, A> applied) {
         long topicsVersion = dependencies.topics().version();
         dependencies.leader().proposer().propose(command, type, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<R> done) {
@@ -274,13 +274,13 @@ final class AdminCall<A> {
                     dependencies.afterRegistration().execute(() -> respond(response));
                 }
             } else {
-                notApplied(outcome);
+                failOrForward(outcome);
             }
         });
     }
 
     /** Ends or forwards a request whose command is not known to have been applied. */
-    <R> void notApplied(CommandProposer.Outcome<R> outcome) {
+    <R> void failOrForward(CommandProposer.Outcome<R> outcome) {
         if (outcome instanceof CommandProposer.Outcome.NotLeader<R> notLeader) {
             forward(notLeader.leader());
         } else if (outcome instanceof CommandProposer.Outcome.Busy<R> busy) {

@@ -18,14 +18,14 @@ import java.util.Optional;
  * @param user the user name; empty for a holder of the cluster secret
  * @param principal the name that a holder of the cluster secret declared for itself
  * @param address the remote address of the connection, as host:port
- * @param isPrivate whether the connection is encrypted or is known to come from the same machine
+ * @param isSecureChannel whether the connection is encrypted or is known to come from the same machine
  * @param isForwarded whether another replica forwarded the request
  */
 record AdminCaller(
         String user,
         String principal,
         String address,
-        boolean isPrivate,
+        boolean isSecureChannel,
         boolean isForwarded,
         AccessTable permissions) {
 
@@ -49,9 +49,9 @@ record AdminCaller(
         return operator;
     }
 
-    Context in(Context context) {
+    Context attachTo(Context context) {
         Context own = context.withValue(CURRENT, this);
-        return isUser() ? BlockingRpcExecutor.inShareOf(user, own) : own;
+        return isUser() ? BlockingRpcExecutor.callerContext(user, own) : own;
     }
 
     boolean isUser() {
@@ -78,17 +78,17 @@ record AdminCaller(
     }
 
     /** Returns whether responses may include figures about the whole broker group. */
-    boolean seesCluster() {
+    boolean canSeeCluster() {
         return !isUser() || permissions.allows(user, AccessPermission.DESCRIBE_CLUSTER);
     }
 
     /** Returns whether listings may show the topic to this caller. */
-    boolean seesTopic(String name) {
+    boolean canSeeTopic(String name) {
         return isAllowed(Action.DESCRIBE, Resource.TOPIC, name);
     }
 
     /** Returns whether listings may show the consumer group to this caller. */
-    boolean seesGroup(String name) {
+    boolean canSeeGroup(String name) {
         return isAllowed(Action.DESCRIBE, Resource.GROUP, name);
     }
 

@@ -31,7 +31,7 @@ import java.util.function.LongSupplier;
 public final class AdminListener implements AutoCloseable {
 
     static final int REQUEST_BYTES_MAX = 1 << 20;
-    private static final Duration GRACE = Duration.ofSeconds(1);
+    private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
 
     /**
      * The number of threads that handle admin requests. There are several, so that a few slow list requests do not
@@ -39,12 +39,12 @@ public final class AdminListener implements AutoCloseable {
      */
     private static final int THREADS = 4;
 
-    private static final int WAITING_MAX = 64;
+    private static final int QUEUED_CALLS_MAX = 64;
 
     private final Server server;
     private final BlockingRpcExecutor threads;
     private final BlockingRpcExecutor userThreads;
-    private final ServerServiceDefinition forUsers;
+    private final ServerServiceDefinition userService;
     private final PeerAdminClient leaderAdmin;
     private final FeatureLevelHandler features;
 
@@ -67,9 +67,9 @@ public final class AdminListener implements AutoCloseable {
         features = new FeatureLevelHandler(dependencies.leader().upgrade(), leaderAdmin);
         dependencies.stops().setSender(report -> broadcastStop(dependencies.node(), leaderAdmin, report));
         NettyServerBuilder builder = PeerEndpoints.listener(listen, REQUEST_BYTES_MAX);
-        authenticator.secure(builder);
-        authenticator.onRejection(dependencies.authorizer().missing().auditor()::deniedServer);
-        threads = new BlockingRpcExecutor("admin", THREADS, WAITING_MAX);
+        authenticator.secureListener(builder);
+        authenticator.onRejection(dependencies.authorizer().missing().auditor()::recordSecretFailure);
+        threads = new BlockingRpcExecutor("admin", THREADS, QUEUED_CALLS_MAX);
         AuditRecorder changes = new AuditRecorder(dependencies, leaderAdmin, clock);
         AuditEventFormatter formatter =
                 new AuditEventFormatter(dependencies.state().settings());
@@ -83,8 +83,8 @@ public final class AdminListener implements AutoCloseable {
                 new AdminAuthInterceptors.ClusterSecretInterceptor(authorizer)));
         // Admin requests that users send to the client port get their own thread pool, so that they cannot starve
         // requests on the admin port.
-        userThreads = new BlockingRpcExecutor("operators", THREADS, WAITING_MAX);
-        forUsers = ServerInterceptors.intercept(
+        userThreads = new BlockingRpcExecutor("operators", THREADS, QUEUED_CALLS_MAX);
+        userService = ServerInterceptors.intercept(
                 service,
                 new AuditInterceptor(changes, rpcTable, formatter, userThreads, nanoClock),
                 new NameRedactor(dependencies.topics()),
@@ -97,17 +97,17 @@ public final class AdminListener implements AutoCloseable {
      * Returns the admin service for the client port, where requests must be signed by a user with the required
      * permissions.
      */
-    public ServerServiceDefinition forUsers() {
-        return forUsers;
+    public ServerServiceDefinition userService() {
+        return userService;
     }
 
     /** Asks another replica which feature level it supports. */
-    public CompletableFuture<Integer> featureLevel(ReplicaId member) {
+    public CompletableFuture<Integer> fetchFeatureLevel(ReplicaId member) {
         return features.fetchLevel(member);
     }
 
     /** Asks another replica for its commit index. */
-    public CompletableFuture<Long> committedAt(ReplicaId member) {
+    public CompletableFuture<Long> fetchCommitIndex(ReplicaId member) {
         return leaderAdmin
                 .send(member, AdminGrpc.getDescribeReplicaMethod(), DescribeReplicaRequest.getDefaultInstance())
                 .thenApply(DescribeReplicaResponse::getCommitIndex);
@@ -130,7 +130,7 @@ public final class AdminListener implements AutoCloseable {
 
     @Override
     public void close() {
-        GracefulGrpcShutdown.stop(server, GRACE);
+        GracefulGrpcShutdown.stop(server, SHUTDOWN_GRACE);
         threads.close();
         userThreads.close();
         leaderAdmin.close();

@@ -22,8 +22,8 @@ public final class AdminResponses {
     public static final AdminStatus OK =
             AdminStatus.newBuilder().setCode(AdminCode.ADMIN_CODE_OK).build();
 
-    private static final int PAGE_DEFAULT = 1000;
-    private static final int PAGE_MAX = 10_000;
+    private static final int PAGE_SIZE_DEFAULT = 1000;
+    private static final int PAGE_SIZE_MAX = 10_000;
 
     private AdminResponses() {}
 
@@ -91,7 +91,7 @@ public final class AdminResponses {
         responses.onCompleted();
     }
 
-    static MemberInfo info(RaftMember member, Membership membership) {
+    static MemberInfo toProto(RaftMember member, Membership membership) {
         return MemberInfo.newBuilder()
                 .setReplicaId(member.id().value())
                 .setStoreUuid(DescribeClusterService.bytes(member.storeUuid()))
@@ -101,7 +101,7 @@ public final class AdminResponses {
                 .build();
     }
 
-    static TopicInfo info(TopicView topic, long nowMillis) {
+    static TopicInfo toProto(TopicView topic, long nowMillis) {
         RetentionGracePeriod old =
                 nowMillis < topic.oldRetention().untilMillis() ? topic.oldRetention() : RetentionGracePeriod.NONE;
         return TopicInfo.newBuilder()
@@ -121,7 +121,7 @@ public final class AdminResponses {
 
     /** Returns the page size for a requested limit, applying the default and the maximum. */
     static int pageSize(int limit) {
-        return limit <= 0 ? PAGE_DEFAULT : Math.min(limit, PAGE_MAX);
+        return limit <= 0 ? PAGE_SIZE_DEFAULT : Math.min(limit, PAGE_SIZE_MAX);
     }
 
     static Throwable cause(Throwable failure) {

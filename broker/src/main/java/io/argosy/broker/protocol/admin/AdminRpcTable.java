@@ -101,12 +101,12 @@ final class AdminRpcTable {
                 topic(Action.MANAGE, DeleteTopicRequest::getName),
                 AuditRule.ofTopic("delete topic"),
                 topics::deleteTopic);
-        unaudited(
+        addUnaudited(
                 AdminGrpc.getDescribeTopicMethod(),
                 topic(Action.DESCRIBE, DescribeTopicRequest::getName),
                 topics::describeTopic);
-        unaudited(AdminGrpc.getListTopicsMethod(), RequiredAccess.none(), topics::listTopics);
-        unaudited(
+        addUnaudited(AdminGrpc.getListTopicsMethod(), RequiredAccess.none(), topics::listTopics);
+        addUnaudited(
                 AdminGrpc.getCheckChangesMethod(),
                 RequiredAccess.permissions(ChangeSimulation::permissions),
                 atLeader((request, call) -> ChangeSimulation.check(dependencies, clock, request, call)));
@@ -114,10 +114,10 @@ final class AdminRpcTable {
         UndeleteHandler deleted = new UndeleteHandler(dependencies, clock);
         // The list of deleted resources is served by the leader, because a follower may not have applied the latest
         // deletion yet.
-        unaudited(AdminGrpc.getListDeletedMethod(), RequiredAccess.none(), atLeader(deleted::list));
+        addUnaudited(AdminGrpc.getListDeletedMethod(), RequiredAccess.none(), atLeader(deleted::list));
         row(
                 AdminGrpc.getUndeleteTopicMethod(),
-                toUndelete(Resource.TOPIC, Action.PUBLISH),
+                undeleteAccess(Resource.TOPIC, Action.PUBLISH),
                 AuditRule.ofTopic("undelete topic", UndeleteRequest::getDryRun),
                 atLeader(
                         Feature.UNDELETE,
@@ -126,7 +126,7 @@ final class AdminRpcTable {
                 AdminGrpc.getUndeleteGroupMethod(),
                 // Restoring a deleted consumer group requires the subscribe permission. The restore exposes the error
                 // texts that the group's consumers reported for failed messages.
-                toUndelete(Resource.GROUP, Action.SUBSCRIBE),
+                undeleteAccess(Resource.GROUP, Action.SUBSCRIBE),
                 AuditRule.ofGroup("undelete group", UndeleteRequest::getDryRun),
                 atLeader(
                         Feature.UNDELETE,
@@ -155,17 +155,17 @@ final class AdminRpcTable {
                 AdminGrpc.getForgetTopicMethod(),
                 group(Action.MANAGE, ForgetTopicRequest::getGroup),
                 AuditRule.ofGroup("forget topic"),
-                atLeader(Feature.DELETE_TOPIC_PROGRESS, groups::forgetTopic));
+                atLeader(Feature.DELETE_TOPIC_PROGRESS, groups::deleteOffsets));
         row(
                 AdminGrpc.getDropFilterMethod(),
                 group(Action.MANAGE, DropFilterRequest::getGroup),
                 AuditRule.ofGroup("drop filter"),
                 atLeader(Feature.RETAINED_FILTERS, groups::dropFilter));
-        unaudited(
+        addUnaudited(
                 AdminGrpc.getDescribeGroupMethod(),
                 group(Action.DESCRIBE, DescribeGroupRequest::getName),
                 groups::describeGroup);
-        unaudited(AdminGrpc.getListGroupsMethod(), RequiredAccess.none(), groups::listGroups);
+        addUnaudited(AdminGrpc.getListGroupsMethod(), RequiredAccess.none(), groups::listGroups);
         row(
                 AdminGrpc.getSeekGroupMethod(),
                 // Also requires the permission to describe the topic, because the response reveals the topic's start
@@ -175,42 +175,42 @@ final class AdminRpcTable {
                         topic(Action.DESCRIBE, request.getTopic()))),
                 AuditRule.ofGroup("seek", SeekGroupRequest::getDryRun),
                 atLeader(Feature.DELIVERY_ATTEMPTS, new OffsetResetHandler(dependencies)::seek));
-        unaudited(
+        addUnaudited(
                 AdminGrpc.getListClientsMethod(),
-                groupIfNamed(ListClientsRequest::getGroup),
+                optionalGroupAccess(ListClientsRequest::getGroup),
                 atLeader(new ListClientsHandler(dependencies.leader().clients())::list));
 
         MessageSearchCommands messages =
                 new MessageSearchCommands(dependencies.topics(), dependencies.messages(), changes.auditor());
-        unaudited(
+        addUnaudited(
                 AdminGrpc.getFindMessagesMethod(),
                 // Searching by key, tag or SQL also requires the subscribe permission, because a match reveals message
                 // content.
                 RequiredAccess.permissions(
                         request -> !request.getMessageId().isEmpty() || MessageSearchCommands.isInAllTopics(request)
                                 ? List.of()
-                                : conditional(
+                                : conditionalPermissions(
                                         topic(Action.DESCRIBE, request.getTopic()),
                                         topic(Action.SUBSCRIBE, request.getTopic()),
                                         request.getKey(),
                                         request.getTags(),
                                         request.getSql())),
                 (request, call) -> messages.find(request, call.responses()));
-        unaudited(
+        addUnaudited(
                 AdminGrpc.getExplainMessageMethod(),
-                groupIfNamed(ExplainMessageRequest::getGroup),
+                optionalGroupAccess(ExplainMessageRequest::getGroup),
                 (request, call) -> messages.explain(request, call.responses()));
 
         DeadLetterHandler deadLetters = new DeadLetterHandler(dependencies);
-        unaudited(
+        addUnaudited(
                 AdminGrpc.getListDeadLettersMethod(),
-                RequiredAccess.permissions(request -> conditional(
+                RequiredAccess.permissions(request -> conditionalPermissions(
                         group(Action.DESCRIBE, request.getGroup()),
                         group(Action.SUBSCRIBE, request.getGroup()),
                         request.getTags(),
                         request.getSql())),
                 deadLetters::list);
-        RequiredAccess<RedriveRequest> toRedrive = RequiredAccess.permissions(request -> conditional(
+        RequiredAccess<RedriveRequest> toRedrive = RequiredAccess.permissions(request -> conditionalPermissions(
                 group(Action.MANAGE, request.getGroup()),
                 group(Action.SUBSCRIBE, request.getGroup()),
                 request.getTags(),
@@ -218,7 +218,7 @@ final class AdminRpcTable {
         row(
                 AdminGrpc.getRedriveMethod(),
                 toRedrive,
-                AuditRule.ofGroup(AuditEventFormatter.REDRIVE),
+                AuditRule.ofGroup(AuditEventFormatter.REDRIVE_ACTION),
                 deadLetters::redrive);
         row(
                 AdminGrpc.getRedriveToGroupMethod(),
@@ -235,41 +235,41 @@ final class AdminRpcTable {
                 deadLetters::moveToDlq);
 
         DelayedMessageHandler timers = new DelayedMessageHandler(dependencies, clock);
-        unaudited(
+        addUnaudited(
                 AdminGrpc.getListTimersMethod(),
                 RequiredAccess.permissions(request -> request.getTopic().isEmpty()
                         ? List.of()
-                        : conditional(
+                        : conditionalPermissions(
                                 topic(Action.DESCRIBE, request.getTopic()),
                                 topic(Action.SUBSCRIBE, request.getTopic()),
                                 request.getKey())),
                 timers::list);
-        unaudited(AdminGrpc.getCountTimersMethod(), describeCluster(), timers::count);
+        addUnaudited(AdminGrpc.getCountTimersMethod(), describeCluster(), timers::count);
         row(
                 AdminGrpc.getRecallTimerMethod(),
-                RequiredAccess.permissions(request -> ofHandle(request.getRecallHandle())),
+                RequiredAccess.permissions(request -> permissionsOfHandle(request.getRecallHandle())),
                 AuditRule.of("recall message"),
                 timers::recall);
 
         TransactionHandler transactions = new TransactionHandler(dependencies, clock);
-        unaudited(AdminGrpc.getListTransactionsMethod(), RequiredAccess.none(), transactions::list);
+        addUnaudited(AdminGrpc.getListTransactionsMethod(), RequiredAccess.none(), transactions::list);
         row(
                 AdminGrpc.getFinishTransactionMethod(),
-                RequiredAccess.permissions(request -> ofHandle(request.getTransactionId())),
+                RequiredAccess.permissions(request -> permissionsOfHandle(request.getTransactionId())),
                 AuditRule.of("end transaction"),
-                transactions::finish);
+                transactions::endTransaction);
 
         ReplicaAdminHandler replica = new ReplicaAdminHandler(dependencies, features, clock);
-        unaudited(AdminGrpc.getDescribeReplicaMethod(), describeCluster(), replica::describeReplica);
-        unaudited(AdminGrpc.getScrubMethod(), RequiredAccess.clusterSecret(), replica::scrub);
-        maintenance(AdminGrpc.getBootstrapMethod(), "found broker group", replica::bootstrap);
+        addUnaudited(AdminGrpc.getDescribeReplicaMethod(), describeCluster(), replica::describeReplica);
+        addUnaudited(AdminGrpc.getScrubMethod(), RequiredAccess.clusterSecret(), replica::scrub);
+        addMaintenance(AdminGrpc.getBootstrapMethod(), "found broker group", replica::bootstrap);
 
         ProcessControlHandler controls = new ProcessControlHandler(dependencies.controls());
-        maintenance(AdminGrpc.getDrainMethod(), "drain replica", controls::drain);
-        maintenance(AdminGrpc.getSetLogLevelMethod(), "set log level", controls::setLogLevel);
-        maintenance(AdminGrpc.getReloadMethod(), "reload configuration", controls::reload);
+        addMaintenance(AdminGrpc.getDrainMethod(), "drain replica", controls::drain);
+        addMaintenance(AdminGrpc.getSetLogLevelMethod(), "set log level", controls::setLogLevel);
+        addMaintenance(AdminGrpc.getReloadMethod(), "reload configuration", controls::reload);
         // Requires a superuser, because logs and metrics name the topics, consumer groups and users of all tenants.
-        unaudited(AdminGrpc.getDiagnosticsMethod(), RequiredAccess.superuser(), controls::diagnostics);
+        addUnaudited(AdminGrpc.getDiagnosticsMethod(), RequiredAccess.superuser(), controls::diagnostics);
 
         RaftMembershipHandler replicas = new RaftMembershipHandler(dependencies, features);
         row(
@@ -277,34 +277,35 @@ final class AdminRpcTable {
                 RequiredAccess.clusterSecret(),
                 AuditRule.bestEffort("change replicas", ChangeMembershipRequest::hasJudgeRemovalId),
                 replicas::changeMembership);
-        maintenance(AdminGrpc.getTransferLeadershipMethod(), "transfer leadership", replicas::transferLeadership);
-        maintenance(AdminGrpc.getHoldFeaturesMethod(), "hold feature level", features::hold);
+        addMaintenance(AdminGrpc.getTransferLeadershipMethod(), "transfer leadership", replicas::transferLeadership);
+        addMaintenance(AdminGrpc.getHoldFeaturesMethod(), "hold feature level", features::capLevel);
         row(
                 AdminGrpc.getRaiseFeaturesMethod(),
                 RequiredAccess.clusterSecret(),
                 AuditRule.of("raise feature level"),
-                features::raise);
+                features::raiseLevel);
 
         BrokerGroupDrainHandler stages = new BrokerGroupDrainHandler(dependencies, clock);
         row(
                 AdminGrpc.getChangeStageMethod(),
                 RequiredAccess.superuser(),
                 AuditRule.of("change stage of broker group"),
-                atLeader(Feature.BROKER_GROUP_DRAIN, stages::change));
+                atLeader(Feature.BROKER_GROUP_DRAIN, stages::changeStage));
         // Requires a superuser, because the response names all topics and consumer groups.
-        unaudited(AdminGrpc.getDescribeLeftMethod(), RequiredAccess.superuser(), atLeader(stages::describeLeft));
+        addUnaudited(
+                AdminGrpc.getDescribeLeftMethod(), RequiredAccess.superuser(), atLeader(stages::describeRemaining));
 
         BackupHandler backup = new BackupHandler(dependencies, peerClient);
         row(
                 AdminGrpc.getChangeBackupMethod(),
                 RequiredAccess.superuser(),
                 AuditRule.of("change backup"),
-                atLeader(Feature.BACKUP, backup::change));
-        unaudited(AdminGrpc.getProbeBackupStoreMethod(), RequiredAccess.clusterSecret(), backup::probe);
+                atLeader(Feature.BACKUP, backup::changeBackup));
+        addUnaudited(AdminGrpc.getProbeBackupStoreMethod(), RequiredAccess.clusterSecret(), backup::probeStore);
 
         ClusterSettingsHandler settings = new ClusterSettingsHandler(dependencies, clock);
         UserSecretEncryptor secrets = new UserSecretEncryptor(dependencies.cluster());
-        unaudited(AdminGrpc.getDescribeSettingsMethod(), RequiredAccess.superuser(), settings::describe);
+        addUnaudited(AdminGrpc.getDescribeSettingsMethod(), RequiredAccess.superuser(), settings::describe);
         row(
                 AdminGrpc.getReplaceSettingsMethod(),
                 RequiredAccess.superuser(),
@@ -316,21 +317,21 @@ final class AdminRpcTable {
                 AuditRule.bestEffort("forget missing rights", request -> !request.getForget()),
                 settings::listMissingPermissions);
         // Not audited, because this RPC only encrypts a value and changes no state.
-        unaudited(
+        addUnaudited(
                 AdminGrpc.getSealSecretMethod(),
                 RequiredAccess.superuser(),
-                (request, call) -> call.respond(secrets.seal(request, AdminCaller.current())));
+                (request, call) -> call.respond(secrets.encrypt(request, AdminCaller.current())));
         // Needs no permission, because it describes only the caller.
-        unaudited(AdminGrpc.getDescribeCallerMethod(), RequiredAccess.none(), settings::describeCaller);
+        addUnaudited(AdminGrpc.getDescribeCallerMethod(), RequiredAccess.none(), settings::describeCaller);
 
-        unaudited(AdminGrpc.getListChangesMethod(), RequiredAccess.superuser(), changes::list);
+        addUnaudited(AdminGrpc.getListChangesMethod(), RequiredAccess.superuser(), changes::list);
         // RPCs between servers.
-        unaudited(
+        addUnaudited(
                 AdminGrpc.getListChangedSettingsMethod(),
                 RequiredAccess.clusterSecret(),
                 new SettingsSyncHandler(dependencies)::list);
-        unaudited(AdminGrpc.getNoteChangeMethod(), RequiredAccess.clusterSecret(), changes::recordForwarded);
-        unaudited(AdminGrpc.getReportStopMethod(), RequiredAccess.clusterSecret(), (report, call) -> {
+        addUnaudited(AdminGrpc.getNoteChangeMethod(), RequiredAccess.clusterSecret(), changes::recordForwarded);
+        addUnaudited(AdminGrpc.getReportStopMethod(), RequiredAccess.clusterSecret(), (report, call) -> {
             dependencies.stops().receive(report);
             call.respond(ReportStopResponse.getDefaultInstance());
         });
@@ -344,18 +345,18 @@ final class AdminRpcTable {
         rows.put(method.getFullMethodName(), new RpcPolicy<>(access, audit));
         service.addMethod(method, ServerCalls.asyncUnaryCall((request, caller) -> {
             AdminCall<A> call = new AdminCall<>(dependencies, peerClient, method, request, caller);
-            call.onTargetReplica(() -> responses.accept(request, call));
+            call.runOnTarget(() -> responses.accept(request, call));
         }));
     }
 
     /** Adds an RPC that is not recorded in the audit log. */
-    private <Q, A> void unaudited(
+    private <Q, A> void addUnaudited(
             MethodDescriptor<Q, A> method, RequiredAccess<Q> access, BiConsumer<Q, AdminCall<A>> responses) {
         row(method, access, AuditRule.none(), responses);
     }
 
     /** Adds an RPC that needs the cluster secret, and that runs even if the audit log cannot record it. */
-    private <Q, A> void maintenance(
+    private <Q, A> void addMaintenance(
             MethodDescriptor<Q, A> method, String action, BiConsumer<Q, AdminCall<A>> responses) {
         row(method, RequiredAccess.clusterSecret(), AuditRule.bestEffort(action), responses);
     }
@@ -378,7 +379,7 @@ final class AdminRpcTable {
     private static <Q, A> BiConsumer<Q, AdminCall<A>> withinQuota(
             Resource resource, Function<Q, List<String>> created, BiConsumer<Q, AdminCall<A>> responses) {
         return (request, call) -> {
-            if (created.apply(request).stream().noneMatch(name -> call.exceedsQuota(resource, name))) {
+            if (created.apply(request).stream().noneMatch(name -> call.rejectIfOverQuota(resource, name))) {
                 responses.accept(request, call);
             }
         };
@@ -390,14 +391,14 @@ final class AdminRpcTable {
 
     /** Wraps a handler so that it runs on the leader. */
     private static <Q, A> BiConsumer<Q, AdminCall<A>> atLeader(BiConsumer<Q, AdminCall<A>> responses) {
-        return (request, call) -> call.onLeader(() -> responses.accept(request, call));
+        return (request, call) -> call.runOnLeader(() -> responses.accept(request, call));
     }
 
     /** Wraps a handler so that it runs on the leader, and rejects requests until the feature is enabled. */
     private static <Q, A> BiConsumer<Q, AdminCall<A>> atLeader(Feature since, BiConsumer<Q, AdminCall<A>> responses) {
         return (request, call) -> {
             if (!call.rejectIfDisabled(since)) {
-                call.onLeader(() -> responses.accept(request, call));
+                call.runOnLeader(() -> responses.accept(request, call));
             }
         };
     }
@@ -410,7 +411,7 @@ final class AdminRpcTable {
         return RequiredAccess.permissions(request -> List.of(group(action, name.apply(request))));
     }
 
-    private static <Q> RequiredAccess<Q> groupIfNamed(Function<Q, String> name) {
+    private static <Q> RequiredAccess<Q> optionalGroupAccess(Function<Q, String> name) {
         return RequiredAccess.permissions(request ->
                 name.apply(request).isEmpty() ? List.of() : List.of(group(Action.DESCRIBE, name.apply(request))));
     }
@@ -421,7 +422,7 @@ final class AdminRpcTable {
      *
      * @param toWrite the action that writes to this kind of resource
      */
-    private static RequiredAccess<UndeleteRequest> toUndelete(Resource resource, Action toWrite) {
+    private static RequiredAccess<UndeleteRequest> undeleteAccess(Resource resource, Action toWrite) {
         return RequiredAccess.permissions(request -> {
             String from = request.getName();
             String to = UndeleteHandler.newName(request);
@@ -448,7 +449,7 @@ final class AdminRpcTable {
         return new AccessPermission(action, Resource.GROUP, name, false);
     }
 
-    private static List<AccessPermission> conditional(
+    private static List<AccessPermission> conditionalPermissions(
             AccessPermission always, AccessPermission ifAsked, String... conditions) {
         return Stream.of(conditions).allMatch(String::isEmpty) ? List.of(always) : List.of(always, ifAsked);
     }
@@ -462,14 +463,14 @@ final class AdminRpcTable {
      * nothing would be unsafe: the leader may know the topic, and does not check the permissions of a forwarded request
      * again.
      */
-    private List<AccessPermission> ofHandle(String handle) {
+    private List<AccessPermission> permissionsOfHandle(String handle) {
         return RecallHandle.decode(handle)
                 .filter(known -> known.brokerGroup().equals(dependencies.groupName()))
                 .map(known -> dependencies
                         .topics()
-                        .stored(known.topicId())
+                        .topicOrDeleted(known.topicId())
                         .map(TopicView::name)
-                        .map(AdminRpcTable::toManage)
+                        .map(AdminRpcTable::managePermissions)
                         .orElse(List.of(AccessPermission.MANAGE_CLUSTER)))
                 .orElse(List.of());
     }
@@ -479,9 +480,9 @@ final class AdminRpcTable {
      * the cluster is listed first. The caller then gets the same error as for an unknown topic, which hides that the
      * topic exists.
      */
-    private static List<AccessPermission> toManage(String topic) {
+    private static List<AccessPermission> managePermissions(String topic) {
         AccessPermission permission = topic(Action.MANAGE, topic);
-        return AdminCaller.current().seesTopic(topic)
+        return AdminCaller.current().canSeeTopic(topic)
                 ? List.of(permission)
                 : List.of(AccessPermission.MANAGE_CLUSTER, permission);
     }

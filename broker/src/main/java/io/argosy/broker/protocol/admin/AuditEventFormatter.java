@@ -24,7 +24,7 @@ final class AuditEventFormatter {
     /** The length at which an audit event truncates one value. It is small because many events are retained. */
     static final int CHARS_MAX = 1000;
 
-    static final String REDRIVE = "send dead letters back";
+    static final String REDRIVE_ACTION = "send dead letters back";
     static final String REDRIVE_TO_GROUP = "redrive dead letters to their group";
 
     /**
@@ -74,7 +74,7 @@ final class AuditEventFormatter {
             return new AuditRule<>(action, Map.of(), true, looks);
         }
 
-        boolean mayChange() {
+        boolean isMutating() {
             return !action.isEmpty();
         }
     }
@@ -96,7 +96,7 @@ final class AuditEventFormatter {
         }
 
         boolean isMultiStep() {
-            return action.equals(REDRIVE) || action.equals(REDRIVE_TO_GROUP);
+            return action.equals(REDRIVE_ACTION) || action.equals(REDRIVE_TO_GROUP);
         }
     }
 
@@ -125,7 +125,7 @@ final class AuditEventFormatter {
         }
         Message request = (Message) asked;
         List<String> details = request instanceof ReplaceSettingsRequest replace
-                ? ClusterSettingsDiff.parts(settings.current(), replace.getTable())
+                ? ClusterSettingsDiff.describeChanges(settings.current(), replace.getTable())
                 : List.of(details(request, note.names.keySet()));
         return Optional.of(new AuditText(
                 note.action,

@@ -62,16 +62,16 @@ final class AuditInterceptor implements ServerInterceptor {
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         AdminCaller operator = AdminCaller.current();
         if (operator.isForwarded()
-                || !rpcTable.row(call.getMethodDescriptor()).audit().mayChange()
+                || !rpcTable.row(call.getMethodDescriptor()).audit().isMutating()
                 || !changes.isEnabled()) {
             return threads.interceptCall(call, headers, next);
         }
         // The call is dispatched to the admin thread pool twice: first to record the audit event, and then to execute
         // the command.
-        return threads.interceptCall(call, headers, (taken, same) -> audited(operator, taken, same, next));
+        return threads.interceptCall(call, headers, (taken, same) -> startAuditedCall(operator, taken, same, next));
     }
 
-    private <Q, A> ServerCall.Listener<Q> audited(
+    private <Q, A> ServerCall.Listener<Q> startAuditedCall(
             AdminCaller operator, ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         OutcomeRecordingCall<Q, A> recording = new OutcomeRecordingCall<>(call);
         return new SimpleForwardingServerCallListener<>(threads.interceptCall(recording, headers, next)) {
@@ -97,7 +97,7 @@ final class AuditInterceptor implements ServerInterceptor {
                 AuditedChange running = new AuditedChange(caller, text.get());
                 List<Long> reused =
                         deduplicator.onChangeStarted(caller, text.get().changeKey(), nanoClock.getAsLong());
-                recording.numbers.addAll(reused);
+                recording.eventNumbers.addAll(reused);
                 recordRemaining(operator, recording, running, change);
             }
         };
@@ -106,22 +106,22 @@ final class AuditInterceptor implements ServerInterceptor {
     /** Records, in order, the audit events that the call does not have yet, and then executes the change. */
     private void recordRemaining(
             AdminCaller operator, OutcomeRecordingCall<?, ?> call, AuditedChange audited, Runnable change) {
-        int part = call.numbers.size();
+        int part = call.eventNumbers.size();
         if (part == audited.text.details().size()) {
-            call.running = Optional.of(audited);
+            call.runningChange = Optional.of(audited);
             change.run();
             return;
         }
-        ChangeNote note = note(operator, call.getMethodDescriptor(), audited.text, part);
+        ChangeNote note = auditEvent(operator, call.getMethodDescriptor(), audited.text, part);
         var unused = changes.recordForwarded(note).thenAccept(response -> {
             if (response.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
-                call.numbers.add(response.getNumber());
+                call.eventNumbers.add(response.getNumber());
                 recordRemaining(operator, call, audited, change);
             } else if (audited.text.optional()) {
                 log.warn(
                         "an administrative change is recorded only in the broker log, not in the audit log cause={}",
                         response.getStatus().getMessage());
-                AuditRecorder.write(0, note);
+                AuditRecorder.logEvent(0, note);
                 change.run();
             } else {
                 reject(call, response);
@@ -129,7 +129,8 @@ final class AuditInterceptor implements ServerInterceptor {
         });
     }
 
-    private static ChangeNote note(AdminCaller operator, MethodDescriptor<?, ?> method, AuditText text, int part) {
+    private static ChangeNote auditEvent(
+            AdminCaller operator, MethodDescriptor<?, ?> method, AuditText text, int part) {
         return ChangeNote.newBuilder()
                 .setKind(AuditEventFormatter.kind(method))
                 .setBy(operator.toProto())
@@ -154,8 +155,8 @@ final class AuditInterceptor implements ServerInterceptor {
 
     /** A server call wrapper that adds the status of the response to the request's audit events, as their outcome. */
     private final class OutcomeRecordingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-        private volatile Optional<AuditedChange> running = Optional.empty();
-        private final List<Long> numbers = new CopyOnWriteArrayList<>();
+        private volatile Optional<AuditedChange> runningChange = Optional.empty();
+        private final List<Long> eventNumbers = new CopyOnWriteArrayList<>();
         private AdminStatus status = AdminResponses.OK;
 
         OutcomeRecordingCall(ServerCall<Q, A> call) {
@@ -173,10 +174,11 @@ final class AuditInterceptor implements ServerInterceptor {
             AdminStatus outcome = end.isOk()
                     ? status
                     : AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, String.valueOf(end.getDescription()));
-            running.filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.text.isMultiStep())
+            runningChange
+                    .filter(change -> outcome.getCode() != AdminCode.ADMIN_CODE_OK || change.text.isMultiStep())
                     .ifPresent(change -> deduplicator.allowReuse(
-                            change.caller, change.text.changeKey(), numbers, nanoClock.getAsLong()));
-            for (long about : numbers) {
+                            change.caller, change.text.changeKey(), eventNumbers, nanoClock.getAsLong()));
+            for (long about : eventNumbers) {
                 var unused = changes.recordOutcome(about, outcome(outcome)).thenAccept(response -> {
                     if (response.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
                         log.warn(

@@ -73,12 +73,12 @@ public final class AuditRecorder {
 
     private void recordAccess(ChangeNote note) {
         if (!recordsAllKinds()) {
-            write(0, note);
+            logEvent(0, note);
             return;
         }
         var unused = recordForwarded(note).thenAccept(response -> {
             if (response.getStatus().getCode() != AdminCode.ADMIN_CODE_OK) {
-                write(0, note);
+                logEvent(0, note);
             }
         });
     }
@@ -103,9 +103,9 @@ public final class AuditRecorder {
      * @return the event number, or the reason why the event was not recorded; never completes exceptionally
      */
     CompletableFuture<NoteChangeResponse> recordForwarded(ChangeNote note) {
-        return recordForwarded(RecordAuditEvent.NEW, note).thenApply(response -> {
+        return recordForwarded(RecordAuditEvent.NEW_EVENT, note).thenApply(response -> {
             if (response.getStatus().getCode() == AdminCode.ADMIN_CODE_OK) {
-                write(response.getNumber(), note);
+                logEvent(response.getNumber(), note);
             }
             return response;
         });
@@ -127,7 +127,7 @@ public final class AuditRecorder {
      *
      * @param number the event number, or 0 if the event is not in the replicated audit log
      */
-    static void write(long number, ChangeNote note) {
+    static void logEvent(long number, ChangeNote note) {
         log.info(
                 "change={} kind={} user={} address={} what={} {} details={}",
                 number,
@@ -142,7 +142,7 @@ public final class AuditRecorder {
     /**
      * Proposes an audit record, forwarding it to the leader if necessary.
      *
-     * @param about the number of the event whose outcome this is, or {@link RecordAuditEvent#NEW} for a new event
+     * @param about the number of the event whose outcome this is, or {@link RecordAuditEvent#NEW_EVENT} for a new event
      */
     private CompletableFuture<NoteChangeResponse> recordForwarded(long about, MessageLite content) {
         NoteChangeRequest request = NoteChangeRequest.newBuilder()
@@ -180,7 +180,7 @@ public final class AuditRecorder {
 
     private RecordAuditEvent command(NoteChangeRequest request) {
         ByteBuffer content = request.getContent().asReadOnlyByteBuffer();
-        if (request.getAbout() != RecordAuditEvent.NEW || !recordsAllKinds()) {
+        if (request.getAbout() != RecordAuditEvent.NEW_EVENT || !recordsAllKinds()) {
             return new RecordAuditEvent(clock.millis(), request.getAbout(), content);
         }
         return newEvent(content, clock.millis());
@@ -192,17 +192,19 @@ public final class AuditRecorder {
      * the broker's log file.
      */
     public static List<RecordAuditEvent> commandsOfCompletedChange(ChangeNote note, long nowMillis) {
-        write(0, note);
+        logEvent(0, note);
         ChangeOutcome done =
                 ChangeOutcome.newBuilder().setCode(AdminCode.ADMIN_CODE_OK).build();
         return List.of(
                 newEvent(note.toByteString().asReadOnlyByteBuffer(), nowMillis),
                 new RecordAuditEvent(
-                        nowMillis, RecordAuditEvent.NEWEST, done.toByteString().asReadOnlyByteBuffer()));
+                        nowMillis,
+                        RecordAuditEvent.LATEST_EVENT,
+                        done.toByteString().asReadOnlyByteBuffer()));
     }
 
     private static RecordAuditEvent newEvent(ByteBuffer content, long nowMillis) {
-        ChangeNote note = read(content);
+        ChangeNote note = parseEvent(content);
         String user = note.getBy().getUser();
         String room = switch (note.getKind()) {
             case NOTE_KIND_RIGHTS -> "rights";
@@ -213,14 +215,14 @@ public final class AuditRecorder {
         };
         int kept =
                 user.isEmpty() || note.getKind() == NoteKind.NOTE_KIND_RIGHTS ? EVENTS_PER_CATEGORY : EVENTS_PER_USER;
-        return new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW, room, kept, content);
+        return new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW_EVENT, room, kept, content);
     }
 
     /**
      * Parses an audit event to determine its kind and user. An event that cannot be parsed comes from a newer version,
      * and is treated as having no user.
      */
-    private static ChangeNote read(ByteBuffer content) {
+    private static ChangeNote parseEvent(ByteBuffer content) {
         try {
             return ChangeNote.parseFrom(content.duplicate());
         } catch (InvalidProtocolBufferException e) {
@@ -254,11 +256,11 @@ public final class AuditRecorder {
         List<AuditEvent> found = dependencies
                 .state()
                 .changes()
-                .newest(
+                .newestEvents(
                         request.getBefore(),
                         request.getSinceMillis(),
                         size + 1,
-                        note -> kinds.contains(read(note).getKind()));
+                        note -> kinds.contains(parseEvent(note).getKind()));
         var response = ListChangesResponse.newBuilder().setStatus(AdminResponses.OK);
         try {
             for (int i = 0, bytes = 0; i < Math.min(size, found.size()) && bytes < PAGE_BYTES; i++) {

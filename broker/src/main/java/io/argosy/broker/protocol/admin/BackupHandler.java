@@ -40,7 +40,7 @@ final class BackupHandler {
     }
 
     /** Validates and proposes an operator's change to the backup, such as enabling it. Runs on the leader. */
-    void change(ChangeBackupRequest request, AdminCall<ChangeBackupResponse> call) {
+    void changeBackup(ChangeBackupRequest request, AdminCall<ChangeBackupResponse> call) {
         Optional<Action> known = actionOf(request);
         Duration window = Duration.ofMillis(request.getWindowMillis());
         if (known.isEmpty()) {
@@ -64,7 +64,7 @@ final class BackupHandler {
                                 .setBackup(archiver.status())
                                 .build());
                     } else {
-                        call.notApplied(outcome);
+                        call.failOrForward(outcome);
                     }
                 });
     }
@@ -123,7 +123,7 @@ final class BackupHandler {
     }
 
     /** Tests this follower's access to the backup's object store, at the leader's request. */
-    void probe(ProbeBackupStoreRequest request, AdminCall<ProbeBackupStoreResponse> call) {
+    void probeStore(ProbeBackupStoreRequest request, AdminCall<ProbeBackupStoreResponse> call) {
         UUID id;
         try {
             id = UUID.fromString(request.getProbe());

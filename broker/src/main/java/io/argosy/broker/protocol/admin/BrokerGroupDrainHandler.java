@@ -33,12 +33,12 @@ final class BrokerGroupDrainHandler {
                         appliedIndex = entries.get(entries.size() - 1).index());
     }
 
-    void describeLeft(DescribeLeftRequest request, AdminCall<DescribeLeftResponse> call) {
+    void describeRemaining(DescribeLeftRequest request, AdminCall<DescribeLeftResponse> call) {
         call.respond(remainingData());
     }
 
     private DescribeLeftResponse remainingData() {
-        DescribeLeftResponse.Builder left = UndrainedDataScanner.of(
+        DescribeLeftResponse.Builder left = UndrainedDataScanner.scan(
                 dependencies.state(),
                 dependencies.leader().clients().subscriptionsByGroup(),
                 dependencies.groupName(),
@@ -59,12 +59,12 @@ final class BrokerGroupDrainHandler {
 
     private long producerCount() {
         return dependencies.leader().clients().list("", Integer.MAX_VALUE, "").stream()
-                .filter(client ->
-                        client.type() == ClientKind.PRODUCER && client.end() == ClientDescription.DepartureKind.NONE)
+                .filter(client -> client.type() == ClientKind.PRODUCER
+                        && client.departure() == ClientDescription.DepartureKind.NONE)
                 .count();
     }
 
-    void change(ChangeStageRequest request, AdminCall<ChangeStageResponse> call) {
+    void changeStage(ChangeStageRequest request, AdminCall<ChangeStageResponse> call) {
         switch (request.getStage()) {
             case BROKER_GROUP_STAGE_SERVING -> propose(BrokerGroupStage.SERVING, 0, call);
             case BROKER_GROUP_STAGE_LEAVING -> propose(BrokerGroupStage.LEAVING, 0, call);
@@ -87,7 +87,7 @@ final class BrokerGroupDrainHandler {
     }
 
     private void propose(BrokerGroupStage wanted, long emptyAtIndex, AdminCall<ChangeStageResponse> call) {
-        call.change(new SetBrokerGroupStage(clock.millis(), wanted, emptyAtIndex), BrokerGroupStage.class, now -> {
+        call.propose(new SetBrokerGroupStage(clock.millis(), wanted, emptyAtIndex), BrokerGroupStage.class, now -> {
             ChangeStageResponse.Builder response = ChangeStageResponse.newBuilder();
             if (now == wanted) {
                 return response.setStatus(AdminResponses.OK).build();

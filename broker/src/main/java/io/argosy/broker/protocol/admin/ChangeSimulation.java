@@ -78,21 +78,21 @@ final class ChangeSimulation {
 
     private static Stream<AccessPermission> permissions(PlannedChange change) {
         return switch (change.getChangeCase()) {
-            case TOPIC -> manage(Resource.TOPIC, change.getTopic().getName());
+            case TOPIC -> managePermission(Resource.TOPIC, change.getTopic().getName());
             case SPREAD ->
                 Stream.concat(
-                        manage(Resource.TOPIC, change.getSpread().getName()),
+                        managePermission(Resource.TOPIC, change.getSpread().getName()),
                         change.getSpread().getReadersList().stream()
                                 .map(reader ->
                                         AccessPermission.to(Action.DESCRIBE, Resource.GROUP, reader.getGroup())));
-            case GROUP -> manage(Resource.GROUP, change.getGroup().getName());
-            case DELETE_TOPIC -> manage(Resource.TOPIC, change.getDeleteTopic());
-            case DELETE_GROUP -> manage(Resource.GROUP, change.getDeleteGroup());
+            case GROUP -> managePermission(Resource.GROUP, change.getGroup().getName());
+            case DELETE_TOPIC -> managePermission(Resource.TOPIC, change.getDeleteTopic());
+            case DELETE_GROUP -> managePermission(Resource.GROUP, change.getDeleteGroup());
             case CHANGE_NOT_SET -> Stream.empty();
         };
     }
 
-    private static Stream<AccessPermission> manage(Resource resource, String name) {
+    private static Stream<AccessPermission> managePermission(Resource resource, String name) {
         return Stream.of(AccessPermission.to(Action.MANAGE, resource, name));
     }
 
@@ -102,9 +102,10 @@ final class ChangeSimulation {
             CheckChangesRequest request,
             AdminCall<CheckChangesResponse> call) {
         Optional<ClusterSettings> planned = Optional.of(request.getSettings()).filter(any -> request.hasSettings());
-        if (call.isInvalid(Optional.of("at most " + TopicLimits.CHECKED_CHANGES_MAX + " changes can be checked at once")
-                        .filter(any -> request.getChangesCount() > TopicLimits.CHECKED_CHANGES_MAX))
-                || call.isInvalid(planned.flatMap(settings -> settingsProblem(settings, call.caller())))
+        if (call.rejectIfInvalid(
+                        Optional.of("at most " + TopicLimits.CHECKED_CHANGES_MAX + " changes can be checked at once")
+                                .filter(any -> request.getChangesCount() > TopicLimits.CHECKED_CHANGES_MAX))
+                || call.rejectIfInvalid(planned.flatMap(settings -> settingsProblem(settings, call.caller())))
                 || call.failsPrecondition(
                         dependencies.leader().proposer().fence().problem())) {
             return;
@@ -130,7 +131,7 @@ final class ChangeSimulation {
     private Optional<String> apply(PlannedChange change) {
         return switch (change.getChangeCase()) {
             case TOPIC -> putTopic(change.getTopic(), List.of());
-            case SPREAD -> TopicHandler.spreadProblem(change.getSpread()).or(() -> spread(change.getSpread()));
+            case SPREAD -> TopicHandler.spreadProblem(change.getSpread()).or(() -> spreadTopic(change.getSpread()));
             case GROUP ->
                 groups.settingsProblem(change.getGroup())
                         .or(() -> quotas.addGroups(List.of(change.getGroup().getName())));
@@ -140,7 +141,7 @@ final class ChangeSimulation {
         };
     }
 
-    private Optional<String> spread(SpreadTopicRequest request) {
+    private Optional<String> spreadTopic(SpreadTopicRequest request) {
         return putTopic(
                 AlterTopicRequest.newBuilder()
                         .setName(request.getName())
@@ -176,7 +177,7 @@ final class ChangeSimulation {
                 // This check comes last, because it also counts the topic.
                 .or(() -> quotas.addTopic(name, queueCount, readers));
         if (problem.isEmpty()) {
-            current.ifPresent(topic -> topics.put(name, topic.withSpace(queueCount, whenFull, bytes)));
+            current.ifPresent(topic -> topics.put(name, topic.withStorageSettings(queueCount, whenFull, bytes)));
             count(name, addedQueues, bytes - currentBytes);
         }
         return problem;
@@ -189,7 +190,7 @@ final class ChangeSimulation {
                                 caller.missingPermission(needed.action(), needed.resource(), needed.name()).stream())
                         .findFirst()
                         .map(missing -> "the topic's namespace has no reserve, and " + caller.denialText(missing)))
-                .or(() -> reserves.fitProblem(name, currentBytes, bytes));
+                .or(() -> reserves.capacityProblem(name, currentBytes, bytes));
     }
 
     private Optional<String> deleteTopic(String name) {
@@ -203,7 +204,7 @@ final class ChangeSimulation {
     }
 
     private Optional<String> deleteGroup(String name) {
-        Optional<String> problem = dependencies.leader().offsetConsumers().failoverProblem(name);
+        Optional<String> problem = dependencies.leader().noEffectExplainer().failoverProblem(name);
         if (problem.isEmpty()) {
             deletedGroups.add(name);
             quotas.deleteGroup(name);
@@ -220,7 +221,7 @@ final class ChangeSimulation {
 
     private List<TopicBacklog> backlogs() {
         if (cachedBacklogs == null) {
-            cachedBacklogs = dependencies.leader().backlogs().all();
+            cachedBacklogs = dependencies.leader().backlogs().measureAll();
         }
         return cachedBacklogs.stream()
                 .filter(backlog -> !backlog.topic().isDeleted())

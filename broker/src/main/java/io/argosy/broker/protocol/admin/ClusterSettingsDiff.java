@@ -27,7 +27,7 @@ import java.util.Set;
 public final class ClusterSettingsDiff {
 
     /** The parts grow when there would be more than about this many, because each part costs two Raft commits. */
-    private static final int PARTS = 16;
+    private static final int TARGET_PART_COUNT = 16;
 
     private final List<String> changes = new ArrayList<>();
 
@@ -39,12 +39,12 @@ public final class ClusterSettingsDiff {
      *
      * @param before this replica's copy of the settings. It may be outdated, but then the change is rejected anyway
      */
-    public static List<String> parts(Optional<ReplaceClusterSettings> before, SettingsTable after) {
+    public static List<String> describeChanges(Optional<ReplaceClusterSettings> before, SettingsTable after) {
         List<String> parts = new ArrayList<>();
         List<String> changes = changes(before, after);
         int totalChars =
                 changes.stream().mapToInt(change -> change.length() + 2).sum();
-        int partCharsMax = Math.max(AuditEventFormatter.CHARS_MAX, totalChars / PARTS);
+        int partCharsMax = Math.max(AuditEventFormatter.CHARS_MAX, totalChars / TARGET_PART_COUNT);
         for (String change : changes) {
             int last = parts.size() - 1;
             if (last >= 0 && parts.get(last).length() + 2 + change.length() <= partCharsMax) {
@@ -64,7 +64,7 @@ public final class ClusterSettingsDiff {
             ClusterSettingsDiff difference = new ClusterSettingsDiff();
             difference.compare(from, ClusterSettings.parseFrom(after.getContent()));
             String home = after.getStamp().getHome();
-            if (before.isPresent() && !before.get().version().home().equals(home)) {
+            if (before.isPresent() && !before.get().version().ownerGroup().equals(home)) {
                 difference.changes.add("home " + home);
             }
             return difference.changes;
@@ -134,8 +134,8 @@ public final class ClusterSettingsDiff {
             changes.add("certificates of user " + name + " since " + ofEpochMilli(after.getCertificatesSinceMillis()));
         }
         for (Quota quota : Quota.values()) {
-            long limit = quota.of(after);
-            if (quota.of(from) != limit) {
+            long limit = quota.limitOf(after);
+            if (quota.limitOf(from) != limit) {
                 changes.add("user " + name + " " + quota.label() + " " + (limit == 0 ? "none" : limit));
             }
         }

@@ -31,7 +31,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
      * The maximum number of entries in the report of missing permissions, which lists what clients needed but did not
      * have. To see further entries, the operator grants the listed permissions and asks again.
      */
-    private static final int MISSING_MAX = 1000;
+    private static final int MISSING_PERMISSIONS_MAX = 1000;
 
     void describe(DescribeSettingsRequest request, AdminCall<DescribeSettingsResponse> call) {
         DescribeSettingsResponse.Builder response = DescribeSettingsResponse.newBuilder()
@@ -70,7 +70,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
             call.end(AdminResponses.invalid("the cluster settings cannot be read: " + e.getMessage()));
             return;
         }
-        if (call.isInvalid(ClusterSettingsValidator.problem(next))) {
+        if (call.rejectIfInvalid(ClusterSettingsValidator.problem(next))) {
             return;
         }
         if (ClusterSettingsValidator.addsTenantLimits(current(), next)
@@ -80,14 +80,14 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
         if (ClusterSettingsValidator.addsQueueQuotas(current(), next) && call.rejectIfDisabled(Feature.QUEUE_QUOTAS)) {
             return;
         }
-        if (ClusterSettingsValidator.addsReserves(current(), next) && call.rejectIfDisabled(Feature.RESERVES)) {
+        if (ClusterSettingsValidator.addsReservedSpace(current(), next) && call.rejectIfDisabled(Feature.RESERVES)) {
             return;
         }
         ReplaceClusterSettings command = ClusterSettingsConverter.command(
                 clock.millis(),
-                request.hasChanged() ? request.getChanged() : ReplaceClusterSettings.COPY,
+                request.hasChanged() ? request.getChanged() : ReplaceClusterSettings.NO_BASE_VERSION,
                 request.getTable());
-        call.change(
+        call.propose(
                 command,
                 ClusterSettingsApplier.Outcome.class,
                 outcome -> ReplaceSettingsResponse.newBuilder()
@@ -110,7 +110,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
         MissingPermissionTracker missing = dependencies.authorizer().missing();
         response.setSinceMillis(missing.sinceMillis()).setIncomplete(missing.isIncomplete());
         missing.list().stream()
-                .limit(MISSING_MAX)
+                .limit(MISSING_PERMISSIONS_MAX)
                 .map(ClusterSettingsHandler::toProto)
                 .forEach(response::addRights);
         if (request.getForget()) {
@@ -149,7 +149,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
         return MissingRight.newBuilder()
                 .setUser(missing.identity().user())
                 .setProblem(
-                        missing.onlyRoute()
+                        missing.routeLookupOnly()
                                 ? "the client has only looked up the topic's route so far. If the client is a producer,"
                                         + " grant the publish permission instead"
                                 : missing.identity().problem())
@@ -158,7 +158,7 @@ record ClusterSettingsHandler(AdminDependencies dependencies, InstantSource cloc
                 .setAction(missing.permission().action().proto())
                 .setResource(missing.permission().resourceText())
                 .setTimes(missing.count())
-                .setLastMillis(missing.lastMillis())
+                .setLastMillis(missing.lastSeenMillis())
                 .build();
     }
 }

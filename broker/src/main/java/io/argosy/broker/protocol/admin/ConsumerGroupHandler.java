@@ -51,7 +51,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
 
     private static final int FAILING_OF_QUEUE_MAX = 10;
 
-    private static final int HOLDERS_MAX = 20;
+    private static final int LEASE_HOLDERS_MAX = 20;
 
     void listGroups(ListGroupsRequest request, AdminCall<ListGroupsResponse> call) {
         AdminCaller operator = AdminCaller.current();
@@ -70,7 +70,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         all.addAll(dependencies.leader().remotingGroups().names());
         List<String> after = all.stream()
                 .filter(name -> name.compareTo(request.getAfter()) > 0)
-                .filter(operator::seesGroup)
+                .filter(operator::canSeeGroup)
                 .limit(AdminResponses.pageSize(request.getLimit()) + 1L)
                 .toList();
         List<String> page = after.subList(0, Math.min(after.size(), AdminResponses.pageSize(request.getLimit())));
@@ -95,7 +95,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             call.respond(names);
             return;
         }
-        call.onLeaderOr(
+        call.runOnLeaderOr(
                 names,
                 () -> call.respond(
                         response.addAllFigures(new TopicAndGroupStatistics(dependencies).ofGroups(page, readings))
@@ -105,15 +105,15 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
 
     void describeGroup(DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
         if (dependencies.state().progress().group(request.getName()).isPresent()) {
-            describeSettled(request, call);
+            describeAfterApply(request, call);
         } else {
             // The consumer group may be in use but not stored yet, because a consumer gets its first messages shortly
             // before the log records the consumer group. Wait until the writes in flight are applied.
-            dependencies.consumeService().whenApplied(Context.current().wrap(() -> describeSettled(request, call)));
+            dependencies.consumeService().whenApplied(Context.current().wrap(() -> describeAfterApply(request, call)));
         }
     }
 
-    private void describeSettled(DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
+    private void describeAfterApply(DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
         List<RefusedFilter> rejected = new TopicAndGroupStatistics(dependencies).rejectedFilters(request.getName());
         RemotingGroupRegistry remoting = dependencies.leader().remotingGroups();
         Optional<ConsumerMode> mode = remoting.mode(request.getName());
@@ -134,13 +134,13 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 .setStatus(AdminResponses.OK)
                 .setName(found.get().name())
                 .addAllClientIds(clients(found.get()))
-                .putAllInFlightByClient(largestHolders(found.get()))
-                .setSettings(GroupSettingHandler.info(dependencies.state(), request.getName()))
+                .putAllInFlightByClient(topLeaseHolders(found.get()))
+                .setSettings(GroupSettingHandler.effectiveSettings(dependencies.state(), request.getName()))
                 .addAllFilters(filters(found.get()))
                 .addAllRefusedFilters(rejected)
                 .setGroupId(found.get().groupId())
                 .addAllConflicts(remoting.conflicts(request.getName()))
-                .setCanComeBack(call.canBeUndone());
+                .setCanComeBack(call.supportsUndo());
         mode.ifPresent(response::setRemotingMode);
         new TopicAndGroupStatistics(dependencies)
                 .pendingRetries(request.getName(), found.get().queues())
@@ -148,9 +148,9 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         MessageRedactionPolicy redaction = new MessageRedactionPolicy(AdminCaller.current(), dependencies.topics());
         CompletableFuture<List<FailingMessage>> failing = new FailingMessageReporter(
                         dependencies.consumeService().queueMessages(), this::topicName, redaction)
-                .of(dependencies.state().progress().failing(request.getName(), FAILING_OF_QUEUE_MAX));
+                .describe(dependencies.state().progress().failingMessages(request.getName(), FAILING_OF_QUEUE_MAX));
         response.addAllFailures(new FailureReasonCounter(dependencies.state().progress(), dependencies.topics())
-                .of(request.getName(), redaction));
+                .countByReason(request.getName(), redaction));
         for (QueueView queue : found.get().queues()) {
             response.addQueues(GroupQueueInfo.newBuilder()
                     .setTopic(topicName(queue.topicId()))
@@ -158,7 +158,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                     .setMinOffset(dependencies.state().queues().minOffset(queue.topicId(), queue.queueId()))
                     .setMaxOffset(dependencies.state().queues().maxOffset(queue.topicId(), queue.queueId()))
                     .setBaseOffset(queue.base())
-                    .setAcknowledgedAboveBase(queue.ackedAbove())
+                    .setAcknowledgedAboveBase(queue.ackedAboveBase())
                     .setInFlight(queue.inFlight())
                     .setPulledOffset(remoting.pulledOffset(
                             new GroupQueueKey(request.getName(), queue.topicId(), queue.queueId())))
@@ -166,13 +166,13 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                     .setLag(queue.lag())
                     .setDeletedUnread(queue.deletedUnread()));
         }
-        dependencies.consumeService().absentFilters(request.getName(), absent -> {
+        dependencies.consumeService().listOfflineFilters(request.getName(), absent -> {
             for (OfflineFilterBacklog filter : absent) {
                 response.addAbsentFilters(io.argosy.proto.v1.AbsentFilter.newBuilder()
                         .setTopic(filter.topic())
                         .setExpression(filter.filter().expression())
                         .setSql(filter.filter().sql())
-                        .setSinceMillis(filter.filter().usedMillis())
+                        .setSinceMillis(filter.filter().lastUsedMillis())
                         .setMessages(filter.messages())
                         .setMore(filter.truncated()));
             }
@@ -217,7 +217,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             List<RetainedFilter> dropped = found.stream()
                     .map(kept -> new RetainedFilter(kept.sql(), kept.expression(), 0))
                     .toList();
-            call.change(
+            call.propose(
                     new StoreConsumerFilters(clock.millis(), group, topicId, dropped),
                     Object.class,
                     applied -> DropFilterResponse.newBuilder()
@@ -233,7 +233,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
     void deleteGroup(DeleteGroupRequest request, AdminCall<DeleteGroupResponse> call) {
         String name = request.getName();
         boolean stored = dependencies.state().progress().group(name).isPresent();
-        if (!stored && !dependencies.leader().offsetConsumers().isRecordedAsBroadcast(name)) {
+        if (!stored && !dependencies.leader().noEffectExplainer().isRecordedAsBroadcast(name)) {
             call.end(noSuchGroup(name));
             return;
         }
@@ -241,15 +241,15 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         if (rejectIfConnected(dependencies, name, call)) {
             return;
         }
-        dependencies.leader().remotingGroups().forget(name, anyTopic -> true);
-        dependencies.leader().offsetConsumers().groupDeleted(name);
+        dependencies.leader().remotingGroups().discardCommits(name, anyTopic -> true);
+        dependencies.leader().noEffectExplainer().onGroupDeleted(name);
         if (!stored) {
             // A consumer group in broadcast mode has no stored offsets. It is fully deleted by now, and there is
             // nothing to keep for a later restore.
             call.end(AdminResponses.OK);
             return;
         }
-        long untilMillis = call.deletedUntil(request.getForGood(), clock.millis());
+        long untilMillis = call.restorableUntil(request.getForGood(), clock.millis());
         dependencies.consumeService().deleteGroup(name, untilMillis, outcome -> {
             if (outcome.isDone()) {
                 dependencies.quotas().release(Resource.GROUP, name);
@@ -277,15 +277,17 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
      * group yet.
      */
     private static boolean rejectAfterFailover(AdminDependencies dependencies, String name, AdminCall<?> call) {
-        return call.failsPrecondition(dependencies.leader().offsetConsumers().failoverProblem(name));
+        return call.failsPrecondition(dependencies.leader().noEffectExplainer().failoverProblem(name));
     }
 
-    void forgetTopic(ForgetTopicRequest request, AdminCall<ForgetTopicResponse> call) {
+    void deleteOffsets(ForgetTopicRequest request, AdminCall<ForgetTopicResponse> call) {
         // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
-        dependencies.consumeService().whenApplied(() -> forgetSettled(request.getGroup(), request.getTopic(), call));
+        dependencies
+                .consumeService()
+                .whenApplied(() -> deleteOffsetsAfterApply(request.getGroup(), request.getTopic(), call));
     }
 
-    private void forgetSettled(String group, String topic, AdminCall<ForgetTopicResponse> call) {
+    private void deleteOffsetsAfterApply(String group, String topic, AdminCall<ForgetTopicResponse> call) {
         Optional<GroupView> found = dependencies.state().progress().group(group);
         if (found.isEmpty()) {
             call.end(noSuchGroup(group));
@@ -303,7 +305,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         }
         GroupSubscriptions reading =
                 dependencies.leader().clients().subscriptionsByGroup().get(group);
-        if (reading != null && reading.reads(topic)) {
+        if (reading != null && reading.subscribesTo(topic)) {
             call.end(AdminResponses.failedPrecondition("consumer group " + group + " is still reading topic " + topic
                     + ": stop its consumers first. A killed consumer is considered connected for up to 2 minutes"));
             return;
@@ -312,10 +314,10 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
             return;
         }
         log.info("removing a topic from a consumer group group={} topic={}", group, topic);
-        dependencies.leader().remotingGroups().forget(group, id -> id == topicId.get());
+        dependencies.leader().remotingGroups().discardCommits(group, id -> id == topicId.get());
         dependencies
                 .consumeService()
-                .forgetTopic(
+                .deleteOffsets(
                         group,
                         topicId.get(),
                         outcome -> call.end(AdminResponses.ofGroupChange(outcome, "argosy group describe")));
@@ -342,8 +344,8 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 ? dependencies.leader().remotingGroups().filters(group, topic).stream()
                         .map(filter -> groupFilter(topic, filter.getText(), filter.getSql()))
                 : all.stream()
-                        .map(filter ->
-                                groupFilter(topic, filter.isAll() ? "*" : filter.expression(), filter.isOfSql()));
+                        .map(filter -> groupFilter(
+                                topic, filter.matchesAll() ? "*" : filter.expression(), filter.isSqlFilter()));
     }
 
     private static GroupFilter groupFilter(String topic, String expression, boolean sql) {
@@ -369,11 +371,11 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
     }
 
     /** Returns the clients that hold the most unacknowledged messages, each with its number of such messages. */
-    private static Map<String, Long> largestHolders(GroupView group) {
+    private static Map<String, Long> topLeaseHolders(GroupView group) {
         return group.inFlightByClient().entrySet().stream()
                 .filter(holder -> !holder.getKey().isEmpty())
                 .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
-                .limit(HOLDERS_MAX)
+                .limit(LEASE_HOLDERS_MAX)
                 .collect(Collectors.toMap(
                         holder -> ClientKey.clientId(holder.getKey()), Map.Entry::getValue, Long::sum));
     }

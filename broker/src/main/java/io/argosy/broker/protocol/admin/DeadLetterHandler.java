@@ -39,7 +39,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
 
     void list(ListDeadLettersRequest request, AdminCall<ListDeadLettersResponse> call) {
         Optional<MessageFilter> filter = filter(request.getGroup(), request.getTags(), request.getSql(), call);
-        filter.ifPresent(valid -> call.onLeader(() -> listLocally(request, valid, call)));
+        filter.ifPresent(valid -> call.runOnLeader(() -> listLocally(request, valid, call)));
     }
 
     private void listLocally(
@@ -55,9 +55,9 @@ record DeadLetterHandler(AdminDependencies dependencies) {
                         call.respond(ListDeadLettersResponse.newBuilder()
                                 .setStatus(OK)
                                 .addAllLetters(page.deadLetters().stream()
-                                        .map(DeadLetterHandler::info)
+                                        .map(DeadLetterHandler::toProto)
                                         .toList())
-                                .setNextOffset(page.next())
+                                .setNextOffset(page.nextOffset())
                                 .addAllEndOffsets(page.endOffsets())
                                 .setRedriveToGroupProblem(dependencies
                                         .state()
@@ -69,7 +69,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
                 });
     }
 
-    private static DeadLetter info(DeadLetterRef deadLetter) {
+    private static DeadLetter toProto(DeadLetterRef deadLetter) {
         return DeadLetter.newBuilder()
                 .setQueueId(deadLetter.queueId())
                 .setOffset(deadLetter.offset())
@@ -103,7 +103,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
             return;
         }
         RedriveOptions options = new RedriveOptions(onlyThisGroup, redriveGuard(AdminCaller.current()));
-        call.onLeader(() -> redriveLocally(request, filter.get(), options, call));
+        call.runOnLeader(() -> redriveLocally(request, filter.get(), options, call));
     }
 
     /**
@@ -126,7 +126,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
             call.respond(RedriveResponse.newBuilder()
                     .setStatus(
                             redriven.problem().isEmpty() ? OK : AdminResponses.failedPrecondition(redriven.problem()))
-                    .setMoved(redriven.moved())
+                    .setMoved(redriven.movedCount())
                     .build());
         };
         if (request.getLettersCount() == 0) {
@@ -165,8 +165,8 @@ record DeadLetterHandler(AdminDependencies dependencies) {
 
     void moveToDlq(BuryMessageRequest request, AdminCall<BuryMessageResponse> call) {
         if (!call.rejectIfDisabled(Feature.DELIVERY_ATTEMPTS)
-                && !call.isInvalid(ResourceNames.groupProblem(request.getGroup()))) {
-            call.onLeader(() -> moveLocally(request, call));
+                && !call.rejectIfInvalid(ResourceNames.groupProblem(request.getGroup()))) {
+            call.runOnLeader(() -> moveLocally(request, call));
         }
     }
 
@@ -176,8 +176,8 @@ record DeadLetterHandler(AdminDependencies dependencies) {
                 .topic(request.getTopic())
                 .flatMap(topic -> dependencies
                         .leader()
-                        .offsetConsumers()
-                        .moveProblem(request.getGroup(), topic, request.getQueueId(), request.getOffset()));
+                        .noEffectExplainer()
+                        .deadLetterProblem(request.getGroup(), topic, request.getQueueId(), request.getOffset()));
         if (call.failsPrecondition(ignored)) {
             return;
         }
@@ -193,7 +193,7 @@ record DeadLetterHandler(AdminDependencies dependencies) {
                                             request.getTopic(),
                                             request.getQueueId(),
                                             request.getOffset());
-                                    call.respond(done(moved));
+                                    call.respond(successResponse(moved));
                                 }
                                 case NOT_LEADING -> call.rejectNoLeader();
                                 case NOT_FOUND -> call.end(AdminResponses.notFound(moved.problem()));
@@ -202,14 +202,14 @@ record DeadLetterHandler(AdminDependencies dependencies) {
                         });
     }
 
-    private static BuryMessageResponse done(MoveResult moved) {
+    private static BuryMessageResponse successResponse(MoveResult moved) {
         BuryMessageResponse.Builder response = BuryMessageResponse.newBuilder()
                 .setStatus(OK)
                 .setMessageId(moved.messageId())
                 .setMessageGroup(moved.messageGroup())
                 .setClientId(moved.clientId())
-                .setHeldBy(moved.heldBy());
-        moved.heldOffset().ifPresent(response::setHeldOffset);
+                .setHeldBy(moved.blockingClient());
+        moved.blockingOffset().ifPresent(response::setHeldOffset);
         return response.build();
     }
 }

@@ -39,7 +39,7 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
      */
     void list(ListTimersRequest request, AdminCall<ListTimersResponse> call) {
         if (dependencies.node().status().backfilling()) {
-            call.onLeader(() -> listLocally(request, call));
+            call.runOnLeader(() -> listLocally(request, call));
         } else {
             listLocally(request, call);
         }
@@ -59,11 +59,11 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
         UpcomingDelayedMessages<TimerInfo> next = UpcomingDelayedMessages.of(
                 dependencies.state().pending(),
                 request.getKey().isEmpty() ? ofTopic : ofTopic.and(message -> hasKey(message, request.getKey())),
-                message -> info(message, redaction),
+                message -> toProto(message, redaction),
                 AdminResponses.pageSize(request.getLimit()),
                 LOOKUPS_MAX);
         ListTimersResponse.Builder response = ListTimersResponse.newBuilder()
-                .setStatus(next.scanEndMillis().isEmpty() ? AdminResponses.OK : partial(next));
+                .setStatus(next.scanEndMillis().isEmpty() ? AdminResponses.OK : truncatedStatus(next));
         response.addAllTimers(next.messages());
         call.respond(response.build());
     }
@@ -74,14 +74,14 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
                 .contains(key);
     }
 
-    private static AdminStatus partial(UpcomingDelayedMessages<?> next) {
+    private static AdminStatus truncatedStatus(UpcomingDelayedMessages<?> next) {
         return AdminResponses.status(
                 AdminCode.ADMIN_CODE_OK,
                 "too many delayed messages to list: messages due after "
                         + Instant.ofEpochMilli(next.scanEndMillis().orElseThrow()) + " are omitted");
     }
 
-    private TimerInfo info(PendingMessage message, MessageRedactionPolicy redaction) {
+    private TimerInfo toProto(PendingMessage message, MessageRedactionPolicy redaction) {
         TimerInfo.Builder info = TimerInfo.newBuilder()
                 .setTopic(dependencies.topics().nameOf(message.topicId()))
                 .setDueMillis(message.dueMillis());
@@ -109,10 +109,10 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
         PendingMessageCounter waiting =
                 new PendingMessageCounter(dependencies.state().pending(), LOOKUPS_MAX);
         PendingMessageCounter.Accuracy accuracy =
-                waiting.perSpan(fromMillis, spanMillis, buckets, span -> counts[span]++);
-        PendingMessageCounter.DelayedCount delayed = waiting.delayed();
+                waiting.countPerBucket(fromMillis, spanMillis, buckets, span -> counts[span]++);
+        PendingMessageCounter.DelayedCount delayed = waiting.countDelayed();
         CountTimersResponse.Builder response = CountTimersResponse.newBuilder()
-                .setStatus(AdminResponses.status(AdminCode.ADMIN_CODE_OK, waiting.caveats(accuracy, delayed)))
+                .setStatus(AdminResponses.status(AdminCode.ADMIN_CODE_OK, waiting.accuracyWarning(accuracy, delayed)))
                 .setFromMillis(fromMillis)
                 .setAll(Math.max(delayed.messages(), LongStream.of(counts).sum()))
                 .setAllBytes(dependencies.state().pending().totals().bytes());
@@ -133,16 +133,16 @@ record DelayedMessageHandler(AdminDependencies dependencies, InstantSource clock
                     + ": select that broker group with --broker-group"));
             return;
         }
-        call.onLeader(() -> recallLocally(known, call));
+        call.runOnLeader(() -> recallLocally(known, call));
     }
 
     private void recallLocally(RecallHandle handle, AdminCall<RecallTimerResponse> call) {
         OptionalLong ticket = dependencies.state().pending().tickets().fromClient(handle.ticket());
         if (ticket.isEmpty()) {
-            call.end(AdminResponses.notFound("message " + handle.messageId() + ": " + RecallHandle.NOT_RESTORED));
+            call.end(AdminResponses.notFound("message " + handle.messageId() + ": " + RecallHandle.NOT_RESTORED_TEXT));
             return;
         }
-        call.change(
+        call.propose(
                 new CancelPendingMessage(clock.millis(), ticket.getAsLong(), handle.topicId()),
                 CancelResult.class,
                 withdrawal -> recallResponse(handle, withdrawal, clock.millis()));

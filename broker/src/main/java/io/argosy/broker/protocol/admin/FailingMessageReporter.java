@@ -28,7 +28,7 @@ record FailingMessageReporter(
      * The maximum number of failing messages that are read from the log to get their IDs and keys. It is small, because
      * a message can be as large as 4 MiB.
      */
-    private static final int READ_MAX = 10;
+    private static final int MESSAGE_READS_MAX = 10;
 
     private static final long READ_SECONDS_MAX = 2;
 
@@ -36,7 +36,7 @@ record FailingMessageReporter(
      * Builds a description of each failing message, in the given order. Never fails: a message that cannot be read in
      * time is reported without its ID and keys.
      */
-    CompletableFuture<List<FailingMessage>> of(List<FailingMessageView> failing) {
+    CompletableFuture<List<FailingMessage>> describe(List<FailingMessageView> failing) {
         List<CompletableFuture<FailingMessage>> all = new ArrayList<>();
         for (FailingMessageView message : failing) {
             FailingMessage place = FailingMessage.newBuilder()
@@ -47,7 +47,7 @@ record FailingMessageReporter(
                     .setUntilMillis(message.untilMillis())
                     .build();
             all.add(
-                    all.size() < READ_MAX && redaction.canRead(message.topicId())
+                    all.size() < MESSAGE_READS_MAX && redaction.canRead(message.topicId())
                             ? read(message.topicId(), place)
                             : CompletableFuture.completedFuture(place));
         }

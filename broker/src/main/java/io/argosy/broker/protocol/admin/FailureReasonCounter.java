@@ -16,12 +16,12 @@ import java.util.Map;
 record FailureReasonCounter(ConsumerGroupTable progress, TopicCatalog topics) {
 
     private static final int SCAN_MAX = 2000;
-    private static final int KINDS_MAX = 10;
+    private static final int REASONS_MAX = 10;
 
     /** Returns the failure reasons that the caller may read, most frequent first. */
-    List<GroupFailure> of(String group, MessageRedactionPolicy redaction) {
+    List<GroupFailure> countByReason(String group, MessageRedactionPolicy redaction) {
         List<NackedMessage> rejected =
-                progress.nacked(group, topicId -> redaction.readsFailures(topicId, group), SCAN_MAX);
+                progress.nackedMessages(group, topicId -> redaction.canReadFailures(topicId, group), SCAN_MAX);
         Map<NackedMessage, GroupFailure.Builder> byKind = new LinkedHashMap<>();
         for (NackedMessage message : rejected) {
             String kind = ConsumerFailureText.kind(message.failure());
@@ -39,7 +39,7 @@ record FailureReasonCounter(ConsumerGroupTable progress, TopicCatalog topics) {
         return byKind.values().stream()
                 .map(GroupFailure.Builder::build)
                 .sorted(Comparator.comparingLong(GroupFailure::getMessages).reversed())
-                .limit(KINDS_MAX)
+                .limit(REASONS_MAX)
                 .toList();
     }
 }

@@ -37,8 +37,10 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
         response.setFeatureLevel(upgrade.hold().level())
                 .setFeatureLevelInForce(upgrade.level().current())
                 .setFeatureLevelOfProgram(Feature.LEVEL_SUPPORTED)
-                .setFeatureRiseMillis(
-                        upgrade.upgrader().risesIn().map(Duration::toMillis).orElse(0L));
+                .setFeatureRiseMillis(upgrade.upgrader()
+                        .timeUntilUpgrade()
+                        .map(Duration::toMillis)
+                        .orElse(0L));
     }
 
     /**
@@ -60,7 +62,7 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
      * admin port. A replica that does not respond is added anyway: if it is too old, it stops itself and logs the
      * reason.
      */
-    CompletableFuture<RaftAdminResult> admit(
+    CompletableFuture<RaftAdminResult> admitReplica(
             AddLearner newcomer, boolean leading, Supplier<CompletableFuture<RaftAdminResult>> add) {
         if (!leading) {
             return add.get();
@@ -81,10 +83,11 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
                     }
                     return failure == null ? level(response) : Feature.LEVEL_SUPPORTED;
                 })
-                .thenCompose(known -> upgrade.upgrader().admit(known, add).orElseGet(() -> tooOld(newcomer, known)));
+                .thenCompose(known ->
+                        upgrade.upgrader().admitReplica(known, add).orElseGet(() -> rejectOldReplica(newcomer, known)));
     }
 
-    private CompletableFuture<RaftAdminResult> tooOld(AddLearner newcomer, int known) {
+    private CompletableFuture<RaftAdminResult> rejectOldReplica(AddLearner newcomer, int known) {
         return CompletableFuture.completedFuture(new RaftAdminResult.Rejected(new RaftAdminRejection(
                 Reason.OLDER_PROGRAM,
                 "replica " + newcomer.getReplicaId() + " supports feature level " + known
@@ -93,11 +96,11 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
                         + ". Upgrade the replica to the same version as the other replicas, then add it again")));
     }
 
-    void hold(HoldFeaturesRequest request, AdminCall<HoldFeaturesResponse> call) {
-        call.end(hold(request.getLevel()));
+    void capLevel(HoldFeaturesRequest request, AdminCall<HoldFeaturesResponse> call) {
+        call.end(capLevel(request.getLevel()));
     }
 
-    private AdminStatus hold(int level) {
+    private AdminStatus capLevel(int level) {
         int inForce = upgrade.level().current();
         if (level < Feature.LEVEL_FIRST) {
             return AdminResponses.invalid("the lowest feature level is " + Feature.LEVEL_FIRST);
@@ -107,7 +110,7 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
                     "the broker group is already at feature level " + inForce + ", and the level cannot be lowered");
         }
         try {
-            upgrade.hold().hold(level);
+            upgrade.hold().capLevel(level);
         } catch (IOException e) {
             log.error("the feature level cannot be held", e);
             return AdminResponses.status(AdminCode.ADMIN_CODE_INTERNAL, "cannot save the feature level hold: " + e);
@@ -116,7 +119,7 @@ record FeatureLevelHandler(FeatureLevelComponents upgrade, PeerAdminClient peerC
         return AdminResponses.OK;
     }
 
-    void raise(RaiseFeaturesRequest request, AdminCall<RaiseFeaturesResponse> call) {
+    void raiseLevel(RaiseFeaturesRequest request, AdminCall<RaiseFeaturesResponse> call) {
         var unused = upgrade.upgrader().raiseNow().thenAccept(outcome -> {
             if (outcome instanceof Outcome.NotLeader notLeader) {
                 call.forward(notLeader.leader());

@@ -31,11 +31,11 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
             return;
         }
         String name = request.getName();
-        if (call.isInvalid(ResourceNames.groupProblem(name).or(() -> problem(request)))) {
+        if (call.rejectIfInvalid(ResourceNames.groupProblem(name).or(() -> problem(request)))) {
             return;
         }
         boolean exists = dependencies.state().progress().groups().contains(name);
-        if (request.getCreate() && exists && !dependencies.state().progress().isOnlyCopied(name)) {
+        if (request.getCreate() && exists && !dependencies.state().progress().existsOnlyBySync(name)) {
             call.end(AdminResponses.status(
                     AdminCode.ADMIN_CODE_ALREADY_EXISTS,
                     "consumer group " + name + " already exists; use 'argosy group alter' to change its settings"));
@@ -47,7 +47,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
             return;
         }
         ConsumerGroupSettings settings = settings(request);
-        if (call.failsPrecondition(startProblem(name, settings))) {
+        if (call.failsPrecondition(startPositionProblem(name, settings))) {
             return;
         }
         // A consumer group that is created without settings gets the oldest possible modification time, 0. Across the
@@ -56,30 +56,30 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
         long changedMillis = settings.equals(ConsumerGroupSettings.NONE)
                 ? 0
                 : call.changeTime(request.getChangedMillis(), clock.millis());
-        call.change(
-                new ConfigureConsumerGroup(clock.millis(), name, settings.changedAt(changedMillis)),
+        call.propose(
+                new ConfigureConsumerGroup(clock.millis(), name, settings.withChangeTime(changedMillis)),
                 Object.class,
                 applied -> ConfigureGroupResponse.newBuilder()
                         .setStatus(AdminResponses.OK)
-                        .setSettings(info(dependencies.state(), name))
+                        .setSettings(effectiveSettings(dependencies.state(), name))
                         .build());
     }
 
     /** Returns why the leader would reject the settings in the request, or empty if it would accept them. */
     Optional<String> settingsProblem(ConfigureGroupRequest request) {
-        return problem(request).or(() -> startProblem(request.getName(), settings(request)));
+        return problem(request).or(() -> startPositionProblem(request.getName(), settings(request)));
     }
 
     /**
      * Returns why the consumer group's start position (earliest or latest) cannot be changed, or empty if it can. Only
      * the leader knows the consumers, so a follower returns empty and leaves the check to the leader.
      */
-    private Optional<String> startProblem(String name, ConsumerGroupSettings wanted) {
+    private Optional<String> startPositionProblem(String name, ConsumerGroupSettings wanted) {
         boolean changesStart = wanted.start().isPresent()
                 && !wanted.start()
                         .equals(dependencies.state().progress().settings(name).start());
-        return changesStart && dependencies.leader().leadership().view().self()
-                ? dependencies.leader().offsetConsumers().startProblem(name)
+        return changesStart && dependencies.leader().leadership().view().isLeader()
+                ? dependencies.leader().noEffectExplainer().startPositionProblem(name)
                 : Optional.empty();
     }
 
@@ -129,7 +129,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                         request.hasKeepFiltersMillis()
                                 ? Optional.of(Duration.ofMillis(request.getKeepFiltersMillis()))
                                 : Optional.empty())
-                .ifAllFail(ifAllFail(request))
+                .ifAllFail(allFailPolicy(request))
                 .ackTimeout(ackTimeout(request));
     }
 
@@ -148,7 +148,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
      * Returns the requested policy for when a consumer group fails on every message: slow down delivery, or continue.
      * Returns empty, which means the default, while the cluster's feature level is too low to store this setting.
      */
-    private Optional<ConsumerGroupSettings.AllFailPolicy> ifAllFail(ConfigureGroupRequest request) {
+    private Optional<ConsumerGroupSettings.AllFailPolicy> allFailPolicy(ConfigureGroupRequest request) {
         if (!request.hasIfAllFail() || !dependencies.state().features().isOn(Feature.CONSUMER_BACKOFF)) {
             return Optional.empty();
         }
@@ -185,7 +185,8 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                                 .toList()))
                 .setPausedUntilMillis(own.pause().map(Pause::untilMillis).orElse(0L))
                 .setPauseReason(own.pause().map(Pause::reason).orElse(""))
-                .setKeepFiltersMillis(own.keepFilters().orElse(Duration.ZERO).toMillis())
+                .setKeepFiltersMillis(
+                        own.filterRetention().orElse(Duration.ZERO).toMillis())
                 .setIfAllFail(
                         own.ifAllFail().isPresent() ? toProto(own.waitsIfAllFail()) : IfAllFail.IF_ALL_FAIL_UNSPECIFIED)
                 .setAckTimeoutMillis(own.ackTimeout().orElse(Duration.ZERO).toMillis())
@@ -195,7 +196,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
     }
 
     /** Returns the consumer group's effective settings, including defaults. */
-    static GroupSettingsInfo info(ReplicatedState state, String name) {
+    static GroupSettingsInfo effectiveSettings(ReplicatedState state, String name) {
         ConsumerGroupSettings own = state.progress().settings(name);
         GroupSettingsInfo.Builder info = GroupSettingsInfo.newBuilder()
                 .setAttempts(own.effectiveAttempts())
@@ -203,7 +204,7 @@ record GroupSettingHandler(AdminDependencies dependencies, InstantSource clock) 
                 .setFifoAckTimeoutMillis(state.progress().ackTimeout(name, true).toMillis())
                 .setIfAllFail(toProto(own.waitsIfAllFail() && state.features().isOn(Feature.CONSUMER_BACKOFF)))
                 .setStartsAtEnd(own.startsAtTheEnd());
-        info.setKeepFiltersMillis(own.keepFilters()
+        info.setKeepFiltersMillis(own.filterRetention()
                 .orElse(ConsumerGroupSettings.KEEP_FILTERS_DEFAULT)
                 .toMillis());
         own.effectiveDelays().forEach(delay -> info.addDelaysMillis(delay.toMillis()));

@@ -22,7 +22,7 @@ record ListClientsHandler(ClientRegistry clients) {
         List<ClientDescription> found = visibleClients(operator, request, size + 1);
         var response =
                 ListClientsResponse.newBuilder().setStatus(AdminResponses.OK).setMore(found.size() > size);
-        found.stream().limit(size).map(client -> info(client, operator)).forEach(response::addClients);
+        found.stream().limit(size).map(client -> toProto(client, operator)).forEach(response::addClients);
         call.respond(response.build());
     }
 
@@ -41,19 +41,19 @@ record ListClientsHandler(ClientRegistry clients) {
     }
 
     private static boolean canSee(AdminCaller operator, ClientDescription client) {
-        return seesAll(operator)
+        return canSeeAllClients(operator)
                 || (client.group().isEmpty()
-                        ? client.topics().names().stream().anyMatch(operator::seesTopic)
-                        : operator.seesGroup(client.group()));
+                        ? client.topics().names().stream().anyMatch(operator::canSeeTopic)
+                        : operator.canSeeGroup(client.group()));
     }
 
-    private static boolean seesAll(AdminCaller operator) {
+    private static boolean canSeeAllClients(AdminCaller operator) {
         return operator.isAllowed(Action.DESCRIBE, Resource.CLUSTER, "");
     }
 
-    private static ClientInfo info(ClientDescription client, AdminCaller operator) {
+    private static ClientInfo toProto(ClientDescription client, AdminCaller operator) {
         // A caller who may describe a consumer group may also see which topics it reads, subject to NameRedactor.
-        boolean whole = !client.group().isEmpty() || seesAll(operator);
+        boolean whole = !client.group().isEmpty() || canSeeAllClients(operator);
         // A producer that sends to a namespace may belong to another team.
         boolean showsUser = whole
                 || client.user().equals(operator.user())
@@ -63,9 +63,9 @@ record ListClientsHandler(ClientRegistry clients) {
                 .setClientType(client.type().number())
                 .setGroup(client.group())
                 .addAllTopics(client.topics().names().stream()
-                        .filter(topic -> whole || operator.seesTopic(topic))
+                        .filter(topic -> whole || operator.canSeeTopic(topic))
                         .toList())
-                .setMoreTopics(client.topics().more())
+                .setMoreTopics(client.topics().truncated())
                 .setLanguage(client.library().language())
                 .setVersion(client.library().version())
                 .setAddress(client.library().address())
@@ -74,7 +74,7 @@ record ListClientsHandler(ClientRegistry clients) {
                 .setReplicaId(client.replica())
                 .setSilentMillis(client.idleTime().toMillis())
                 .setEnd(
-                        switch (client.end()) {
+                        switch (client.departure()) {
                             case NONE -> ClientEnd.CLIENT_END_NONE;
                             case GOODBYE -> ClientEnd.CLIENT_END_GOODBYE;
                             case SILENCE -> ClientEnd.CLIENT_END_SILENCE;

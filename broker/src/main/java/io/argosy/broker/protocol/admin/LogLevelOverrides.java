@@ -18,20 +18,20 @@ final class LogLevelOverrides {
     private static final org.slf4j.Logger log = LoggerFactory.getLogger(LogLevelOverrides.class);
 
     private static final List<String> LEVELS = List.of("error", "warn", "info", "debug", "trace");
-    private static final Duration TIME_MAX = Duration.ofDays(1);
+    private static final Duration DURATION_MAX = Duration.ofDays(1);
 
     /**
      * The name of the parent of all Argosy loggers. The levels of library loggers cannot be overridden, because
      * libraries would log client requests, including credentials.
      */
-    private static final String ALL = "io.argosy";
+    private static final String PARENT_LOGGER = "io.argosy";
 
     /**
      * An active override of a logger's level.
      *
-     * @param before the level to restore, or null if the logger inherited its level
+     * @param originalLevel the level to restore, or null if the logger inherited its level
      */
-    private record LevelOverride(@Nullable Level before, long number) {}
+    private record LevelOverride(@Nullable Level originalLevel, long number) {}
 
     private final LoggerContext loggers;
     private final MonotonicScheduler timers;
@@ -60,10 +60,10 @@ final class LogLevelOverrides {
         if (!LEVELS.contains(level)) {
             return Optional.of("the log level must be one of " + String.join(", ", LEVELS));
         }
-        if (time.isNegative() || time.isZero() || time.compareTo(TIME_MAX) > 0) {
+        if (time.isNegative() || time.isZero() || time.compareTo(DURATION_MAX) > 0) {
             return Optional.of("the duration of the log level change must be greater than 0 and at most one day");
         }
-        List<String> packages = part.isEmpty() ? List.of(ALL) : LoggerNameMapper.packagesOf(part);
+        List<String> packages = part.isEmpty() ? List.of(PARENT_LOGGER) : LoggerNameMapper.packagesOf(part);
         if (packages.isEmpty()) {
             return Optional.of(
                     "there is no such component; use one of the components that have written log messages so far: "
@@ -78,16 +78,16 @@ final class LogLevelOverrides {
 
     private void override(Logger logger, String level, Duration time) {
         LevelOverride earlier = changes.get(logger.getName());
-        LevelOverride change = new LevelOverride(earlier == null ? logger.getLevel() : earlier.before, ++count);
+        LevelOverride change = new LevelOverride(earlier == null ? logger.getLevel() : earlier.originalLevel, ++count);
         changes.put(logger.getName(), change);
         log.info("log level set of={} level={} forSeconds={}", logger.getName(), level, time.toSeconds());
         logger.setLevel(Level.toLevel(level));
-        timers.schedule(time.toNanos(), () -> end(logger, change));
+        timers.schedule(time.toNanos(), () -> restoreLevel(logger, change));
     }
 
-    private synchronized void end(Logger logger, LevelOverride change) {
+    private synchronized void restoreLevel(Logger logger, LevelOverride change) {
         if (changes.remove(logger.getName(), change)) {
-            logger.setLevel(change.before);
+            logger.setLevel(change.originalLevel);
             log.info("log level restored of={}", logger.getName());
         }
     }

@@ -10,7 +10,7 @@ final class LoggerNameMapper {
     /**
      * The package prefixes that are tried, in this order, to turn a component name such as "timer" into a package name.
      */
-    private static final List<String> PARENTS = List.of(
+    private static final List<String> PACKAGE_PREFIXES = List.of(
             "io.argosy.broker.",
             "io.argosy.broker.leader.",
             "io.argosy.broker.state.",
@@ -33,7 +33,7 @@ final class LoggerNameMapper {
             Map.entry("wire.plane", List.of("server.rocketmq")),
             Map.entry("wire.session", List.of("server.session")));
 
-    private static final String PACKAGE = "io\\.argosy(\\.[a-z]\\w*){1,3}";
+    private static final String PACKAGE_REGEX = "io\\.argosy(\\.[a-z]\\w*){1,3}";
 
     private LoggerNameMapper() {}
 
@@ -41,10 +41,10 @@ final class LoggerNameMapper {
     static List<String> packagesOf(String component) {
         String name = component.replaceFirst("^broker\\.", "");
         return ALIASES.getOrDefault(name, List.of(name)).stream()
-                .flatMap(part ->
-                        PARENTS.stream()
+                .flatMap(
+                        part -> PACKAGE_PREFIXES.stream()
                                 .map(parent -> parent + part)
-                                .filter(LoggerNameMapper::exists)
+                                .filter(LoggerNameMapper::packageExists)
                                 .findFirst()
                                 .stream())
                 .toList();
@@ -56,7 +56,7 @@ final class LoggerNameMapper {
      */
     static List<String> namesOf(Stream<String> loggerNames) {
         return loggerNames
-                .filter(name -> name.matches(PACKAGE))
+                .filter(name -> name.matches(PACKAGE_REGEX))
                 .map(name -> name.replaceFirst("^io\\.argosy\\.(broker\\.)?", ""))
                 .sorted()
                 .toList();
@@ -67,8 +67,8 @@ final class LoggerNameMapper {
      * package has no logger until its classes are loaded. For example, a follower may never have loaded the leader's
      * classes.
      */
-    private static boolean exists(String name) {
-        return name.matches(PACKAGE)
+    private static boolean packageExists(String name) {
+        return name.matches(PACKAGE_REGEX)
                 && LoggerNameMapper.class.getResource("/" + name.replace('.', '/') + "/package-info.class") != null;
     }
 }

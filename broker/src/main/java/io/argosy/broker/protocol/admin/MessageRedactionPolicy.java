@@ -21,7 +21,7 @@ import java.util.Optional;
  * <p>A deleted topic that can still be restored keeps the permissions of its name. The log can also hold messages of a
  * topic that was deleted permanently. Such a topic has no name, so only superusers see its messages.
  */
-record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
+record MessageRedactionPolicy(AdminCaller caller, TopicCatalog topics) {
 
     /**
      * Returns whether the operator may see that messages exist in the topic, which does not include reading their
@@ -40,8 +40,8 @@ record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
      * Returns the permission that the operator lacks to read the content of the topic's messages; empty if none is
      * lacking. The operator must already be allowed to see the topic.
      */
-    Optional<AccessPermission> toRead(int topicId) {
-        return operator.missingPermission(Action.SUBSCRIBE, Resource.TOPIC, storedName(topicId));
+    Optional<AccessPermission> missingReadPermission(int topicId) {
+        return caller.missingPermission(Action.SUBSCRIBE, Resource.TOPIC, storedName(topicId));
     }
 
     /**
@@ -49,7 +49,7 @@ record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
      * permanently.
      */
     String storedName(int topicId) {
-        return topics.stored(topicId).map(TopicView::name).orElse("");
+        return topics.topicOrDeleted(topicId).map(TopicView::name).orElse("");
     }
 
     /**
@@ -57,13 +57,13 @@ record MessageRedactionPolicy(AdminCaller operator, TopicCatalog topics) {
      * may quote the message, and is also stored in the consumer group's dead-letter queue. The operator therefore needs
      * the subscribe permission on both the topic and that queue.
      */
-    boolean readsFailures(int topicId, String group) {
-        return canRead(topicId) && operator.isAllowed(Action.SUBSCRIBE, Resource.TOPIC, DEAD_LETTER_PREFIX + group);
+    boolean canReadFailures(int topicId, String group) {
+        return canRead(topicId) && caller.isAllowed(Action.SUBSCRIBE, Resource.TOPIC, DEAD_LETTER_PREFIX + group);
     }
 
     private boolean isAllowed(Action action, int topicId) {
         String name = storedName(topicId);
-        return name.isEmpty() ? operator.isSuperuser() : operator.isAllowed(action, Resource.TOPIC, name);
+        return name.isEmpty() ? caller.isSuperuser() : caller.isAllowed(action, Resource.TOPIC, name);
     }
 
     /** Returns the serialized message, with its content removed if the caller may not read it. */

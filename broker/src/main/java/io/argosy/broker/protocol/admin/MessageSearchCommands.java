@@ -52,47 +52,47 @@ final class MessageSearchCommands {
 
     /** Limits concurrent searches, so that threads remain free for other admin requests. */
     private static final class SearchLimiter {
-        private final Semaphore searches;
+        private final Semaphore searchPermits;
 
         /**
          * Lets one further search wait when the limit on concurrent searches is reached. Waiting is worthwhile because
          * most searches are short.
          */
-        private final Semaphore waiting = new Semaphore(1);
+        private final Semaphore waitPermits = new Semaphore(1);
 
-        SearchLimiter(int searches) {
-            this.searches = new Semaphore(searches);
+        SearchLimiter(int searchPermits) {
+            this.searchPermits = new Semaphore(searchPermits);
         }
 
         boolean acquire() {
-            if (searches.tryAcquire()) {
+            if (searchPermits.tryAcquire()) {
                 return true;
             }
-            if (!waiting.tryAcquire()) {
+            if (!waitPermits.tryAcquire()) {
                 return false;
             }
             try {
-                return searches.tryAcquire(WAIT_MILLIS, TimeUnit.MILLISECONDS);
+                return searchPermits.tryAcquire(WAIT_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return false;
             } finally {
-                waiting.release();
+                waitPermits.release();
             }
         }
 
         void release() {
-            searches.release();
+            searchPermits.release();
         }
     }
 
-    private final SearchLimiter forSecret = new SearchLimiter(2);
+    private final SearchLimiter clusterSecretLimiter = new SearchLimiter(2);
 
     /**
      * Limits the concurrent searches of all users together. A single user can occupy at most two of these three slots,
      * and so cannot block all other users.
      */
-    private final SearchLimiter forUsers = new SearchLimiter(3);
+    private final SearchLimiter userLimiter = new SearchLimiter(3);
 
     private final TopicCatalog topics;
     private final AdminDependencies.MessageLookup messages;
@@ -129,8 +129,9 @@ final class MessageSearchCommands {
                     request.getLimit() == 0 ? LIMIT_MAX : Math.min(request.getLimit(), LIMIT_MAX),
                     request.getNext()));
             add(page.messages(), response);
-            response.setNext(page.next()).setEnd(page.end());
-            if (!isGuess(request.getKey()) && (response.getMessagesCount() > 0 || !isGuess(request.getMessageId()))) {
+            response.setNext(page.nextToken()).setEnd(page.endToken());
+            if (!isUserIdOrKeySearch(request.getKey())
+                    && (response.getMessagesCount() > 0 || !isUserIdOrKeySearch(request.getMessageId()))) {
                 response.setReadBytes(page.readBytes()).setDiskBytes(page.diskBytes());
             }
             return AdminResponses.OK;
@@ -161,7 +162,7 @@ final class MessageSearchCommands {
      * Returns whether the caller is a user who searches by message ID or key. In that case the response may have to
      * hide how many bytes the search has read. A high number would reveal a match in a topic that the user may not see.
      */
-    private static boolean isGuess(String idOrKey) {
+    private static boolean isUserIdOrKeySearch(String idOrKey) {
         return AdminCaller.current().isUser() && !idOrKey.isEmpty();
     }
 
@@ -184,7 +185,7 @@ final class MessageSearchCommands {
             MessageHistory history = messages.history(request.getMessageId(), request.getGroup());
             response.setPartial(!history.complete());
             addHistory(history, response);
-            if (!response.getMessage().isEmpty() || !isGuess(request.getMessageId())) {
+            if (!response.getMessage().isEmpty() || !isUserIdOrKeySearch(request.getMessageId())) {
                 response.setReadBytes(history.readBytes());
             }
             return AdminResponses.OK;
@@ -204,13 +205,13 @@ final class MessageSearchCommands {
         Set<String> read = new HashSet<>();
         for (MessageSearchHit message : found) {
             if (redaction.canSee(message.topicId())) {
-                response.addMessages(found(message, redaction));
+                response.addMessages(toFoundMessage(message, redaction));
                 if (redaction.canRead(message.topicId())) {
                     read.add(redaction.storedName(message.topicId()));
                 }
             }
         }
-        read.forEach(topic -> auditor.read(operator.toProto(), topic));
+        read.forEach(topic -> auditor.recordRead(operator.toProto(), topic));
     }
 
     /**
@@ -231,21 +232,21 @@ final class MessageSearchCommands {
         if (!redaction.canSee(topicId)) {
             return; // Respond as if the message did not exist.
         }
-        Optional<AccessPermission> lacks = redaction.toRead(topicId);
+        Optional<AccessPermission> lacks = redaction.missingReadPermission(topicId);
         lacks.ifPresent(permission -> response.setLacks(permission.toString()));
         history.message()
                 .ifPresent(message -> response.setMessage(MessageRedactionPolicy.redacted(message, lacks.isEmpty())));
         if (history.message().isPresent() && lacks.isEmpty()) {
-            auditor.read(operator.toProto(), redaction.storedName(topicId));
+            auditor.recordRead(operator.toProto(), redaction.storedName(topicId));
         }
         Predicate<MessageHistory.QueuePosition> seen = position -> redaction.canSee(position.topicId());
         history.events().stream()
-                .filter(event ->
-                        seen.test(event.position()) && event.to().stream().allMatch(seen))
-                .filter(event -> event.group().isEmpty() || operator.seesGroup(event.group()))
+                .filter(event -> seen.test(event.position())
+                        && event.destination().stream().allMatch(seen))
+                .filter(event -> event.group().isEmpty() || operator.canSeeGroup(event.group()))
                 .forEach(event -> response.addEvents(toProto(event, redaction)));
         history.groupStatuses().stream()
-                .filter(fate -> seen.test(fate.position()) && operator.seesGroup(fate.group()))
+                .filter(fate -> seen.test(fate.position()) && operator.canSeeGroup(fate.group()))
                 .forEach(fate -> response.addFates(toProto(fate)));
     }
 
@@ -254,16 +255,16 @@ final class MessageSearchCommands {
             Consumer<AdminStatus> status,
             Supplier<T> response,
             Supplier<AdminStatus> question) {
-        SearchLimiter limiter = AdminCaller.current().isUser() ? forUsers : forSecret;
+        SearchLimiter limiter = AdminCaller.current().isUser() ? userLimiter : clusterSecretLimiter;
         if (!limiter.acquire()) {
-            responses.onError(busy("this replica is busy with other searches: try again in a moment"));
+            responses.onError(busyError("this replica is busy with other searches: try again in a moment"));
             return;
         }
         try {
             status.accept(runSearch(question));
         } catch (NotCommittedException e) {
             log.debug("the log is being replaced", e);
-            responses.onError(busy("this replica is copying its log from another replica: try again in a moment"));
+            responses.onError(busyError("this replica is copying its log from another replica: try again in a moment"));
             return;
         } catch (StatusRuntimeException e) {
             responses.onError(e); // The caller lacks a permission.
@@ -275,7 +276,7 @@ final class MessageSearchCommands {
     }
 
     /** Returns a retryable error, which makes the caller try another replica and then retry. */
-    private static StatusRuntimeException busy(String reason) {
+    private static StatusRuntimeException busyError(String reason) {
         return Status.RESOURCE_EXHAUSTED.withDescription(reason).asRuntimeException();
     }
 
@@ -292,8 +293,8 @@ final class MessageSearchCommands {
         }
     }
 
-    private FoundMessage found(MessageSearchHit message, MessageRedactionPolicy redaction) {
-        Optional<AccessPermission> lacks = redaction.toRead(message.topicId());
+    private FoundMessage toFoundMessage(MessageSearchHit message, MessageRedactionPolicy redaction) {
+        Optional<AccessPermission> lacks = redaction.missingReadPermission(message.topicId());
         FoundMessage.Builder found = FoundMessage.newBuilder()
                 .setMessage(MessageRedactionPolicy.redacted(message.bytes(), lacks.isEmpty()))
                 .setTopic(topics.nameOf(message.topicId()))
@@ -317,11 +318,11 @@ final class MessageSearchCommands {
                 .setAttempt(event.attempt())
                 .setUntilMillis(event.untilMillis())
                 .setReason(event.reason())
-                .setLast(event.last());
-        if (redaction.readsFailures(event.position().topicId(), event.group())) {
+                .setLast(event.lastAttempt());
+        if (redaction.canReadFailures(event.position().topicId(), event.group())) {
             told.setFailure(event.failure());
         }
-        event.to().ifPresent(position -> told.setTo(toProto(position)));
+        event.destination().ifPresent(position -> told.setTo(toProto(position)));
         event.committedMillis().ifPresent(told::setCommittedMillis);
         return told.build();
     }
@@ -335,7 +336,7 @@ final class MessageSearchCommands {
                 .setClient(fate.client())
                 .setUntilMillis(fate.untilMillis())
                 .addAllFilters(fate.filters())
-                .setLast(fate.last())
+                .setLast(fate.lastAttempt())
                 .build();
     }
 

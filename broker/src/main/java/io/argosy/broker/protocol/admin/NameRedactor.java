@@ -63,39 +63,41 @@ record NameRedactor(TopicCatalog topics) implements ServerInterceptor {
 
     private Message redact(AdminCaller caller, Message response, String requestedGroup) {
         if (response instanceof DescribeReplicaResponse) {
-            return rewrite(response, "", (field, name, group) -> ofReplica(caller, field, name));
+            return rewrite(response, "", (field, name, group) -> redactReplicaField(caller, field, name));
         }
         boolean describesGroups = response instanceof DescribeGroupResponse
                 || response instanceof ListGroupsResponse
                 || response instanceof ListDeadLettersResponse
                 || response instanceof RedriveResponse
-                || (response instanceof ListClientsResponse && !caller.seesCluster());
+                || (response instanceof ListClientsResponse && !caller.canSeeCluster());
         return describesGroups
-                ? rewrite(response, requestedGroup, (field, text, group) -> ofGroup(caller, field, text, group))
+                ? rewrite(
+                        response, requestedGroup, (field, text, group) -> redactGroupField(caller, field, text, group))
                 : response;
     }
 
-    private String ofReplica(AdminCaller caller, String field, String name) {
+    private String redactReplicaField(AdminCaller caller, String field, String name) {
         return switch (field) {
-            case "topic", "largest_topic" -> caller.seesTopic(name) ? name : placeholder(name);
-            case "group" -> caller.seesGroup(name) ? name : HIDDEN;
+            case "topic", "largest_topic" -> caller.canSeeTopic(name) ? name : placeholder(name);
+            case "group" -> caller.canSeeGroup(name) ? name : HIDDEN;
             case "user" -> caller.user().equals(name) ? name : HIDDEN;
             default -> name;
         };
     }
 
-    private String ofGroup(AdminCaller caller, String field, String text, String group) {
+    private String redactGroupField(AdminCaller caller, String field, String text, String group) {
         return switch (field) {
             case "topic", "topics", "origin_topic", "detail", "other_detail", "message" ->
                 NAME.matcher(text)
-                        .replaceAll(name ->
-                                isForeign(caller, name.group(), group) ? placeholder(name.group()) : name.group());
+                        .replaceAll(name -> isHiddenForeignTopic(caller, name.group(), group)
+                                ? placeholder(name.group())
+                                : name.group());
             default -> text;
         };
     }
 
     /** Returns whether the topic is in another namespace than the consumer group, and the caller has no permission on it. */
-    private static boolean isForeign(AdminCaller caller, String topic, String group) {
+    private static boolean isHiddenForeignTopic(AdminCaller caller, String topic, String group) {
         String namespace = Namespaces.prefixOf(topic);
         return !namespace.isEmpty()
                 && !namespace.equals(Namespaces.prefixOf(group))

@@ -23,10 +23,10 @@ record OffsetResetHandler(AdminDependencies dependencies) {
 
     void seek(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
         // The consumer group may have just started consuming, so wait until its offset writes in flight are applied.
-        dependencies.consumeService().whenApplied(() -> seekSettled(request, call));
+        dependencies.consumeService().whenApplied(() -> seekAfterApply(request, call));
     }
 
-    private void seekSettled(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
+    private void seekAfterApply(SeekGroupRequest request, AdminCall<SeekGroupResponse> call) {
         Optional<TopicView> topic = dependencies.topics().topic(request.getTopic());
         Optional<AdminStatus> problem = problem(request, topic);
         if (problem.isPresent() || topic.isEmpty()) {
@@ -36,12 +36,13 @@ record OffsetResetHandler(AdminDependencies dependencies) {
         SeekGroupResponse.Builder response = SeekGroupResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
                 .setConsumersUnknown(
-                        dependencies.leader().offsetConsumers().areUnknown(request.getGroup(), topic.get()));
+                        dependencies.leader().noEffectExplainer().areConsumersUnknown(request.getGroup(), topic.get()));
         Map<Integer, Long> offsets = new HashMap<>();
         Map<Integer, QueueView> progress = progress(request.getGroup(), topic.get());
         for (int queueId = 0; queueId < topic.get().queueCount(); queueId++) {
             if (!request.hasQueueId() || request.getQueueId() == queueId) {
-                SoughtQueue sought = sought(request, topic.get(), queueId, Optional.ofNullable(progress.get(queueId)));
+                SoughtQueue sought =
+                        queueResetResult(request, topic.get(), queueId, Optional.ofNullable(progress.get(queueId)));
                 response.addQueues(sought);
                 if (!request.getAheadOnly() || sought.getToOffset() > sought.getFromOffset()) {
                     offsets.put(queueId, sought.getToOffset());
@@ -74,7 +75,7 @@ record OffsetResetHandler(AdminDependencies dependencies) {
         }
         // A dry run is allowed while consumers are running, so that the operator can plan the reset.
         Optional<String> ignored = topic.filter(any -> !request.getDryRun())
-                .flatMap(found -> dependencies.leader().offsetConsumers().seekProblem(request.getGroup(), found));
+                .flatMap(found -> dependencies.leader().noEffectExplainer().seekProblem(request.getGroup(), found));
         if (ignored.isPresent()) {
             return Optional.of(AdminResponses.failedPrecondition(ignored.get()));
         }
@@ -100,7 +101,8 @@ record OffsetResetHandler(AdminDependencies dependencies) {
         return queues;
     }
 
-    private SoughtQueue sought(SeekGroupRequest request, TopicView topic, int queueId, Optional<QueueView> progress) {
+    private SoughtQueue queueResetResult(
+            SeekGroupRequest request, TopicView topic, int queueId, Optional<QueueView> progress) {
         long min = dependencies.state().queues().minOffset(topic.topicId(), queueId);
         long max = dependencies.state().queues().maxOffset(topic.topicId(), queueId);
         long from = Math.max(min, progress.map(QueueView::base).orElse(min));

@@ -19,7 +19,8 @@ final class PeerAdminClient implements AutoCloseable {
     /**
      * The gRPC header that marks a request as forwarded by another replica, so that it is not forwarded a second time.
      */
-    static final Metadata.Key<String> FORWARDED = Metadata.Key.of("argosy-forwarded", Metadata.ASCII_STRING_MARSHALLER);
+    static final Metadata.Key<String> FORWARDED_HEADER =
+            Metadata.Key.of("argosy-forwarded", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final int RESPONSE_BYTES_MAX = 16 << 20;
     static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -31,7 +32,7 @@ final class PeerAdminClient implements AutoCloseable {
     PeerAdminClient(Function<ReplicaId, Optional<HostPort>> addresses, PeerProver prover) {
         this.addresses = addresses;
         this.channels = prover.channels(RESPONSE_BYTES_MAX);
-        forwardedHeaders.put(FORWARDED, "true");
+        forwardedHeaders.put(FORWARDED_HEADER, "true");
     }
 
     /**

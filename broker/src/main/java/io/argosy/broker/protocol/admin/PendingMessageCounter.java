@@ -51,7 +51,7 @@ record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
                     .ifPresent(message -> (message.state() == State.HALF ? transactions : messages).increment());
             return true;
         };
-        pendingTable.scanHalves(0, Long.MAX_VALUE, look);
+        pendingTable.scanHalfMessages(0, Long.MAX_VALUE, look);
         pendingTable.scan(0, Long.MAX_VALUE, look);
         return new TopicCounts(messages.sum(), transactions.sum(), looks[0] == scanLimit);
     }
@@ -64,9 +64,9 @@ record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
      */
     record DelayedCount(long messages, boolean upperBound) {}
 
-    DelayedCount delayed() {
+    DelayedCount countDelayed() {
         long[] halves = {0};
-        pendingTable.scanHalves(0, Long.MAX_VALUE, half -> ++halves[0] <= rowsMax());
+        pendingTable.scanHalfMessages(0, Long.MAX_VALUE, half -> ++halves[0] <= rowsMax());
         long subtracted = Math.min(halves[0], rowsMax());
         return new DelayedCount(Math.max(0, pendingTable.totals().messages() - subtracted), halves[0] > rowsMax());
     }
@@ -89,7 +89,7 @@ record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
      * Builds a histogram of delivery times: calls {@code message} with the time bucket index of each delayed message
      * that is due within the buckets. Overdue messages belong to the first bucket.
      */
-    Accuracy perSpan(long fromMillis, long spanMillis, int spans, IntConsumer message) {
+    Accuracy countPerBucket(long fromMillis, long spanMillis, int spans, IntConsumer message) {
         long[] rows = {0};
         pendingTable.scan(0, fromMillis + spanMillis * spans, due -> {
             if (++rows[0] > rowsMax()) {
@@ -115,7 +115,7 @@ record PendingMessageCounter(PendingMessageTable pendingTable, int scanLimit) {
      * Returns a note for the operator on which counts of delayed messages are inexact, or an empty string if all are
      * exact.
      */
-    String caveats(Accuracy accuracy, DelayedCount delayed) {
+    String accuracyWarning(Accuracy accuracy, DelayedCount delayed) {
         List<String> caveats = new ArrayList<>();
         if (accuracy != Accuracy.EXACT) {
             caveats.add("more than " + scanLimit

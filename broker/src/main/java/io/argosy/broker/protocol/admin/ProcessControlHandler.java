@@ -27,7 +27,7 @@ final class ProcessControlHandler {
      * How long a drained replica avoids becoming leader. The drain expires so that a replica can lead again even if no
      * operator ends it.
      */
-    private static final Duration DRAIN = Duration.ofHours(1);
+    private static final Duration DRAIN_DURATION = Duration.ofHours(1);
 
     private final AdminDependencies.ProcessControls controls;
 
@@ -44,7 +44,7 @@ final class ProcessControlHandler {
     }
 
     void drain(DrainRequest request, AdminCall<DrainResponse> call) {
-        Duration time = request.getUndo() ? Duration.ZERO : DRAIN;
+        Duration time = request.getUndo() ? Duration.ZERO : DRAIN_DURATION;
         log.info(
                 "an operator requested that {} forSeconds={}",
                 request.getUndo() ? "this replica may lead again" : "another replica should lead",

@@ -30,7 +30,7 @@ record RaftMembershipHandler(AdminDependencies dependencies, FeatureLevelHandler
         BiConsumer<AdminStatus, String> decided = (status, reason) -> call.respond(ChangeMembershipResponse.newBuilder()
                 .setStatus(status)
                 .setReason(reason)
-                .setLeaderId(isOfLeader(status, reason) ? selfId() : 0)
+                .setLeaderId(impliesLeadership(status, reason) ? selfId() : 0)
                 .build());
         CompletableFuture<RaftAdminResult> asked;
         try {
@@ -47,7 +47,7 @@ record RaftMembershipHandler(AdminDependencies dependencies, FeatureLevelHandler
      * apply the change or give a reason for rejecting it. A forwarded request needs no such test, because its response
      * carries the leader's ID.
      */
-    private static boolean isOfLeader(AdminStatus status, String reason) {
+    private static boolean impliesLeadership(AdminStatus status, String reason) {
         return status.getCode() == AdminCode.ADMIN_CODE_OK || !reason.isEmpty();
     }
 
@@ -63,8 +63,8 @@ record RaftMembershipHandler(AdminDependencies dependencies, FeatureLevelHandler
                 HostPort peer = HostPort.parse(add.getPeerAddress());
                 ReplicaId id = new ReplicaId(add.getReplicaId());
                 String services =
-                        services(HostPort.parse(add.getClientAddress()), HostPort.parse(add.getAdminAddress()));
-                yield features.admit(
+                        encodeAddresses(HostPort.parse(add.getClientAddress()), HostPort.parse(add.getAdminAddress()));
+                yield features.admitReplica(
                         add,
                         dependencies.node().status().isLeader(),
                         () -> operations.addLearner(id, peer.toString(), services));
@@ -76,7 +76,7 @@ record RaftMembershipHandler(AdminDependencies dependencies, FeatureLevelHandler
                 operations.setPriority(
                         new ReplicaId(request.getPrioritise().getReplicaId()),
                         checkedPriority(request.getPrioritise().getPriority()));
-            case FLUSH -> operations.changeFlush(flush(request.getFlush()));
+            case FLUSH -> operations.changeFlushMode(toFlushMode(request.getFlush()));
             case CHANGE_NOT_SET ->
                 throw new IllegalArgumentException(
                         "the request specifies no change: specify a replica, priority or flush mode to change");
@@ -87,11 +87,11 @@ record RaftMembershipHandler(AdminDependencies dependencies, FeatureLevelHandler
      * Encodes a new replica's client and admin addresses for the Raft membership entry. The other replicas learn these
      * addresses only from that entry.
      */
-    private static String services(HostPort client, HostPort admin) {
+    private static String encodeAddresses(HostPort client, HostPort admin) {
         return AdminDependencies.SERVICE_CLIENT + client + "," + AdminDependencies.SERVICE_ADMIN + admin;
     }
 
-    private static RaftConfig.FlushMode flush(FlushMode mode) {
+    private static RaftConfig.FlushMode toFlushMode(FlushMode mode) {
         return switch (mode) {
             case FLUSH_MODE_FSYNC -> RaftConfig.FlushMode.FSYNC;
             case FLUSH_MODE_ASYNC -> RaftConfig.FlushMode.ASYNC;

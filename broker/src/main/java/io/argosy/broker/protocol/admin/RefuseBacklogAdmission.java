@@ -24,7 +24,7 @@ record RefuseBacklogAdmission(
 
     /** Checks against the current state. */
     RefuseBacklogAdmission(AdminDependencies dependencies, AdminCaller caller) {
-        this(dependencies, caller, () -> dependencies.leader().backlogs().all());
+        this(dependencies, caller, () -> dependencies.leader().backlogs().measureAll());
     }
 
     /** The arguments after the topic are its settings after the change. */
@@ -43,7 +43,7 @@ record RefuseBacklogAdmission(
                 ? dependencies
                         .leader()
                         .backlogs()
-                        .raisedByReset(topic, group, offsets)
+                        .backlogAfterReset(topic, group, offsets)
                         .flatMap(after -> problem(after, topic.reserveBytes(), "Choose a later position, or ask"))
                 : Optional.empty();
     }

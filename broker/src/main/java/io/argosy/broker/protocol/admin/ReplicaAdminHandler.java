@@ -111,8 +111,8 @@ final class ReplicaAdminHandler {
                         .setTotalBytes(catchup.totalBytes())));
         status.transferTarget().ifPresent(to -> response.setHandingOverTo(to.value()));
         status.membership().ifPresent(membership -> {
-            membership.members().forEach(member -> response.addMembers(AdminResponses.info(member, membership)));
-            membership.retired().forEach(id -> response.addRetiredIds(id.value()));
+            membership.members().forEach(member -> response.addMembers(AdminResponses.toProto(member, membership)));
+            membership.retiredIds().forEach(id -> response.addRetiredIds(id.value()));
             response.setFlush(membership.isAsync() ? FlushMode.FLUSH_MODE_ASYNC : FlushMode.FLUSH_MODE_FSYNC);
         });
         status.corruptRanges()
@@ -143,7 +143,7 @@ final class ReplicaAdminHandler {
         }
         boolean learner = status.membership()
                 .flatMap(m -> m.learner(status.self()))
-                .filter(m -> m.isStore(status.storeUuid()))
+                .filter(m -> m.hasStoreUuid(status.storeUuid()))
                 .isPresent();
         return learner ? "LEARNER" : "STRANGER";
     }
@@ -168,9 +168,9 @@ final class ReplicaAdminHandler {
                 .setFinished(now.completedPasses())
                 .setDoneBytes(now.doneBytes())
                 .setTotalBytes(now.totalBytes())
-                .setDamaged(now.corrupt())
-                .setRepaired(now.repaired())
-                .addAllOpen(now.open())
+                .setDamaged(now.corruptCount())
+                .setRepaired(now.repairedCount())
+                .addAllOpen(now.openIssues())
                 .build());
     }
 }

@@ -36,7 +36,7 @@ public final class ReplicaStopReasonExchange {
 
     private final InstantSource clock;
     private final Map<Integer, ReceivedReport> reports = new ConcurrentHashMap<>();
-    private volatile Function<StoppedReplica, Future<?>> others = report -> {
+    private volatile Function<StoppedReplica, Future<?>> broadcaster = report -> {
         throw new IllegalStateException("not connected yet");
     };
 
@@ -51,7 +51,7 @@ public final class ReplicaStopReasonExchange {
      * responded.
      */
     void setSender(Function<StoppedReplica, Future<?>> tellAll) {
-        others = tellAll;
+        broadcaster = tellAll;
     }
 
     /**
@@ -60,7 +60,8 @@ public final class ReplicaStopReasonExchange {
      */
     public void announce(int replicaId, int exitCode, String reason) {
         try {
-            others.apply(StoppedReplica.newBuilder()
+            broadcaster
+                    .apply(StoppedReplica.newBuilder()
                             .setReplicaId(replicaId)
                             .setExitCode(exitCode)
                             .setReason(reason)

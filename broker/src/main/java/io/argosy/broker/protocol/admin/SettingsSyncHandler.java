@@ -36,7 +36,7 @@ final class SettingsSyncHandler {
         if (request.getKnownRevision() != response.getRevision()) {
             SettingsSynchronizer.Page page = settings.page(request.getAfter(), withReserves);
             page.copies().forEach(copy -> response.addCopies(ByteString.copyFrom(copy.encode())));
-            response.setNext(page.next());
+            response.setNext(page.nextCursor());
         }
         call.respond(response.build());
     }

@@ -49,7 +49,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
 
     private GroupFigures ofGroup(String name, int clients, Optional<GroupSubscriptions> reading) {
         var figures =
-                GroupFigures.newBuilder().setName(name).setClients(clients).setDeadLetters(deadLetters(name));
+                GroupFigures.newBuilder().setName(name).setClients(clients).setDeadLetters(deadLetterCount(name));
         List<QueueView> queues = dependencies
                 .state()
                 .progress()
@@ -65,14 +65,14 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                 TopicProgress.of(queues, dependencies.state().queues()::millisAt)) {
             lag += progress.lag();
             inFlight += progress.inFlight();
-            done += progress.done();
+            done += progress.completedCount();
             deletedUnread += progress.deletedUnread();
             oldestMillis = TopicProgress.earlier(oldestMillis, progress.oldestMillis());
             dependencies
                     .topics()
                     .topic(progress.topicId())
-                    .ifPresent(topic ->
-                            figures.addTopics(topic.name()).addByTopic(inTopic(name, topic, progress, reading)));
+                    .ifPresent(topic -> figures.addTopics(topic.name())
+                            .addByTopic(groupTopicStats(name, topic, progress, reading)));
         }
         if (reading.filter(GroupSubscriptions::hasInvalidFilter).isPresent()) {
             figures.addAllRefusedFilters(rejectedFilters(name));
@@ -87,7 +87,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                 .build();
     }
 
-    private GroupTopicFigures inTopic(
+    private GroupTopicFigures groupTopicStats(
             String group, TopicView topic, TopicProgress progress, Optional<GroupSubscriptions> reading) {
         Optional<BackoffStatus> waiting =
                 dependencies.consumeService().backoff(group, topic.topicId()).filter(any -> progress.lag() > 0);
@@ -96,22 +96,23 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                 .setLag(progress.lag())
                 .setOldestUnreadMillis(progress.oldestMillis().orElse(0))
                 .setInFlight(progress.inFlight())
-                .setSubscribed(
-                        reading.filter(read -> read.mayRead(topic.name())).isPresent() || readsRetries(group, topic))
+                .setSubscribed(reading.filter(read -> read.mightSubscribeTo(topic.name()))
+                                .isPresent()
+                        || isActiveRetryTopic(group, topic))
                 .setAllFailSinceMillis(waiting.map(BackoffStatus::sinceMillis).orElse(0L))
                 .setAllFailRefused(waiting.filter(BackoffStatus::rejected).isPresent())
-                .setDone(progress.done())
+                .setDone(progress.completedCount())
                 .setDeletedUnread(progress.deletedUnread())
                 .setFailing(dependencies.state().progress().countFailing(group, topic.topicId()))
                 .setAbsentFilters(
                         progress.lag() > progress.inFlight()
-                                ? dependencies.consumeService().countAbsentFilters(group, topic)
+                                ? dependencies.consumeService().countOfflineFilters(group, topic)
                                 : 0)
                 .build();
     }
 
     /** Returns whether the topic is the retry topic of connected push consumers, whose recorded subscriptions omit it. */
-    private boolean readsRetries(String group, TopicView topic) {
+    private boolean isActiveRetryTopic(String group, TopicView topic) {
         return topic.name().equals(ResourceNames.RETRY_PREFIX + group)
                 && dependencies
                         .leader()
@@ -141,7 +142,7 @@ record TopicAndGroupStatistics(AdminDependencies dependencies) {
                 .toList();
     }
 
-    private long deadLetters(String group) {
+    private long deadLetterCount(String group) {
         return dependencies
                 .topics()
                 .topic(ResourceNames.DEAD_LETTER_PREFIX + group)

@@ -75,7 +75,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void createTopic(CreateTopicRequest request, AdminCall<CreateTopicResponse> call) {
         long bytes = request.getReserveBytes();
-        reserves().admit(request.getName(), bytes != 0, bytes, call, reserve -> create(request, reserve, call));
+        reserveAdmission().admit(request.getName(), bytes != 0, bytes, call, reserve -> create(request, reserve, call));
     }
 
     static int initialQueueCount(AdminDependencies dependencies, int requested) {
@@ -88,7 +88,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         return dependencies.topics().topic(name).isEmpty();
     }
 
-    private TopicReserveAdmission reserves() {
+    private TopicReserveAdmission reserveAdmission() {
         return new TopicReserveAdmission(dependencies);
     }
 
@@ -109,14 +109,14 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         }
         Optional<String> problem =
                 ResourceNames.topicProblem(request.getName()).or(() -> TopicLimits.problem(queueCount, retention));
-        if (call.isInvalid(problem)
-                || (isNew(request.getName()) && call.exceedsQueueQuota(request.getName(), queueCount))) {
+        if (call.rejectIfInvalid(problem)
+                || (isNew(request.getName()) && call.rejectIfOverQueueQuota(request.getName(), queueCount))) {
             return;
         }
         boolean chosen =
                 request.getRetentionMillis() != 0 || whenFull != FullLogPolicy.DELETE_OLDEST || reserve.isPresent();
         long changedMillis = chosen ? call.changeTime(SettingsTimestamp.CREATION, clock.millis()) : 0;
-        call.change(
+        call.propose(
                 new CreateTopic(
                         clock.millis(),
                         request.getName(),
@@ -132,7 +132,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void spreadTopic(SpreadTopicRequest request, AdminCall<CreateTopicResponse> call) {
         long bytes = request.getLike().getReserveBytes();
-        reserves().admit(request.getName(), bytes != 0, bytes, call, reserve -> spread(request, reserve, call));
+        reserveAdmission().admit(request.getName(), bytes != 0, bytes, call, reserve -> spread(request, reserve, call));
     }
 
     private void spread(
@@ -145,8 +145,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         Optional<String> problem = ResourceNames.topicProblem(request.getName())
                 .or(() -> TopicLimits.problem(like.getQueueCount(), retention))
                 .or(() -> spreadProblem(request));
-        if (call.isInvalid(problem)
-                || (isNew(request.getName()) && call.exceedsQueueQuota(request.getName(), like.getQueueCount()))) {
+        if (call.rejectIfInvalid(problem)
+                || (isNew(request.getName()) && call.rejectIfOverQueueQuota(request.getName(), like.getQueueCount()))) {
             return;
         }
         TopicSettings settings = new TopicSettings(
@@ -160,7 +160,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         List<Subscriber> readers = request.getReadersList().stream()
                 .map(TopicProtoConverter::reader)
                 .toList();
-        call.change(
+        call.propose(
                 new ExtendTopicToBrokerGroup(clock.millis(), request.getName(), settings.withReserve(reserve), readers),
                 TopicCommandOutcome.class,
                 this::createResponse);
@@ -190,12 +190,12 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
     private CreateTopicResponse createResponse(TopicCommandOutcome outcome) {
         CreateTopicResponse.Builder response = CreateTopicResponse.newBuilder();
         if (outcome instanceof TopicCommandOutcome.Created created) {
-            response.setStatus(AdminResponses.OK).setTopic(AdminResponses.info(created.topic(), clock.millis()));
+            response.setStatus(AdminResponses.OK).setTopic(AdminResponses.toProto(created.topic(), clock.millis()));
         } else if (outcome instanceof TopicCommandOutcome.Exists exists) {
             String reason = "topic " + exists.topic().name() + " already exists with "
                     + exists.topic().queueCount() + " queues; 'argosy topic describe' shows its settings";
             response.setStatus(AdminResponses.status(AdminCode.ADMIN_CODE_ALREADY_EXISTS, reason))
-                    .setTopic(AdminResponses.info(exists.topic(), clock.millis()));
+                    .setTopic(AdminResponses.toProto(exists.topic(), clock.millis()));
         } else {
             response.setStatus(failure(outcome));
         }
@@ -211,19 +211,20 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             return TOO_MANY_QUEUES;
         }
         if (outcome instanceof TopicCommandOutcome.ReserveTooLarge tooLarge) {
-            return reserves().rejection(tooLarge);
+            return reserveAdmission().rejection(tooLarge);
         }
         throw new AssertionError(outcome);
     }
 
     void alterTopic(AlterTopicRequest request, AdminCall<AlterTopicResponse> call) {
-        reserves().admit(request.getName(), request.hasReserveBytes(), request.getReserveBytes(), call, reserve -> {
-            if (request.getCheckReserveOnly()) {
-                call.respond(dryRunResponse(request.getName(), reserve));
-            } else {
-                alter(request, reserve, call);
-            }
-        });
+        reserveAdmission()
+                .admit(request.getName(), request.hasReserveBytes(), request.getReserveBytes(), call, reserve -> {
+                    if (request.getCheckReserveOnly()) {
+                        call.respond(dryRunResponse(request.getName(), reserve));
+                    } else {
+                        alter(request, reserve, call);
+                    }
+                });
     }
 
     /** Returns the response that a change of the reserve would get now. */
@@ -236,7 +237,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         if (problem.isPresent()) {
             return AlterTopicResponse.newBuilder().setStatus(problem.get()).build();
         }
-        TopicInfo.Builder info = AdminResponses.info(topic.orElseThrow(), clock.millis()).toBuilder();
+        TopicInfo.Builder info = AdminResponses.toProto(topic.orElseThrow(), clock.millis()).toBuilder();
         reserve.map(TopicReserve::bytes).ifPresent(info::setReserveBytes);
         return AlterTopicResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
@@ -262,27 +263,27 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             return;
         }
         Optional<String> problem = limitsProblem(request, dependencies.topics().topic(request.getName()));
-        if (call.isInvalid(problem) || call.exceedsQueueQuota(request.getName(), request.getQueueCount())) {
+        if (call.rejectIfInvalid(problem) || call.rejectIfOverQueueQuota(request.getName(), request.getQueueCount())) {
             return;
         }
         long now = clock.millis();
-        RetentionGracePeriod old = retention.isEmpty() || request.getAtOnce() || !call.canBeUndone()
+        RetentionGracePeriod old = retention.isEmpty() || request.getAtOnce() || !call.supportsUndo()
                 ? RetentionGracePeriod.NONE
                 : RetentionGracePeriod.forAnHour(now);
         long tooOld = old.equals(RetentionGracePeriod.NONE)
                 ? 0
-                : storedBefore(request.getName(), old.untilMillis() - request.getRetentionMillis());
+                : countStoredBefore(request.getName(), old.untilMillis() - request.getRetentionMillis());
         long changedMillis = call.changeTime(request.getChangedMillis(), now);
         var configure = new ConfigureTopic(
-                now, request.getName(), settings.changedAt(changedMillis).withGrace(old));
+                now, request.getName(), settings.withChangeTime(changedMillis).withGrace(old));
         var admission = new RefuseBacklogAdmission(dependencies, call.caller());
-        call.onLeader(() -> {
+        call.runOnLeader(() -> {
             Optional<TopicView> topic = dependencies.topics().topic(request.getName());
             if (!call.failsPrecondition(topic.flatMap(found -> admission.alterProblem(
                     found,
                     settings.whenFull().orElse(found.whenFull()),
                     settings.reserveBytesOr(found.reserveBytes()))))) {
-                call.change(configure, TopicCommandOutcome.class, outcome -> alterResponse(outcome, now, tooOld));
+                call.propose(configure, TopicCommandOutcome.class, outcome -> alterResponse(outcome, now, tooOld));
             }
         });
     }
@@ -300,7 +301,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
     }
 
     /** Counts the topic's messages that were stored before the given time. */
-    private long storedBefore(String name, long millis) {
+    private long countStoredBefore(String name, long millis) {
         QueueIndex queues = dependencies.state().queues();
         return dependencies.topics().topic(name).stream()
                 .flatMapToLong(topic -> IntStream.range(0, topic.queueCount()).mapToLong(queueId -> {
@@ -314,7 +315,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         AlterTopicResponse.Builder response = AlterTopicResponse.newBuilder();
         if (outcome instanceof TopicCommandOutcome.Altered altered) {
             return response.setStatus(AdminResponses.OK)
-                    .setTopic(AdminResponses.info(altered.topic(), nowMillis))
+                    .setTopic(AdminResponses.toProto(altered.topic(), nowMillis))
                     .setTooOldThen(nowMillis < altered.topic().oldRetention().untilMillis() ? tooOld : 0)
                     .build();
         }
@@ -323,8 +324,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void deleteTopic(DeleteTopicRequest request, AdminCall<DeleteTopicResponse> call) {
         long now = clock.millis();
-        long untilMillis = call.deletedUntil(request.getForGood(), now);
-        call.change(new DeleteTopic(now, request.getName(), untilMillis), TopicCommandOutcome.class, outcome -> {
+        long untilMillis = call.restorableUntil(request.getForGood(), now);
+        call.propose(new DeleteTopic(now, request.getName(), untilMillis), TopicCommandOutcome.class, outcome -> {
             if (outcome instanceof TopicCommandOutcome.Deleted) {
                 dependencies.quotas().release(Resource.TOPIC, request.getName());
             }
@@ -345,30 +346,33 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         AdminCaller operator = AdminCaller.current();
         List<TopicView> after = dependencies.topics().all().stream()
                 .filter(topic -> topic.name().compareTo(request.getAfter()) > 0)
-                .filter(topic -> operator.seesTopic(topic.name()))
+                .filter(topic -> operator.canSeeTopic(topic.name()))
                 .limit(AdminResponses.pageSize(request.getLimit()) + 1L)
                 .toList();
         ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
                 .setMore(after.size() > AdminResponses.pageSize(request.getLimit()));
         List<TopicView> page = after.subList(0, Math.min(after.size(), AdminResponses.pageSize(request.getLimit())));
-        page.stream().map(topic -> AdminResponses.info(topic, clock.millis())).forEach(response::addTopics);
+        page.stream()
+                .map(topic -> AdminResponses.toProto(topic, clock.millis()))
+                .forEach(response::addTopics);
         ListTopicsResponse settings = response.build();
         if (!request.getFigures()) {
             call.respond(settings);
             return;
         }
-        call.onLeaderOr(settings, () -> {
+        call.runOnLeaderOr(settings, () -> {
             // Measure all topics for the first page only.
             SpaceReporter reporter = dependencies.leader().space();
-            SpaceReporter.Report space = request.getAfter().isEmpty() ? reporter.recent() : reporter.latest();
+            SpaceReporter.Report space =
+                    request.getAfter().isEmpty() ? reporter.recentReport() : reporter.cachedReport();
             TopicAndGroupStatistics statistics = new TopicAndGroupStatistics(dependencies);
             for (TopicView topic : page) {
                 TopicFigures.Builder figures = statistics.ofTopic(topic).toBuilder();
                 space.topic(topic).ifPresent(figures::setSpace);
                 response.addFigures(figures);
             }
-            if (operator.seesCluster()) {
+            if (operator.canSeeCluster()) {
                 response.setLogSpace(space.log());
             }
             call.respond(response.build());
@@ -377,7 +381,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void describeTopic(DescribeTopicRequest request, AdminCall<DescribeTopicResponse> call) {
         if (request.getWithClients()) {
-            call.onLeader(() -> describe(request, call));
+            call.runOnLeader(() -> describe(request, call));
         } else {
             describe(request, call);
         }
@@ -392,8 +396,8 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         TopicView topic = found.get();
         DescribeTopicResponse.Builder response = DescribeTopicResponse.newBuilder()
                 .setStatus(AdminResponses.OK)
-                .setTopic(AdminResponses.info(topic, clock.millis()))
-                .setCanComeBack(call.canBeUndone());
+                .setTopic(AdminResponses.toProto(topic, clock.millis()))
+                .setCanComeBack(call.supportsUndo());
         for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
             response.addQueues(QueueInfo.newBuilder()
                     .setQueueId(queueId)
@@ -401,11 +405,11 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
                     .setMaxOffset(dependencies.state().queues().maxOffset(topic.topicId(), queueId)));
         }
         if (request.getWithUse()) {
-            addUse(topic, request.getWithClients() ? topic.queueCount() : INSPECTED_QUEUES_MAX, response);
+            addUsage(topic, request.getWithClients() ? topic.queueCount() : INSPECTED_QUEUES_MAX, response);
         }
         if (request.getWithClients()) {
             ClientRegistry clients = dependencies.leader().clients();
-            response.setHasClients(clients.isAnnounced(topic.name())
+            response.setHasClients(clients.isTopicAnnounced(topic.name())
                     || !clients.pullConsumers(
                                     topic.name(),
                                     group -> dependencies.state().progress().hasProgress(group, topic.topicId()))
@@ -415,7 +419,7 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             AdminCaller operator = AdminCaller.current();
             List<Subscriber> readers = dependencies.state().progress().subscribers(topic.topicId());
             readers.stream()
-                    .filter(reader -> operator.seesGroup(reader.group()))
+                    .filter(reader -> operator.canSeeGroup(reader.group()))
                     .forEach(reader -> response.addReaders(TopicProtoConverter.toProto(reader)));
             response.setAllReaders(response.getReadersCount() == readers.size()
                     && operator.isAllowed(Action.MANAGE, Resource.TOPIC, topic.name()));
@@ -424,9 +428,9 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
             call.respond(response.build());
             return;
         }
-        boolean seesCluster = AdminCaller.current().seesCluster();
-        call.onLeaderOr(response.build(), () -> {
-            SpaceReporter.Report space = dependencies.leader().space().recent();
+        boolean seesCluster = AdminCaller.current().canSeeCluster();
+        call.runOnLeaderOr(response.build(), () -> {
+            SpaceReporter.Report space = dependencies.leader().space().recentReport();
             space.topic(topic).ifPresent(response::setSpace);
             if (seesCluster) {
                 response.setLogSpace(space.log());
@@ -435,11 +439,11 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         });
     }
 
-    private void addUse(TopicView topic, int queuesMax, DescribeTopicResponse.Builder response) {
+    private void addUsage(TopicView topic, int queuesMax, DescribeTopicResponse.Builder response) {
         AdminCaller operator = AdminCaller.current();
         dependencies.state().progress().subscribers(topic.topicId()).stream()
                 .map(Subscriber::group)
-                .filter(operator::seesGroup)
+                .filter(operator::canSeeGroup)
                 .forEach(response::addConsumerGroups);
         IntStream.range(0, Math.min(topic.queueCount(), queuesMax))
                 .mapToObj(queueId -> dependencies.state().queues().newestMillis(topic.topicId(), queueId))

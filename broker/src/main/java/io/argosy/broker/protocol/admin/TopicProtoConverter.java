@@ -30,7 +30,7 @@ final class TopicProtoConverter {
                 .forEach(filter -> told.addFilters(TopicReader.Filter.newBuilder()
                         .setExpression(filter.expression())
                         .setSql(filter.sql())
-                        .setUsedMillis(filter.usedMillis())));
+                        .setUsedMillis(filter.lastUsedMillis())));
         return told.build();
     }
 

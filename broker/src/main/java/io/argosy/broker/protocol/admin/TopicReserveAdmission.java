@@ -22,10 +22,12 @@ import java.util.function.Supplier;
 /**
  * Checks the reserve in a request that creates, alters or spreads a topic.
  *
- * @param reserved returns the sums of the reserves, as {@link TopicTable#reservedByPrefix} does
+ * @param reservesByTopic returns the sums of the reserves, as {@link TopicTable#reservedByPrefix} does
  */
 record TopicReserveAdmission(
-        AdminDependencies dependencies, Supplier<NamespaceReserves> namespaces, Supplier<Map<String, Long>> reserved) {
+        AdminDependencies dependencies,
+        Supplier<NamespaceReserves> namespaces,
+        Supplier<Map<String, Long>> reservesByTopic) {
 
     /** Checks against the current state. */
     TopicReserveAdmission(AdminDependencies dependencies) {
@@ -63,8 +65,8 @@ record TopicReserveAdmission(
     void admit(String topic, boolean requested, long bytes, AdminCall<?> call, Consumer<Optional<TopicReserve>> then) {
         if (!requested) {
             then.accept(Optional.empty());
-        } else if (!call.isInvalid(rangeProblem(bytes))) {
-            call.onLeader(() -> {
+        } else if (!call.rejectIfInvalid(rangeProblem(bytes))) {
+            call.runOnLeader(() -> {
                 if (!call.rejectIfDisabled(Feature.RESERVES)) {
                     then.accept(Optional.of(withLimits(topic, bytes)));
                 }
@@ -88,15 +90,15 @@ record TopicReserveAdmission(
     }
 
     private long bytesAboveNamespaceLimits() {
-        Map<String, Long> sums = reserved.get();
+        Map<String, Long> sums = reservesByTopic.get();
         return namespaces.get().limits().entrySet().stream()
                 .mapToLong(limit -> Math.max(0, sums.getOrDefault(limit.getKey(), 0L) - limit.getValue()))
                 .sum();
     }
 
     /** Returns the error that a change of the topic's reserve would get from the state machine. */
-    Optional<String> fitProblem(String topic, long currentBytes, long bytes) {
-        return TopicTable.reserveProblem(topic, currentBytes, withLimits(topic, bytes), reserved)
+    Optional<String> capacityProblem(String topic, long currentBytes, long bytes) {
+        return TopicTable.reserveProblem(topic, currentBytes, withLimits(topic, bytes), reservesByTopic)
                 .map(tooLarge -> rejection(tooLarge).getMessage());
     }
 
@@ -139,7 +141,8 @@ record TopicReserveAdmission(
         String raise = problem.namespace().isEmpty()
                 ? "enlarge the log: the pool is 10% of the log limit (raft.maxBytes), up to "
                         + ByteSizes.format(TopicLimits.RESERVE_BYTES_MAX)
-                : "run 'argosy namespace alter --reserve SIZE " + ShellQuoting.quoteLast(problem.namespace()) + "'";
+                : "run 'argosy namespace alter --reserve SIZE " + ShellQuoting.quoteLastArgument(problem.namespace())
+                        + "'";
         return AdminResponses.failedPrecondition(
                 describe(problem) + ". Choose a smaller reserve, lower other reserves, or " + raise);
     }

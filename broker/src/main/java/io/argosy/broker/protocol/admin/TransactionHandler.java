@@ -29,7 +29,7 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
         MessageRedactionPolicy redaction = new MessageRedactionPolicy(AdminCaller.current(), dependencies.topics());
         boolean[] more = {false};
         int[] looks = {0};
-        dependencies.state().pending().scanHalves(0, Long.MAX_VALUE, half -> {
+        dependencies.state().pending().scanHalfMessages(0, Long.MAX_VALUE, half -> {
             boolean parked = TransactionCheckScheduler.isParked(nowMillis - half.millis());
             if (request.getParked() && !parked) {
                 return false; // The scan is oldest first, so no later transaction is old enough either.
@@ -43,13 +43,13 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                     .pending()
                     .find(half.ticket())
                     .filter(message -> redaction.canSee(message.topicId()))
-                    .ifPresent(message -> response.addTransactions(info(message, nowMillis, parked, redaction)));
+                    .ifPresent(message -> response.addTransactions(toProto(message, nowMillis, parked, redaction)));
             return true;
         });
         response.setStatus(listStatus(request, response.getTransactionsCount(), more[0]));
         ListTransactionsResponse here = response.build();
         response.getTransactionsBuilderList().forEach(builder -> builder.setWithoutLeader(true));
-        call.onLeaderOr(response.build(), () -> call.respond(here));
+        call.runOnLeaderOr(response.build(), () -> call.respond(here));
     }
 
     /**
@@ -65,7 +65,7 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                 : AdminResponses.OK;
     }
 
-    private TransactionInfo info(
+    private TransactionInfo toProto(
             PendingMessage half, long nowMillis, boolean parked, MessageRedactionPolicy redaction) {
         PendingMessageSummary content =
                 PendingMessageSummary.of(half, dependencies.leader().pendingMessages());
@@ -75,7 +75,7 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                 .setMessageId(content.label())
                 .addAllKeys(redaction.canRead(half.topicId()) ? content.keys() : List.of())
                 .setAgeMillis(ageMillis)
-                .setChecks(dependencies.transactionChecks().checks(half))
+                .setChecks(dependencies.transactionChecks().checkCount(half))
                 .setNextCheckMillis(dependencies.transactionChecks().nextCheckMillis(half))
                 .setParked(parked)
                 .setTransactionId(new RecallHandle(
@@ -88,7 +88,7 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                 .build();
     }
 
-    void finish(FinishTransactionRequest request, AdminCall<FinishTransactionResponse> call) {
+    void endTransaction(FinishTransactionRequest request, AdminCall<FinishTransactionResponse> call) {
         Optional<RecallHandle> id = RecallHandle.decode(request.getTransactionId());
         if (id.isEmpty() || !id.get().brokerGroup().equals(dependencies.groupName())) {
             call.end(AdminResponses.invalid(
@@ -98,15 +98,15 @@ record TransactionHandler(AdminDependencies dependencies, InstantSource clock) {
                                     + id.get().brokerGroup() + ": select that broker group with --broker-group"));
             return;
         }
-        call.onLeader(() -> finishLocally(id.get(), request, call));
+        call.runOnLeader(() -> endLocally(id.get(), request, call));
     }
 
-    private void finishLocally(
+    private void endLocally(
             RecallHandle id, FinishTransactionRequest request, AdminCall<FinishTransactionResponse> call) {
         dependencies
                 .leader()
-                .transactionEnds()
-                .end(
+                .transactionResolver()
+                .resolve(
                         id,
                         request.getCommit(),
                         ended -> call.end(

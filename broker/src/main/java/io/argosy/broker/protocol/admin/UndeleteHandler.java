@@ -65,7 +65,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
         return dependencies
                 .topics()
                 .deleted()
-                .filter(topic -> matches(request, topic.topicId(), topic.name()) && operator.seesTopic(topic.name()))
+                .filter(topic -> matches(request, topic.topicId(), topic.name()) && operator.canSeeTopic(topic.name()))
                 .sorted(Comparator.comparingInt(TopicView::topicId))
                 .map(topic -> DeletedInfo.newBuilder()
                         .setName(topic.name())
@@ -76,14 +76,14 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                                 .getMessages())
                         .addAllProgress(dependencies.state().progress().subscribers(topic.topicId()).stream()
                                 .map(Subscriber::group)
-                                .filter(operator::seesGroup)
+                                .filter(operator::canSeeGroup)
                                 .toList())
                         .build());
     }
 
     private Stream<DeletedInfo> groups(ListDeletedRequest request, AdminCaller operator) {
         return dependencies.state().progress().deleted().stream()
-                .filter(group -> matches(request, group.groupId(), group.name()) && operator.seesGroup(group.name()))
+                .filter(group -> matches(request, group.groupId(), group.name()) && operator.canSeeGroup(group.name()))
                 .map(group -> DeletedInfo.newBuilder()
                         .setName(group.name())
                         .setId(group.groupId())
@@ -91,7 +91,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                         .addAllProgress(group.topicIds().stream()
                                 .flatMap(id -> dependencies.topics().topic(id).stream())
                                 .map(TopicView::name)
-                                .filter(operator::seesTopic)
+                                .filter(operator::canSeeTopic)
                                 .toList())
                         .build());
     }
@@ -99,13 +99,13 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
     private Optional<TopicView> deletedTopic(int id, String name) {
         return dependencies
                 .topics()
-                .stored(id)
+                .topicOrDeleted(id)
                 .filter(topic -> topic.isDeleted() && topic.name().equals(name));
     }
 
     void undeleteTopic(UndeleteRequest request, AdminCall<UndeleteResponse> call) {
         String name = newName(request);
-        if (call.isInvalid(ResourceNames.topicProblem(name))) {
+        if (call.rejectIfInvalid(ResourceNames.topicProblem(name))) {
             return;
         }
         Optional<TopicView> deleted = deletedTopic(request.getId(), request.getName());
@@ -125,7 +125,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                 .or(() -> new RefuseBacklogAdmission(dependencies, call.caller()).undeleteProblem(deleted.get())))) {
             return;
         }
-        SortedMap<String, SortedSet<String>> pulling = withOtherOffsets(deleted.get(), request);
+        SortedMap<String, SortedSet<String>> pulling = consumersAtRisk(deleted.get(), request);
         if (!pulling.isEmpty()) {
             call.end(AdminResponses.failedPrecondition(
                     "pull consumers or remoting consumers of topic " + name + " are connected: " + visibleName(pulling)
@@ -138,12 +138,12 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
         } else {
             UndeleteResponse.Builder response = withTransactions(request.getId());
             long now = clock.millis();
-            call.change(
+            call.propose(
                     RestoreOrPurgeDeleted.ofTopic(
                             now,
                             request.getId(),
-                            step(request),
-                            call.deletedUntil(false, now),
+                            undoAction(request),
+                            call.restorableUntil(false, now),
                             call.changeTime(request.getChangedMillis(), now),
                             name),
                     Result.class,
@@ -166,7 +166,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
      * newer topic. For example, a consumer may have reached offset 50 in the deleted topic and 212 in the newer one.
      * After the restore, it would skip offsets 50 to 211.
      */
-    private SortedMap<String, SortedSet<String>> withOtherOffsets(TopicView old, UndeleteRequest request) {
+    private SortedMap<String, SortedSet<String>> consumersAtRisk(TopicView old, UndeleteRequest request) {
         String name = newName(request);
         Optional<TopicView> now = dependencies.topics().topic(name);
         List<TopicView> others = Stream.concat(
@@ -194,7 +194,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
     private static String visibleName(SortedMap<String, SortedSet<String>> consumers) {
         AdminCaller operator = AdminCaller.current();
         List<String> named = consumers.entrySet().stream()
-                .filter(group -> operator.seesGroup(group.getKey()))
+                .filter(group -> operator.canSeeGroup(group.getKey()))
                 .flatMap(group -> group.getValue().stream().map(id -> id + " of consumer group " + group.getKey()))
                 .limit(CONSUMERS_SHOWN)
                 .toList();
@@ -206,7 +206,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
 
     void undeleteGroup(UndeleteRequest request, AdminCall<UndeleteResponse> call) {
         String name = newName(request);
-        if (call.isInvalid(ResourceNames.groupProblem(name))) {
+        if (call.rejectIfInvalid(ResourceNames.groupProblem(name))) {
             return;
         }
         if (dependencies.state().progress().deleted().stream()
@@ -224,7 +224,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                     .undeleteGroup(
                             request.getId(),
                             name,
-                            step(request),
+                            undoAction(request),
                             outcome -> call.end(
                                     outcome instanceof Outcome.Done<?> done
                                             ? status((Result) done.result(), GROUP, request)
@@ -238,7 +238,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
             call.end(notFound(TOPIC, request.getName()));
             return;
         }
-        call.change(
+        call.propose(
                 RestoreOrPurgeDeleted.purgeTopic(
                         clock.millis(), request.getId(), topic.get().deletedUntilMillis()),
                 Result.class,
@@ -247,7 +247,7 @@ record UndeleteHandler(AdminDependencies dependencies, InstantSource clock) {
                         .build());
     }
 
-    private static UndoWindow.Action step(UndeleteRequest request) {
+    private static UndoWindow.Action undoAction(UndeleteRequest request) {
         return request.getReplace() ? UndoWindow.Action.REPLACE : UndoWindow.Action.BACK;
     }
 

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 final class UndrainedDataScanner {
     private final ReplicatedState state;
     private final Map<String, GroupSubscriptions> subscriptions;
-    private final DescribeLeftResponse.Builder found = DescribeLeftResponse.newBuilder();
+    private final DescribeLeftResponse.Builder response = DescribeLeftResponse.newBuilder();
 
     private UndrainedDataScanner(ReplicatedState state, Map<String, GroupSubscriptions> subscriptions) {
         this.state = state;
@@ -38,20 +38,20 @@ final class UndrainedDataScanner {
      * @param subscriptions the subscriptions of the consumer groups that have live consumers
      * @param looksMax the maximum number of delayed and transactional messages to inspect
      */
-    static DescribeLeftResponse.Builder of(
+    static DescribeLeftResponse.Builder scan(
             ReplicatedState state, Map<String, GroupSubscriptions> subscriptions, String brokerGroup, int looksMax) {
         UndrainedDataScanner look = new UndrainedDataScanner(state, subscriptions);
         look.topics();
-        look.deletedTopics();
+        look.addDeletedTopics();
         look.countPending(looksMax);
         state.settings()
                 .current()
-                .filter(settings -> settings.version().home().equals(brokerGroup))
-                .ifPresent(home -> look.found.addLeft(left(Left.Kind.HOME)));
-        return look.found;
+                .filter(settings -> settings.version().ownerGroup().equals(brokerGroup))
+                .ifPresent(home -> look.response.addLeft(remainingItem(Left.Kind.HOME)));
+        return look.response;
     }
 
-    private static Left.Builder left(Left.Kind kind) {
+    private static Left.Builder remainingItem(Left.Kind kind) {
         return Left.newBuilder().setKind(kind);
     }
 
@@ -60,7 +60,7 @@ final class UndrainedDataScanner {
         Map<Integer, SortedMap<String, Long>> done = new HashMap<>();
         Map<Integer, long[]> stored = new HashMap<>();
         List<TopicView> topics = state.topics().all();
-        topics.forEach(topic -> stored.put(topic.topicId(), stored(topic)));
+        topics.forEach(topic -> stored.put(topic.topicId(), retainedCounts(topic)));
         for (String group : state.progress().groups()) {
             List<QueueView> progress =
                     state.progress().group(group).map(GroupView::queues).orElse(List.of());
@@ -68,11 +68,11 @@ final class UndrainedDataScanner {
                 GroupSubscriptions reading = subscriptions.get(group);
                 if (reading != null) {
                     topics.stream()
-                            .filter(topic -> reading.reads(topic.name()))
+                            .filter(topic -> reading.subscribesTo(topic.name()))
                             .forEach(topic -> done.computeIfAbsent(topic.topicId(), first -> new TreeMap<>())
                                     .put(group, 0L));
                 } else if (progress.isEmpty() && !group.startsWith(ResourceNames.REDRIVE_PREFIX)) {
-                    found.addUnstartedGroups(group);
+                    response.addUnstartedGroups(group);
                 }
             }
             for (QueueView queue : progress) {
@@ -90,16 +90,16 @@ final class UndrainedDataScanner {
         }
     }
 
-    private void deletedTopics() {
+    private void addDeletedTopics() {
         state.topics()
                 .deleted()
-                .forEach(topic -> found.addDeletedTopics(HeldTopic.newBuilder()
+                .forEach(topic -> response.addDeletedTopics(HeldTopic.newBuilder()
                         .setName(topic.name())
-                        .setMessages(Arrays.stream(stored(topic)).sum())));
+                        .setMessages(Arrays.stream(retainedCounts(topic)).sum())));
     }
 
     /** Returns the number of retained messages in each queue of the topic. */
-    private long[] stored(TopicView topic) {
+    private long[] retainedCounts(TopicView topic) {
         return IntStream.range(0, topic.queueCount())
                 .mapToLong(queueId -> {
                     long first = state.queues().minOffset(topic.topicId(), queueId);
@@ -119,23 +119,24 @@ final class UndrainedDataScanner {
             String group = name.substring(ResourceNames.DEAD_LETTER_PREFIX.length());
             long sentBack = done.getOrDefault(ResourceNames.REDRIVE_PREFIX + group, 0L);
             done.remove(ResourceNames.REDRIVE_PREFIX + group);
-            add(left(Left.Kind.LETTERS).setTopic(name).setGroup(group), messages - sentBack);
+            add(remainingItem(Left.Kind.LETTERS).setTopic(name).setGroup(group), messages - sentBack);
         } else if (done.isEmpty()) {
-            add(left(Left.Kind.UNREAD).setTopic(name), messages);
+            add(remainingItem(Left.Kind.UNREAD).setTopic(name), messages);
         }
-        done.forEach((group, read) -> add(left(Left.Kind.UNREAD).setTopic(name).setGroup(group), messages - read));
+        done.forEach((group, read) ->
+                add(remainingItem(Left.Kind.UNREAD).setTopic(name).setGroup(group), messages - read));
         if (topic.isFifo()) {
-            found.addLeft(left(Left.Kind.FIFO_TOPIC).setTopic(name));
+            response.addLeft(remainingItem(Left.Kind.FIFO_TOPIC).setTopic(name));
         }
         if (!ResourceNames.isDlqTopic(name) && !ResourceNames.isRetryTopic(name)) {
-            found.addTopics(
+            response.addTopics(
                     HeldTopic.newBuilder().setName(name).setMessages(messages).addAllReaders(done.keySet()));
         }
     }
 
     private void add(Left.Builder left, long count) {
         if (count > 0) {
-            found.addLeft(left.setCount(count));
+            response.addLeft(left.setCount(count));
         }
     }
 
@@ -148,8 +149,8 @@ final class UndrainedDataScanner {
         if (all == 0) {
             return;
         }
-        Left.Builder delayed = left(Left.Kind.DELAYED);
-        Left.Builder transactions = left(Left.Kind.TRANSACTIONS);
+        Left.Builder delayed = remainingItem(Left.Kind.DELAYED);
+        Left.Builder transactions = remainingItem(Left.Kind.TRANSACTIONS);
         int[] looks = {0};
         Predicate<PendingMessage> count = message -> {
             if (message.isPending() && state.topics().topic(message.topicId()).isPresent()) {
@@ -166,7 +167,7 @@ final class UndrainedDataScanner {
         // Scan the log first, so that a message that is copied during the scan is not missed.
         state.pending().scanInLogBackwards(count);
         if (looks[0] < looksMax) {
-            state.pending().scanOwnRows(0, Long.MAX_VALUE, true, count);
+            state.pending().scanMessageRows(0, Long.MAX_VALUE, true, count);
         }
         boolean more = looks[0] == looksMax;
         add(transactions.setMore(more), transactions.getCount());

@@ -16,13 +16,13 @@ final class UnreadMessageReport {
     private UnreadMessageReport() {}
 
     static void addTo(DescribeReplicaResponse.Builder response, LeaderWiring leader) {
-        leader.deletedUnread().losses().stream()
+        leader.deletionMonitor().losses().stream()
                 .limit(ITEMS_MAX)
                 .forEach(loss -> response.addDeletedUnread(DeletedUnread.newBuilder()
                         .setGroup(loss.group())
                         .setTopic(loss.topic().name())
                         .setMessages(loss.messages())));
-        leader.deletedUnread().topicLosses().stream()
+        leader.deletionMonitor().topicLosses().stream()
                 .limit(ITEMS_MAX)
                 .forEach(loss -> response.addDeletedWithoutGroup(
                         DeletedUnread.newBuilder().setTopic(loss.topic().name()).setMessages(loss.messages())));
@@ -49,8 +49,8 @@ final class UnreadMessageReport {
                             case REJECTS_SENDS -> TopicRisk.Consequence.CONSEQUENCE_REJECTS_SENDS;
                             case BLOCKS_TRIM -> TopicRisk.Consequence.CONSEQUENCE_BLOCKS_TRIM;
                         })
-                .setLargestTopic(risk.largest().topic().name())
-                .setLargestStoredBytes(risk.largest().storedBytes())
+                .setLargestTopic(risk.largestBacklog().topic().name())
+                .setLargestStoredBytes(risk.largestBacklog().storedBytes())
                 .build();
     }
 }

@@ -31,15 +31,15 @@ final class UserSecretEncryptor {
         this.cluster = cluster;
     }
 
-    SealSecretResponse seal(SealSecretRequest request, AdminCaller operator) {
+    SealSecretResponse encrypt(SealSecretRequest request, AdminCaller operator) {
         SealSecretResponse.Builder response = SealSecretResponse.newBuilder();
-        if (!operator.isPrivate()) {
+        if (!operator.isSecureChannel()) {
             return response.setStatus(PLAINTEXT_ERROR).build();
         }
         Optional<UserSecretCipher> keeper;
         if (request.getLockedKeysCount() == 0) {
             UserSecretCipher fresh = UserSecretCipher.withRandomKey(random);
-            response.addAllLockedKey(fresh.wrappedWith(cluster, random));
+            response.addAllLockedKey(fresh.wrapKey(cluster, random));
             keeper = Optional.of(fresh);
         } else {
             var locked = ClusterSettings.newBuilder()

@@ -56,6 +56,6 @@ public record BrokerServices(
      * 16 MiB. The limit keeps a throttled user from taking the request memory of other users.
      */
     public long throttledBytesMax() {
-        return Math.min(16L << 20, limits.requests().max() / 8);
+        return Math.min(16L << 20, limits.requestBudget().max() / 8);
     }
 }

@@ -11,11 +11,11 @@ public interface ProtocolMetrics {
     void gauge(String name, String description, DoubleSupplier value);
 
     /** Returns a recorder for the latency and errors of requests, which are reported under the given method name. */
-    RequestMeter requests(String method);
+    RequestMeter requestMeter(String method);
 
     interface RequestMeter {
 
         /** Records a response, on any thread. The code is the numeric value of an apache.rocketmq.v2.Code. */
-        void answered(int code, long tookNanos);
+        void recordResponse(int code, long tookNanos);
     }
 }

@@ -23,12 +23,12 @@ public final class BrokerGroupConnections implements AutoCloseable {
 
     private static final int RESPONSE_BYTES_MAX = Math.max(2 * ClusterSettingsValidator.BYTES_MAX, PAGE_BYTES_MAX);
 
-    private final Supplier<List<BrokerGroup>> others;
+    private final Supplier<List<BrokerGroup>> otherGroups;
     private final PeerChannels channels;
     private volatile boolean closed;
 
-    public BrokerGroupConnections(Supplier<List<BrokerGroup>> others, PeerProver prover) {
-        this.others = others;
+    public BrokerGroupConnections(Supplier<List<BrokerGroup>> otherGroups, PeerProver prover) {
+        this.otherGroups = otherGroups;
         this.channels = prover.channels(RESPONSE_BYTES_MAX);
     }
 
@@ -40,7 +40,7 @@ public final class BrokerGroupConnections implements AutoCloseable {
      * included, because any replica can serve the settings.
      */
     List<Target> targets() {
-        return others.get().stream()
+        return otherGroups.get().stream()
                 .flatMap(group -> address(group).map(address -> new Target(group.name(), address)).stream())
                 .toList();
     }

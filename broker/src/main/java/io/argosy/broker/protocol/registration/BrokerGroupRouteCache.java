@@ -65,10 +65,10 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     private static final long INITIAL_RETRY_MILLIS = 200;
 
     private final String ownGroup;
-    private final int self;
+    private final int selfId;
     private final List<HostPort> nameServers;
     private final PeerChannels channels;
-    private final Duration interval;
+    private final Duration refreshInterval;
     private final ScheduledThreadPoolExecutor thread;
 
     private volatile Map<String, CachedGroup> cachedGroups = Map.of();
@@ -80,7 +80,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     private final List<Runnable> callbacks = new ArrayList<>();
     private int nameServerIndex;
     private boolean requestInFlight;
-    private boolean refreshAgain;
+    private boolean refreshPending;
     private String lastIssue = "";
 
     private record CachedGroup(
@@ -89,29 +89,29 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     /**
      * Creates an empty cache.
      *
-     * @param interval the time between requests to a name server
+     * @param refreshInterval the time between requests to a name server
      * @param dataDirectory the directory for the file that records which other broker group hosts each FIFO topic
      */
     public BrokerGroupRouteCache(
             String ownGroup,
-            int self,
+            int selfId,
             List<HostPort> nameServers,
             PeerProver prover,
-            Duration interval,
+            Duration refreshInterval,
             Path dataDirectory) {
         this.fifoTopics = new FifoTopicLocations(dataDirectory);
         this.ownGroup = ownGroup;
-        this.self = self;
+        this.selfId = selfId;
         this.nameServers = List.copyOf(nameServers);
         this.channels = prover.channels(RESPONSE_BYTES_MAX);
-        this.interval = interval;
+        this.refreshInterval = refreshInterval;
         this.thread = new ScheduledThreadPoolExecutor(
-                1, DaemonThreads.named("other-groups-" + self), new ThreadPoolExecutor.DiscardPolicy());
+                1, DaemonThreads.named("other-groups-" + selfId), new ThreadPoolExecutor.DiscardPolicy());
     }
 
     public void start() {
         if (!nameServers.isEmpty()) {
-            var unused = thread.scheduleWithFixedDelay(this::fetch, 0, interval.toNanos(), TimeUnit.NANOSECONDS);
+            var unused = thread.scheduleWithFixedDelay(this::fetch, 0, refreshInterval.toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 
@@ -124,7 +124,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * Returns the other broker groups that may store the cluster settings (users and permissions). Returns empty if
      * name servers are configured but none has responded yet.
      */
-    public Optional<List<BrokerGroup>> maybeWithSettings() {
+    public Optional<List<BrokerGroup>> possibleSettingsSources() {
         if (!loaded && !nameServers.isEmpty()) {
             return Optional.empty();
         }
@@ -159,7 +159,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * Returns whether the given replica of this broker group runs an older version, which auto-creates topics only in
      * the alphabetically first broker group. Returns false if no name server has reported the replica.
      */
-    public boolean createsByName(int replicaId) {
+    public boolean usesLegacyAutoCreate(int replicaId) {
         return ownRoute.stream()
                 .flatMap(group -> group.replicas().stream())
                 .anyMatch(replica -> replica.id() == replicaId && replica.createsByName());
@@ -171,9 +171,9 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      */
     public Optional<Set<Integer>> remotingReplicas() {
         return ownRoute.filter(group ->
-                        group.replicas().stream().anyMatch(replica -> replica.id() == self && replica.connected()))
+                        group.replicas().stream().anyMatch(replica -> replica.id() == selfId && replica.connected()))
                 .map(group -> group.replicas().stream()
-                        .filter(Replica::remoting)
+                        .filter(Replica::supportsRemoting)
                         .map(Replica::id)
                         .collect(Collectors.toSet()));
     }
@@ -192,7 +192,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     @Override
-    public List<String> formerReaders(String topic) {
+    public List<String> formerConsumerGroups(String topic) {
         return cachedGroups.values().stream()
                 .flatMap(group -> group.view.getFormerReadersList().stream())
                 .filter(reader -> reader.getBegunTopicsList().contains(topic))
@@ -241,7 +241,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         // Determine which broker group may auto-create the topic. Clients are routed by the same rule (design decision
         // D18), so the topic is never created in two broker groups.
         List<BrokerGroup> all = new ArrayList<>(groups());
-        all.add(ownRoute.orElseGet(this::unregistered));
+        all.add(ownRoute.orElseGet(this::placeholderGroup));
         return RouteEncoder.autoCreateGroup(topic, all)
                 .filter(group -> !group.name().equals(ownGroup))
                 .map(group -> "it is being created in broker group " + name(group) + ": refresh its route");
@@ -251,8 +251,8 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * Returns a stand-in description of this broker group that contains only this replica. It is used until a name
      * server reports the real one.
      */
-    private BrokerGroup unregistered() {
-        List<Replica> onlySelf = List.of(new Replica(self, "", 0, "", true));
+    private BrokerGroup placeholderGroup() {
+        List<Replica> onlySelf = List.of(new Replica(selfId, "", 0, "", true));
         return new BrokerGroup(ownGroup, Optional.empty(), 0, Optional.empty(), onlySelf, Optional.of(1));
     }
 
@@ -288,7 +288,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                     } else {
                         failed(failure);
                     }
-                    answered.forEach(BrokerGroupRouteCache::run);
+                    answered.forEach(BrokerGroupRouteCache::runCallback);
                     if (!callbacks.isEmpty()) {
                         fetch();
                     }
@@ -299,7 +299,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
      * Runs a task that has waited for fresh routes. An exception is only logged, so that the other waiting tasks still
      * run.
      */
-    private static void run(Runnable task) {
+    private static void runCallback(Runnable task) {
         try {
             task.run();
         } catch (RuntimeException e) {
@@ -308,7 +308,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     private void retryFetch() {
-        refreshAgain = false;
+        refreshPending = false;
         fetch();
     }
 
@@ -338,9 +338,9 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                     cachedGroups.keySet(),
                     issue);
         }
-        if (!loaded && !refreshAgain) {
+        if (!loaded && !refreshPending) {
             // Retry soon, because a new broker group accepts no clients until a name server has responded.
-            refreshAgain = true;
+            refreshPending = true;
             var unused = thread.schedule(this::retryFetch, INITIAL_RETRY_MILLIS, TimeUnit.MILLISECONDS);
         }
     }

@@ -11,17 +11,17 @@ import java.util.stream.Stream;
  *
  * @param localRoutes the routes of this broker group
  */
-public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache others) implements RouteSource {
+public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache remoteRoutes) implements RouteSource {
 
     @Override
     public List<BrokerGroup> groups() {
-        return Stream.concat(ownGroups().stream(), others.groups().stream())
+        return Stream.concat(localGroups().stream(), remoteRoutes.groups().stream())
                 .sorted(Comparator.comparing(BrokerGroup::name))
                 .toList();
     }
 
     @Override
-    public List<BrokerGroup> ownGroups() {
+    public List<BrokerGroup> localGroups() {
         return localRoutes.groups().stream().map(this::withAvailability).toList();
     }
 
@@ -31,14 +31,14 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache other
      */
     private BrokerGroup withAvailability(BrokerGroup group) {
         return !group.available()
-                        && others.ownRoute().map(BrokerGroup::available).orElse(true)
+                        && remoteRoutes.ownRoute().map(BrokerGroup::available).orElse(true)
                 ? group.asAvailable()
                 : group;
     }
 
     @Override
     public List<BrokerGroup> otherGroups() {
-        return others.groups();
+        return remoteRoutes.groups();
     }
 
     @Override
@@ -52,9 +52,9 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache other
     }
 
     @Override
-    public void whenFresh(String topic, Runnable callback) {
+    public void whenRouteFresh(String topic, Runnable callback) {
         if (placements(topic).isEmpty()) {
-            others.refresh(callback);
+            remoteRoutes.refresh(callback);
         } else {
             callback.run();
         }
@@ -62,7 +62,8 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache other
 
     @Override
     public boolean isFifo(String topic) {
-        return localRoutes.isFifo(topic) || others.placements(topic).stream().anyMatch(TopicQueues::isFifo);
+        return localRoutes.isFifo(topic)
+                || remoteRoutes.placements(topic).stream().anyMatch(TopicQueues::isFifo);
     }
 
     @Override
@@ -70,7 +71,7 @@ public record ClusterRoutes(RouteSource localRoutes, BrokerGroupRouteCache other
         Stream<TopicQueues> here = localRoutes.placements(topic).stream()
                 .map(place -> new TopicQueues(
                         withAvailability(place.group()), place.queueCount(), place.acceptTypes(), place.permission()));
-        return Stream.concat(here, others.placements(topic).stream())
+        return Stream.concat(here, remoteRoutes.placements(topic).stream())
                 .sorted(Comparator.comparing(place -> place.group().name()))
                 .toList();
     }

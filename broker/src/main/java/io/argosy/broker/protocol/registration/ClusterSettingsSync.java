@@ -30,7 +30,7 @@ public final class ClusterSettingsSync {
      * Polls normally go to the broker group that owns the cluster settings. One poll in this many goes to one of the
      * others, in rotation, to discover whether the owner has changed.
      */
-    private static final int OTHERS_EVERY = 5;
+    private static final int NON_OWNER_POLL_PERIOD = 5;
 
     private final LeaderWiring leader;
     private final ClusterSettingsApplier settings;
@@ -62,23 +62,24 @@ public final class ClusterSettingsSync {
                 || !requestInFlight.compareAndSet(false, true)) {
             return;
         }
-        fetch(next(others).address());
+        fetch(nextTarget(others).address());
     }
 
     private boolean shouldSync() {
-        return leader.leadership().view().self() && leader.state().features().isOn(Feature.CLUSTER_SETTINGS);
+        return leader.leadership().view().isLeader()
+                && leader.state().features().isOn(Feature.CLUSTER_SETTINGS);
     }
 
-    private Target next(List<Target> others) {
+    private Target nextTarget(List<Target> others) {
         roundRobin++;
-        Target inTurn =
-                others.get(Math.floorMod(startupGate.isOpen() ? roundRobin / OTHERS_EVERY : roundRobin, others.size()));
-        return roundRobin % OTHERS_EVERY == 0
+        Target inTurn = others.get(
+                Math.floorMod(startupGate.isOpen() ? roundRobin / NON_OWNER_POLL_PERIOD : roundRobin, others.size()));
+        return roundRobin % NON_OWNER_POLL_PERIOD == 0
                 ? inTurn
                 : settings.current()
                         .flatMap(own -> others.stream()
                                 .filter(other ->
-                                        other.group().equals(own.version().home()))
+                                        other.group().equals(own.version().ownerGroup()))
                                 .findFirst())
                         .orElse(inTurn);
     }
@@ -108,8 +109,8 @@ public final class ClusterSettingsSync {
                 || !shouldSync()) {
             return;
         }
-        ReplaceClusterSettings theirs =
-                ClusterSettingsConverter.command(clock.millis(), ReplaceClusterSettings.COPY, response.getTable());
+        ReplaceClusterSettings theirs = ClusterSettingsConverter.command(
+                clock.millis(), ReplaceClusterSettings.NO_BASE_VERSION, response.getTable());
         Optional<ReplaceClusterSettings> own = settings.current();
         if (own.isPresent()
                 && !own.get().version().cluster().equals(theirs.version().cluster())) {

@@ -31,35 +31,35 @@ import org.slf4j.LoggerFactory;
 public final class GroupNameTenureTracker {
 
     /** A broker group loses its claim to its name at a name server if it has not registered there for this long. */
-    static final Duration FORGOTTEN_AFTER = Duration.ofDays(1);
+    static final Duration CLAIM_EXPIRY = Duration.ofDays(1);
 
     /**
      * A gap this long between two accepted registrations counts as an outage; normally they are a second apart. An
      * outage does not count toward the time for which the broker group has held its name.
      */
-    private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long OUTAGE_GAP_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private static final long SAVE_SECONDS = TimeUnit.HOURS.toSeconds(1);
+    private static final long SAVE_INTERVAL_SECONDS = TimeUnit.HOURS.toSeconds(1);
 
     private static final Logger log = LoggerFactory.getLogger(GroupNameTenureTracker.class);
 
     private final Path file;
     private final LongSupplier nanoClock;
     private final InstantSource clock;
-    private final Map<String, RegistrationAge> byAddress = new TreeMap<>();
+    private final Map<String, RegistrationAge> agesByNameServer = new TreeMap<>();
     private boolean saveFailed;
 
     private static final class RegistrationAge {
         final UUID group;
         long nanos;
         long savedSeconds;
-        long acceptedNanos;
+        long lastAcceptedNanos;
         long acceptedEpochSecond;
 
-        RegistrationAge(UUID group, long nanos, long acceptedNanos) {
+        RegistrationAge(UUID group, long nanos, long lastAcceptedNanos) {
             this.group = group;
             this.nanos = nanos;
-            this.acceptedNanos = acceptedNanos;
+            this.lastAcceptedNanos = lastAcceptedNanos;
         }
 
         long seconds() {
@@ -79,7 +79,7 @@ public final class GroupNameTenureTracker {
         this.clock = clock;
         try {
             for (String line : Files.readAllLines(file, StandardCharsets.UTF_8)) {
-                read(line);
+                parseLine(line);
             }
         } catch (NoSuchFileException e) {
             log.debug("no name was held yet file={}", file);
@@ -88,7 +88,7 @@ public final class GroupNameTenureTracker {
         }
     }
 
-    private void read(String line) {
+    private void parseLine(String line) {
         String[] words = line.split(" ", -1);
         if (words.length != 4) {
             throw new IllegalArgumentException("expected four fields: " + line);
@@ -97,7 +97,7 @@ public final class GroupNameTenureTracker {
                 UUID.fromString(words[1]), TimeUnit.SECONDS.toNanos(Long.parseLong(words[2])), nanoClock.getAsLong());
         held.savedSeconds = held.seconds();
         held.acceptedEpochSecond = Long.parseLong(words[3]);
-        byAddress.put(words[0], held);
+        agesByNameServer.put(words[0], held);
     }
 
     /**
@@ -105,30 +105,30 @@ public final class GroupNameTenureTracker {
      * registered there within the last day.
      */
     long seconds(HostPort nameServer, UUID group) {
-        RegistrationAge held = byAddress.get(nameServer.toString());
+        RegistrationAge held = agesByNameServer.get(nameServer.toString());
         if (held == null || !held.group.equals(group)) {
             return 0;
         }
         long agoSeconds = clock.instant().getEpochSecond() - held.acceptedEpochSecond;
-        return agoSeconds < FORGOTTEN_AFTER.toSeconds() ? held.seconds() : 0;
+        return agoSeconds < CLAIM_EXPIRY.toSeconds() ? held.seconds() : 0;
     }
 
     /** Records that the name server has just accepted the broker group's registration. */
     void onAccepted(HostPort nameServer, UUID group) {
         long nowNanos = nanoClock.getAsLong();
         boolean continues = seconds(nameServer, group) > 0;
-        RegistrationAge held = byAddress.get(nameServer.toString());
+        RegistrationAge held = agesByNameServer.get(nameServer.toString());
         if (held == null || !continues) {
             // Count the name as held for one second already, because 0 means that the broker group was never
             // registered.
             held = new RegistrationAge(group, TimeUnit.SECONDS.toNanos(1), nowNanos);
-            byAddress.put(nameServer.toString(), held);
+            agesByNameServer.put(nameServer.toString(), held);
         }
-        long passedNanos = nowNanos - held.acceptedNanos;
-        held.nanos += passedNanos < PAUSE_NANOS ? passedNanos : 0;
-        held.acceptedNanos = nowNanos;
+        long passedNanos = nowNanos - held.lastAcceptedNanos;
+        held.nanos += passedNanos < OUTAGE_GAP_NANOS ? passedNanos : 0;
+        held.lastAcceptedNanos = nowNanos;
         held.acceptedEpochSecond = clock.instant().getEpochSecond();
-        if (held.seconds() >= Math.min(2 * held.savedSeconds, held.savedSeconds + SAVE_SECONDS)) {
+        if (held.seconds() >= Math.min(2 * held.savedSeconds, held.savedSeconds + SAVE_INTERVAL_SECONDS)) {
             save();
         }
     }
@@ -139,7 +139,7 @@ public final class GroupNameTenureTracker {
      */
     private void save() {
         List<String> lines = new ArrayList<>();
-        byAddress.forEach((address, held) -> {
+        agesByNameServer.forEach((address, held) -> {
             held.savedSeconds = held.seconds();
             lines.add(address + " " + held.group + " " + held.savedSeconds + " " + held.acceptedEpochSecond);
         });

@@ -44,7 +44,7 @@ final class NameServerLink {
     private final Runnable onAccepted;
 
     private Optional<ConnectionAttempt> attempt = Optional.empty();
-    private String lastLogged = "";
+    private String lastLoggedFailure = "";
     private volatile NameServerState state;
 
     /**
@@ -76,14 +76,14 @@ final class NameServerLink {
      * Returns whether this replica is registered with the name server, but the name server has not yet acknowledged the
      * given version of the topic list.
      */
-    boolean isBehind(long topicsVersion) {
+    boolean isLagging(long topicsVersion) {
         return state.status() == RegistrationStatus.REGISTERED
                 && attempt.filter(current -> !current.unresponsive && current.acknowledgedVersion < topicsVersion)
                         .isPresent();
     }
 
-    /** If a response is outstanding, makes {@link #isBehind} false until the name server responds again. */
-    void stopWaiting() {
+    /** If a response is outstanding, makes {@link #isLagging} false until the name server responds again. */
+    void markUnresponsive() {
         attempt.ifPresent(current -> current.unresponsive = !current.versionsInFlight.isEmpty());
     }
 
@@ -93,7 +93,7 @@ final class NameServerLink {
             connect();
             return;
         }
-        attempt.get().sendBeat(history, fence);
+        attempt.get().sendHeartbeat(history, fence);
     }
 
     /**
@@ -107,15 +107,15 @@ final class NameServerLink {
     }
 
     /** Makes the next registration update contain all topics and replicas, instead of only the changes. */
-    void sendFullNext() {
-        attempt.ifPresent(current -> current.fullNext = true);
+    void requestFullUpdate() {
+        attempt.ifPresent(current -> current.needsFullUpdate = true);
     }
 
     /** Closes the stream because this replica has nothing to register. */
     void disconnect() {
         if (attempt.isPresent()) {
             log.info("no longer registered with name server address={}", address);
-            lastLogged = "";
+            lastLoggedFailure = "";
             state = new NameServerState(address, UNREACHABLE, "nothing is registered");
             close();
             attempt = Optional.empty();
@@ -123,7 +123,7 @@ final class NameServerLink {
     }
 
     void close() {
-        attempt.ifPresent(ConnectionAttempt::end);
+        attempt.ifPresent(ConnectionAttempt::closeChannel);
     }
 
     private void connect() {
@@ -146,7 +146,7 @@ final class NameServerLink {
         private final ManagedChannel channel;
         private Optional<StreamObserver<RegistrationUpdate>> stream = Optional.empty();
         private long sentVersion;
-        private boolean fullNext = true;
+        private boolean needsFullUpdate = true;
         private long acknowledgedVersion = -1;
         private boolean unresponsive;
 
@@ -167,7 +167,7 @@ final class NameServerLink {
             }
         }
 
-        void sendBeat(TopicChangeHistory history, GroupFence fence) {
+        void sendHeartbeat(TopicChangeHistory history, GroupFence fence) {
             if (stream.isEmpty()) {
                 return;
             }
@@ -191,10 +191,10 @@ final class NameServerLink {
          * any.
          */
         boolean reportChanges(TopicChangeHistory history, GroupFence fence) {
-            if (stream.isEmpty() || !(fullNext || history.hasNewerThan(sentVersion))) {
+            if (stream.isEmpty() || !(needsFullUpdate || history.hasNewerThan(sentVersion))) {
                 return false;
             }
-            Optional<Delta> delta = fullNext ? Optional.empty() : history.since(sentVersion, fence);
+            Optional<Delta> delta = needsFullUpdate ? Optional.empty() : history.changesSince(sentVersion, fence);
             if (delta.isEmpty()) {
                 sendFullState();
                 return true;
@@ -208,8 +208,8 @@ final class NameServerLink {
             unresponsive = false;
             long version = Objects.requireNonNullElse(versionsInFlight.poll(), acknowledgedVersion);
             if (ack.getNotYet()) {
-                if (!lastLogged.equals(ack.getReason())) {
-                    lastLogged = ack.getReason();
+                if (!lastLoggedFailure.equals(ack.getReason())) {
+                    lastLoggedFailure = ack.getReason();
                     state = new NameServerState(address, UNREACHABLE, ack.getReason());
                     log.info("registration is pending address={} reason={}", address, ack.getReason());
                 }
@@ -221,8 +221,8 @@ final class NameServerLink {
                 acknowledgedVersion = version;
                 onAccepted.run();
                 state = new NameServerState(address, RegistrationStatus.REGISTERED, "", ack.getEncryption());
-                if (!lastLogged.equals("registered")) {
-                    lastLogged = "registered";
+                if (!lastLoggedFailure.equals("registered")) {
+                    lastLoggedFailure = "registered";
                     log.info("registered with name server address={}", address);
                 }
             }
@@ -234,12 +234,12 @@ final class NameServerLink {
                 reportFailure(
                         UNREACHABLE,
                         status.getCode() + " " + StatusDescription.of(status).orElse(""));
-                end();
+                closeChannel();
                 attempt = Optional.empty();
             }
         }
 
-        void end() {
+        void closeChannel() {
             channel.shutdownNow();
         }
 
@@ -267,7 +267,7 @@ final class NameServerLink {
         private void sendFullState() {
             fullState.get().ifPresent(full -> {
                 sentVersion = full.getFull().getTopicsVersion();
-                fullNext = false;
+                needsFullUpdate = false;
                 send(full);
             });
         }
@@ -279,8 +279,8 @@ final class NameServerLink {
 
         /** Records a failure, and logs it only if it differs from the previous one. */
         private void reportFailure(RegistrationStatus status, String what) {
-            if (!what.equals(lastLogged)) {
-                lastLogged = what;
+            if (!what.equals(lastLoggedFailure)) {
+                lastLoggedFailure = what;
                 state = new NameServerState(address, status, what);
                 log.warn("not registered with name server address={} reason={}", address, what);
             }

@@ -30,7 +30,7 @@ public final class NameServerRegistrar implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(NameServerRegistrar.class);
 
-    private static final int NEWS_MAX = 4096;
+    private static final int QUEUED_CHANGES_MAX = 4096;
     private static final long CHECK_MILLIS = 1000;
 
     /**
@@ -51,15 +51,15 @@ public final class NameServerRegistrar implements AutoCloseable {
     private List<ReplicaAddress> sentReplicas = List.of();
     private List<GroupRetries> sentRetries = List.of();
     private boolean registering;
-    private volatile boolean accepted;
+    private volatile boolean everAccepted;
     private final ScheduledThreadPoolExecutor thread;
     private final List<NameServerLink> links;
     private final TopicChangeHistory history = new TopicChangeHistory();
 
     // Topic changes passed from other threads to the registrar thread.
-    private final BlockingQueue<Change> topicChanges = new ArrayBlockingQueue<>(NEWS_MAX);
-    private final AtomicBoolean newsLost = new AtomicBoolean();
-    private final AtomicBoolean wakened = new AtomicBoolean();
+    private final BlockingQueue<Change> topicChanges = new ArrayBlockingQueue<>(QUEUED_CHANGES_MAX);
+    private final AtomicBoolean changesDropped = new AtomicBoolean();
+    private final AtomicBoolean sendScheduled = new AtomicBoolean();
 
     /**
      * Creates a registrar. All suppliers must be callable from any thread.
@@ -89,7 +89,7 @@ public final class NameServerRegistrar implements AutoCloseable {
         this.retries = retries;
         this.raftState = raftState;
         this.thread = new ScheduledThreadPoolExecutor(
-                1, DaemonThreads.named("registrar-" + config.self()), new ThreadPoolExecutor.DiscardPolicy());
+                1, DaemonThreads.named("registrar-" + config.selfId()), new ThreadPoolExecutor.DiscardPolicy());
         this.links = config.nameServers().stream()
                 .map(address -> new NameServerLink(
                         address, prover, thread, () -> fullState(address), () -> onAccepted(address)))
@@ -100,7 +100,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     public void start() {
         topics.onChange(this::onTopicChanged);
         var unused = thread.scheduleWithFixedDelay(
-                this::heartbeat, 0, config.heartbeat().toNanos(), TimeUnit.NANOSECONDS);
+                this::heartbeat, 0, config.heartbeatInterval().toNanos(), TimeUnit.NANOSECONDS);
         var unusedToo = thread.scheduleWithFixedDelay(this::poll, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
@@ -129,7 +129,7 @@ public final class NameServerRegistrar implements AutoCloseable {
      */
     public void sendFullState() {
         thread.execute(() -> {
-            links.forEach(NameServerLink::sendFullNext);
+            links.forEach(NameServerLink::requestFullUpdate);
             heartbeat();
         });
     }
@@ -155,7 +155,7 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     private boolean isAcknowledged(long topicsVersion) {
-        return links.stream().noneMatch(link -> link.isBehind(topicsVersion));
+        return links.stream().noneMatch(link -> link.isLagging(topicsVersion));
     }
 
     private void checkRegistration(BooleanSupplier registered, Runnable task, int checksLeft) {
@@ -163,7 +163,7 @@ public final class NameServerRegistrar implements AutoCloseable {
             task.run();
         } else if (checksLeft == 0) {
             // An unresponsive name server must not delay every later change too.
-            links.forEach(NameServerLink::stopWaiting);
+            links.forEach(NameServerLink::markUnresponsive);
             task.run();
         } else {
             var unused = thread.schedule(
@@ -180,7 +180,7 @@ public final class NameServerRegistrar implements AutoCloseable {
         try {
             // Wait for the registrar thread, because it may still be writing to the data directory.
             if (!thread.awaitTermination(1, TimeUnit.SECONDS)) {
-                log.warn("the registrar is still running replica={}", config.self());
+                log.warn("the registrar is still running replica={}", config.selfId());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -224,11 +224,11 @@ public final class NameServerRegistrar implements AutoCloseable {
      * accepted it, so that a later rejection does not stop a serving replica.
      */
     public Optional<String> rejectionAtStart() {
-        return accepted ? Optional.empty() : rejection();
+        return everAccepted ? Optional.empty() : rejection();
     }
 
     private void onAccepted(HostPort nameServer) {
-        accepted = true;
+        everAccepted = true;
         raftState.get().ifPresent(now -> tenure.onAccepted(nameServer, now.groupUuid()));
         // Send the topic changes that were held back while the update was in flight.
         sendChanges();
@@ -237,17 +237,17 @@ public final class NameServerRegistrar implements AutoCloseable {
     /** Queues a topic change for the registrar thread. Runs on the applier thread and never blocks. */
     private void onTopicChanged(Change change) {
         if (!topicChanges.offer(change)) {
-            newsLost.set(true);
+            changesDropped.set(true);
         }
-        if (wakened.compareAndSet(false, true)) {
+        if (sendScheduled.compareAndSet(false, true)) {
             thread.execute(this::sendChanges);
         }
     }
 
     private void sendChanges() {
-        wakened.set(false);
+        sendScheduled.set(false);
         drainChanges();
-        raftState.get().ifPresent(now -> links.forEach(link -> link.sendChanges(history, now.fence(config.self()))));
+        raftState.get().ifPresent(now -> links.forEach(link -> link.sendChanges(history, now.fence(config.selfId()))));
     }
 
     /** Sends a heartbeat and catches all exceptions, which would otherwise cancel the periodic task. */
@@ -267,9 +267,9 @@ public final class NameServerRegistrar implements AutoCloseable {
             if (hasChanged()) {
                 sentReplicas = replicas.get();
                 sentRetries = retries.get();
-                links.forEach(NameServerLink::sendFullNext);
+                links.forEach(NameServerLink::requestFullUpdate);
             }
-            links.forEach(link -> link.heartbeat(history, now.get().fence(config.self())));
+            links.forEach(link -> link.heartbeat(history, now.get().fence(config.selfId())));
         } else {
             // This replica was removed from its Raft group or has not joined one yet, so clients must not be routed
             // here.
@@ -278,13 +278,13 @@ public final class NameServerRegistrar implements AutoCloseable {
     }
 
     private void drainChanges() {
-        boolean lost = newsLost.getAndSet(false);
+        boolean lost = changesDropped.getAndSet(false);
         for (Change change = topicChanges.poll(); change != null; change = topicChanges.poll()) {
             history.add(change);
         }
         if (lost) {
             history.clear();
-            links.forEach(NameServerLink::sendFullNext);
+            links.forEach(NameServerLink::requestFullUpdate);
         }
     }
 
@@ -298,10 +298,10 @@ public final class NameServerRegistrar implements AutoCloseable {
                 .get()
                 .map(now -> RegistrationUpdate.newBuilder()
                         .setFull(FullState.newBuilder()
-                                .setReplicaId(config.self())
+                                .setReplicaId(config.selfId())
                                 .setIncarnation(config.incarnation())
                                 .setHeldSeconds(tenure.seconds(nameServer, now.groupUuid()))
-                                .setFence(now.fence(config.self()))
+                                .setFence(now.fence(config.selfId()))
                                 .addAllReplicas(replicas.get())
                                 .setTopicsVersion(version)
                                 .addAllTopics(topics.all().stream()

@@ -8,13 +8,13 @@ import java.util.List;
 /**
  * The configuration of the {@link NameServerRegistrar}.
  *
- * @param self the ID of this replica
+ * @param selfId the ID of this replica
  * @param incarnation the number that identifies this process run, the same that its peers see
  * @param nameServers the registration addresses; host names are resolved on every connection attempt
- * @param heartbeat the interval between heartbeats and between reconnection attempts; 1 s
+ * @param heartbeatInterval the interval between heartbeats and between reconnection attempts; 1 s
  */
 public record RegistrarConfig(
-        int self, long incarnation, AutoCreate autoCreate, List<HostPort> nameServers, Duration heartbeat) {
+        int selfId, long incarnation, AutoCreate autoCreate, List<HostPort> nameServers, Duration heartbeatInterval) {
 
     public RegistrarConfig {
         nameServers = List.copyOf(nameServers);

@@ -28,29 +28,29 @@ public final class SettingsSyncStartupGate {
 
     private final ClusterSettingsApplier settings;
     private final TopicCatalog topics;
-    private final Supplier<Optional<List<BrokerGroup>>> others;
+    private final Supplier<Optional<List<BrokerGroup>>> otherGroups;
     private final BooleanSupplier groupSettingsSynced;
     private volatile boolean open;
-    private volatile boolean noneElsewhere;
-    private volatile boolean someElsewhere;
-    private int checks;
+    private volatile boolean remoteSettingsAbsent;
+    private volatile boolean remoteSettingsFound;
+    private int pollCount;
 
     /**
      * Creates the check that keeps a new broker group closed to clients until it has the cluster's settings.
      *
-     * @param others the broker groups that may have settings; empty until a name server has responded
+     * @param otherGroups the broker groups that may have settings; empty until a name server has responded
      * @param groupSettingsSynced whether the wait for the consumer groups' settings is over; see
      *     {@link TopicAndGroupSettingsSync#isSynced}
      */
     public SettingsSyncStartupGate(
             ClusterSettingsApplier settings,
             TopicCatalog topics,
-            Supplier<Optional<List<BrokerGroup>>> others,
+            Supplier<Optional<List<BrokerGroup>>> otherGroups,
             BooleanSupplier groupSettingsSynced) {
         this.groupSettingsSynced = groupSettingsSynced;
         this.settings = settings;
         this.topics = topics;
-        this.others = others;
+        this.otherGroups = otherGroups;
     }
 
     /** Returns whether this broker group accepts clients. Once true, the result stays true. */
@@ -67,16 +67,16 @@ public final class SettingsSyncStartupGate {
         // group has any. The list of other broker groups may be empty. That happens if all of them start together, or
         // if the name servers have dropped them as permanently gone.
         return settings.current().isPresent()
-                || noneElsewhere
-                || others.get().filter(List::isEmpty).isPresent();
+                || remoteSettingsAbsent
+                || otherGroups.get().filter(List::isEmpty).isPresent();
     }
 
     /** Records whether another broker group reported that it has cluster settings. */
     void onResponse(boolean hasSettings) {
         if (hasSettings) {
-            someElsewhere = true;
+            remoteSettingsFound = true;
         } else {
-            noneElsewhere = true;
+            remoteSettingsAbsent = true;
         }
     }
 
@@ -85,7 +85,7 @@ public final class SettingsSyncStartupGate {
      * it about twice a second, from one thread.
      */
     void poll() {
-        if (!isOpen() && ++checks == POLLS_MAX) {
+        if (!isOpen() && ++pollCount == POLLS_MAX) {
             log.warn("{}", reason());
         }
     }
@@ -95,11 +95,11 @@ public final class SettingsSyncStartupGate {
      * clients, and during its first 30 seconds.
      */
     public Optional<String> problem() {
-        return isOpen() || checks < POLLS_MAX ? Optional.empty() : Optional.of(reason());
+        return isOpen() || pollCount < POLLS_MAX ? Optional.empty() : Optional.of(reason());
     }
 
     private String reason() {
-        return someElsewhere
+        return remoteSettingsFound
                 ? "this new broker group rejects clients because it could not copy the users and permissions"
                         + " of the cluster; run 'argosy raft features' to check that its feature level supports them"
                 : "this new broker group rejects clients because no other broker group has reported whether"

@@ -34,7 +34,7 @@ public final class TopicAndGroupSettingsSync {
 
     private final SettingsSynchronizer synchronizer;
     private final BooleanSupplier enabled;
-    private final BooleanSupplier reserves;
+    private final BooleanSupplier reservesEnabled;
     private final CommandProposer proposer;
     private final BrokerGroupConnections connections;
     private final InstantSource clock;
@@ -43,25 +43,25 @@ public final class TopicAndGroupSettingsSync {
     private final Map<String, SourceReplica> sources = new HashMap<>();
 
     private int roundRobin;
-    private volatile boolean asked;
+    private volatile boolean initialSyncDone;
 
     /**
      * Creates the synchronizer.
      *
      * @param enabled whether this replica may propose copied settings: it is the leader, and the feature level allows
      *     them
-     * @param reserves whether the feature level allows topics to have reserves
+     * @param reservesEnabled whether the feature level allows topics to have reserves
      */
     public TopicAndGroupSettingsSync(
             SettingsSynchronizer synchronizer,
             BooleanSupplier enabled,
-            BooleanSupplier reserves,
+            BooleanSupplier reservesEnabled,
             CommandProposer proposer,
             BrokerGroupConnections connections,
             InstantSource clock) {
         this.synchronizer = synchronizer;
         this.enabled = enabled;
-        this.reserves = reserves;
+        this.reservesEnabled = reservesEnabled;
         this.proposer = proposer;
         this.connections = connections;
         this.clock = clock;
@@ -72,7 +72,7 @@ public final class TopicAndGroupSettingsSync {
      * no other broker group provides them. Callable from any thread.
      */
     public boolean isSynced() {
-        return asked || addresses().isEmpty();
+        return initialSyncDone || addresses().isEmpty();
     }
 
     private List<String> addresses() {
@@ -86,14 +86,14 @@ public final class TopicAndGroupSettingsSync {
      * from one thread.
      */
     public void poll() {
-        boolean isNew = !asked && synchronizer.topics().version() == 0;
+        boolean isNew = !initialSyncDone && synchronizer.topics().version() == 0;
         List<String> addresses = enabled.getAsBoolean() || isNew ? addresses() : List.of();
         sources.keySet().retainAll(addresses);
         if (addresses.isEmpty()) {
             return;
         }
         if (++roundRobin == POLLS_MAX) {
-            asked = true;
+            initialSyncDone = true;
         }
         sources.computeIfAbsent(addresses.get(Math.floorMod(roundRobin, addresses.size())), SourceReplica::new)
                 .requestSettings();
@@ -105,9 +105,9 @@ public final class TopicAndGroupSettingsSync {
      * @param revision the revision of those settings, as reported with the first page; 0 before that
      * @param topicsVersion the version of the local topic list at that time; if it changes, the settings are fetched
      *     again for the new topics
-     * @param next the token of the next page; empty after the last page
+     * @param pageToken the token of the next page; empty after the last page
      */
-    private record SyncProgress(long revision, long topicsVersion, String next) {}
+    private record SyncProgress(long revision, long topicsVersion, String pageToken) {}
 
     /** A replica of another broker group from which settings are copied. */
     private final class SourceReplica {
@@ -127,11 +127,11 @@ public final class TopicAndGroupSettingsSync {
             }
             SyncProgress before = progress;
             long topicsVersion = synchronizer.topics().version();
-            boolean first = before.next.isEmpty();
+            boolean first = before.pageToken.isEmpty();
             ListChangedSettingsRequest request = ListChangedSettingsRequest.newBuilder()
                     .setKnownRevision(first && before.topicsVersion == topicsVersion ? before.revision : 0)
-                    .setAfter(before.next)
-                    .setWithReserves(reserves.getAsBoolean())
+                    .setAfter(before.pageToken)
+                    .setWithReserves(reservesEnabled.getAsBoolean())
                     .build();
             var unused = connections
                     .send(address, AdminGrpc.getListChangedSettingsMethod(), request)
@@ -141,7 +141,7 @@ public final class TopicAndGroupSettingsSync {
                                     ? new SyncProgress(page.getRevision(), topicsVersion, page.getNext())
                                     : new SyncProgress(before.revision, before.topicsVersion, page.getNext());
                             if (page.getNext().isEmpty()) {
-                                asked = true;
+                                initialSyncDone = true;
                             }
                         }
                     }))
@@ -185,7 +185,7 @@ public final class TopicAndGroupSettingsSync {
 
         /** Logs a failure only if it differs from the previous one. */
         private void failed(String reason) {
-            asked = true;
+            initialSyncDone = true;
             if (!reason.equals(lastIssue)) {
                 lastIssue = reason;
                 log.warn("settings of topics and consumer groups were not copied from={} reason={}", address, reason);

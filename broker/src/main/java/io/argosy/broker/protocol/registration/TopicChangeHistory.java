@@ -51,7 +51,7 @@ final class TopicChangeHistory {
      * Returns the last change of each topic since the given version, or empty if the history does not reach back that
      * far.
      */
-    Optional<Delta> since(long version, GroupFence fence) {
+    Optional<Delta> changesSince(long version, GroupFence fence) {
         if (changes.isEmpty() || changes.getFirst().version() > version + 1) {
             return Optional.empty();
         }

@@ -47,10 +47,10 @@ final class AdminAttributeParser {
         TopicType type = TopicType.TOPIC_TYPE_UNSPECIFIED;
         for (String text : attributes.split(",", -1)) {
             Attribute attribute = Attribute.parse(text.strip());
-            if (attribute.name.equals(AdminQueryHandler.TYPE)) {
+            if (attribute.name.equals(AdminQueryHandler.TYPE_ATTRIBUTE)) {
                 type = type(attribute);
             } else if (!text.isBlank()) {
-                requireFixed(attribute, FIXED_OF_TOPICS);
+                requireFixedValue(attribute, FIXED_OF_TOPICS);
             }
         }
         return type;
@@ -62,7 +62,7 @@ final class AdminAttributeParser {
      * @throws RejectedException if any attribute is unsupported
      */
     static void checkGroup(Map<String, String> attributes) {
-        attributes.forEach((key, value) -> requireFixed(Attribute.parse(key + '=' + value), FIXED_OF_GROUPS));
+        attributes.forEach((key, value) -> requireFixedValue(Attribute.parse(key + '=' + value), FIXED_OF_GROUPS));
     }
 
     private static TopicType type(Attribute attribute) {
@@ -76,7 +76,7 @@ final class AdminAttributeParser {
         };
     }
 
-    private static void requireFixed(Attribute attribute, Map<String, String> fixed) {
+    private static void requireFixedValue(Attribute attribute, Map<String, String> fixed) {
         String value = fixed.get(attribute.name);
         if (value == null || !(attribute.isRemoval() || value.equals(attribute.value))) {
             throw attribute.rejection(reason(attribute.name));

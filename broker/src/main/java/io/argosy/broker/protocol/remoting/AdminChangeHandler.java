@@ -39,16 +39,16 @@ import java.util.function.Consumer;
  * @param isLeader whether this replica is the leader; tools send some requests to all replicas
  */
 record AdminChangeHandler(
-        AdminQueryHandler adminQueries, BooleanSupplier isLeader, TopicRegistrationWaiter nameServers) {
+        AdminQueryHandler adminQueries, BooleanSupplier isLeader, TopicRegistrationWaiter registrationWaiter) {
 
     /**
      * The pause duration for a consumer group that an admin tool disables. It is ten years, so that the pause in effect
      * lasts until an operator ends it.
      */
-    private static final long ENDLESS_MILLIS = Duration.ofDays(3650).toMillis();
+    private static final long INDEFINITE_PAUSE_MILLIS = Duration.ofDays(3650).toMillis();
 
     /** The default number of times that RocketMQ's clients and admin tools let a failed message be redelivered. */
-    private static final int RETRIES = 16;
+    private static final int DEFAULT_RETRIES = 16;
 
     // ---- topics ----
 
@@ -62,8 +62,8 @@ record AdminChangeHandler(
                 .setName(name)
                 .setQueueCount(queues)
                 .setType(type);
-        Runnable respond = () -> nameServers.whenRegistered(name, queues, request::done);
-        change(request, AdminGrpc.getCreateTopicMethod(), create.build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
+        Runnable respond = () -> registrationWaiter.whenRegistered(name, queues, request::respondOk);
+        submitChange(request, AdminGrpc.getCreateTopicMethod(), create.build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
             boolean isNew = created.getStatus().getCode() == ADMIN_CODE_OK;
             if (isNew && permission == TopicPermission.TOPIC_PERMISSION_READ_WRITE) {
                 respond.run();
@@ -71,7 +71,8 @@ record AdminChangeHandler(
             }
             var alter = AlterTopicRequest.newBuilder().setName(name).setType(type);
             alter.setQueueCount(isNew ? 0 : queues).setPermission(permission);
-            change(request, AdminGrpc.getAlterTopicMethod(), alter.build(), ADMIN_CODE_OK, altered -> respond.run());
+            submitChange(
+                    request, AdminGrpc.getAlterTopicMethod(), alter.build(), ADMIN_CODE_OK, altered -> respond.run());
         });
     }
 
@@ -100,12 +101,12 @@ record AdminChangeHandler(
         // Deleting a topic that does not exist counts as success in two cases. (1) The topic is a consumer group's
         // retry or dead-letter topic, which admin tools delete even if it never existed. (2) The caller is a Go client,
         // which would report "not found" as a timeout.
-        boolean mayBeMissing = GoClientQuirks.sent(request.frame)
+        boolean mayBeMissing = GoClientQuirks.isFromGoClient(request.frame)
                 || name.startsWith(ResourceNames.RETRY_PREFIX)
                 || name.startsWith(ResourceNames.DEAD_LETTER_PREFIX);
         var delete = DeleteTopicRequest.newBuilder().setName(name).build();
         AdminCode also = mayBeMissing ? ADMIN_CODE_NOT_FOUND : ADMIN_CODE_OK;
-        change(request, AdminGrpc.getDeleteTopicMethod(), delete, also, deleted -> request.done());
+        submitChange(request, AdminGrpc.getDeleteTopicMethod(), delete, also, deleted -> request.respondOk());
     }
 
     // ---- consumer groups ----
@@ -116,24 +117,29 @@ record AdminChangeHandler(
      */
     void group(RemotingRequest request) {
         RemotingJson settings = request.body();
-        AdminAttributeParser.checkGroup(settings.object("attributes").texts());
+        AdminAttributeParser.checkGroup(settings.object("attributes").toStringMap());
         int retries = (int) settings.number("retryMaxTimes");
         if (settings.text("retryQueueNums").isPresent() && settings.number("retryQueueNums") < 1) {
             throw illegal("retryQueueNums must be at least 1: to disable retries, set retryMaxTimes to 0 (-r 0)");
         }
-        boolean isPaused = !settings.flag("consumeEnable");
+        boolean isPaused = !settings.getBoolean("consumeEnable");
         ConfigureGroupRequest.Builder group = ConfigureGroupRequest.newBuilder()
                 .setName(settings.text("groupName").orElse(""))
-                .setAttempts(retries == RETRIES ? 0 : retries + 1)
-                .setPauseMillis(isPaused ? ENDLESS_MILLIS : 0)
+                .setAttempts(retries == DEFAULT_RETRIES ? 0 : retries + 1)
+                .setPauseMillis(isPaused ? INDEFINITE_PAUSE_MILLIS : 0)
                 .setPauseReason(isPaused ? "mqadmin updateSubGroup" : "");
         RetryPolicyParser.delays(settings.object("groupRetryPolicy")).ifPresent(group::setDelays);
         var method = AdminGrpc.getConfigureGroupMethod();
-        change(request, method, group.setCreate(true).build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
+        submitChange(request, method, group.setCreate(true).build(), ADMIN_CODE_ALREADY_EXISTS, created -> {
             if (created.getStatus().getCode() == ADMIN_CODE_OK) {
-                request.done();
+                request.respondOk();
             } else {
-                change(request, method, group.setCreate(false).build(), ADMIN_CODE_OK, configured -> request.done());
+                submitChange(
+                        request,
+                        method,
+                        group.setCreate(false).build(),
+                        ADMIN_CODE_OK,
+                        configured -> request.respondOk());
             }
         });
     }
@@ -144,7 +150,12 @@ record AdminChangeHandler(
      */
     void deleteGroup(RemotingRequest request) {
         var delete = DeleteGroupRequest.newBuilder().setName(request.text("groupName"));
-        change(request, AdminGrpc.getDeleteGroupMethod(), delete.build(), ADMIN_CODE_NOT_FOUND, gone -> request.done());
+        submitChange(
+                request,
+                AdminGrpc.getDeleteGroupMethod(),
+                delete.build(),
+                ADMIN_CODE_NOT_FOUND,
+                gone -> request.respondOk());
     }
 
     /**
@@ -208,14 +219,14 @@ record AdminChangeHandler(
 
     private void seek(RemotingRequest request, SeekGroupRequest.Builder seek, Consumer<List<SoughtQueue>> callback) {
         var method = AdminGrpc.getSeekGroupMethod();
-        change(request, method, seek.build(), ADMIN_CODE_OK, sought -> callback.accept(sought.getQueuesList()));
+        submitChange(request, method, seek.build(), ADMIN_CODE_OK, sought -> callback.accept(sought.getQueuesList()));
     }
 
     private void sendOffsets(RemotingRequest request, List<SoughtQueue> queues) {
         String topic = request.text("topic");
         Map<Integer, Long> offsets = new TreeMap<>();
         queues.forEach(queue -> offsets.put(queue.getQueueId(), queue.getToOffset()));
-        request.done(adminQueries.offsetTable(topic, offsets));
+        request.respondOk(adminQueries.offsetTable(topic, offsets));
     }
 
     // ---- helper for topic and consumer group changes ----
@@ -225,7 +236,7 @@ record AdminChangeHandler(
      *
      * @param also a status code that counts as success in addition to OK
      */
-    private static <Q extends Message, A extends Message> void change(
+    private static <Q extends Message, A extends Message> void submitChange(
             RemotingRequest request, MethodDescriptor<Q, A> method, Q question, AdminCode also, Consumer<A> done) {
 
         AdminQueryHandler.callAdmin(request, method, question, response -> {
@@ -234,7 +245,7 @@ record AdminChangeHandler(
             var how = (AdminStatus)
                     response.getField(response.getDescriptorForType().findFieldByName("status"));
             if (how.getCode() == ADMIN_CODE_OK || how.getCode() == also) {
-                request.next(() -> done.accept(response));
+                request.runLater(() -> done.accept(response));
             } else {
                 request.respond(how.getCode() == AdminCode.ADMIN_CODE_NO_LEADER ? ERROR : ILLEGAL, how.getMessage());
             }

@@ -40,7 +40,7 @@ record AdminClientInfoHandler(
 
     void consumers(RemotingRequest request) {
         String group = request.text("consumerGroup");
-        list(request, group, any -> true, living -> {
+        listClients(request, group, any -> true, living -> {
             if (living.isEmpty()) {
                 request.respond(RemotingResponseCode.NOT_ONLINE, "no consumer of the group " + group + " is connected");
                 return;
@@ -49,9 +49,10 @@ record AdminClientInfoHandler(
             living.forEach(client -> topics.addAll(client.getTopicsList()));
             AdminQueryHandler.describeGroup(request, group, described -> {
                 String subscriptions =
-                        RemotingJson.join(topics, topic -> subscription(topic, described.getFiltersList()));
-                request.done("{" + connections(living) + ',' + ConsumerModeCodec.json(described.getRemotingMode())
-                        + ",\"subscriptionTable\":{" + subscriptions + "}}");
+                        RemotingJson.join(topics, topic -> subscriptionJson(topic, described.getFiltersList()));
+                request.respondOk(
+                        "{" + connectionsJson(living) + ',' + ConsumerModeCodec.json(described.getRemotingMode())
+                                + ",\"subscriptionTable\":{" + subscriptions + "}}");
             });
         });
     }
@@ -60,7 +61,7 @@ record AdminClientInfoHandler(
      * Returns a consumer group's subscription to a topic as JSON. Only the first of the group's filters is included,
      * because admin tools can show only one per topic.
      */
-    private static String subscription(String topic, List<GroupFilter> filters) {
+    private static String subscriptionJson(String topic, List<GroupFilter> filters) {
         GroupFilter filter = filters.stream()
                 .filter(groupFilter -> groupFilter.getTopic().equals(topic))
                 .findFirst()
@@ -76,19 +77,19 @@ record AdminClientInfoHandler(
                 + ",\"topic\":" + RemotingJson.quoted(topic) + '}';
     }
 
-    void producers(RemotingRequest request) {
+    void listProducers(RemotingRequest request) {
         String group = request.text("producerGroup");
         String end = RemotingClientSessions.clientId("", RemotingClientSessions.producer(group));
-        list(request, "", client -> client.getClientId().endsWith(end), living -> {
+        listClients(request, "", client -> client.getClientId().endsWith(end), living -> {
             if (living.isEmpty()) {
                 request.respond(RemotingResponseCode.ERROR, "no producer of the group " + group + " is connected");
             } else {
-                request.done('{' + connections(living) + '}');
+                request.respondOk('{' + connectionsJson(living) + '}');
             }
         });
     }
 
-    private static String connections(List<ClientInfo> living) {
+    private static String connectionsJson(List<ClientInfo> living) {
         return living.stream()
                 .map(client -> "{\"clientAddr\":" + RemotingJson.quoted(client.getAddress()) + ",\"clientId\":"
                         + RemotingJson.quoted(client.getClientId()) + ",\"language\":"
@@ -104,7 +105,7 @@ record AdminClientInfoHandler(
      *
      * @param group a consumer group; empty for all clients
      */
-    private static void list(
+    private static void listClients(
             RemotingRequest request, String group, Predicate<ClientInfo> wanted, Consumer<List<ClientInfo>> callback) {
         var query = ListClientsRequest.newBuilder().setGroup(group);
         List<ClientInfo> found = new ArrayList<>();
@@ -136,11 +137,11 @@ record AdminClientInfoHandler(
      * manage the consumer group.
      */
     void state(RemotingRequest request) {
-        boolean threads = request.flag("jstackEnable");
+        boolean threads = request.booleanField("jstackEnable");
         if (threads) {
-            checkManages(request, "dump consumer threads");
+            checkManagePermission(request, "dump consumer threads");
         }
-        find(request, member -> {
+        findConsumer(request, member -> {
             String id = request.text("clientId");
             var fields = Map.of("consumerGroup", member.group, "clientId", id, "jstackEnable", String.valueOf(threads));
             forward(request, member, fields, ByteString.EMPTY);
@@ -148,13 +149,13 @@ record AdminClientInfoHandler(
     }
 
     /** Delivers a stored message to a consumer's listener again, without changing the consumer group's offsets. */
-    void deliver(RemotingRequest request) {
-        checkManages(request, "redeliver messages");
+    void consumeDirectly(RemotingRequest request) {
+        checkManagePermission(request, "redeliver messages");
         String id = request.text("msgId");
         OffsetMessageIds.Location location = searches.locate(request, id)
                 .orElseThrow(() -> RemotingResponseCode.illegal("no message has the offset id " + id));
         String topic = location.topic();
-        find(request, member -> {
+        findConsumer(request, member -> {
             String user = member.sessions.user();
             if (!keys.mayRead(user, request.fullName(topic))) {
                 throw new RejectedException(
@@ -174,11 +175,11 @@ record AdminClientInfoHandler(
         });
     }
 
-    private void checkManages(RemotingRequest request, String action) {
+    private void checkManagePermission(RemotingRequest request, String action) {
         String group = request.text("consumerGroup");
         if (!keys.mayManage(request.user, group)) {
             String reason = "user '" + request.user + "' lacks the permission to manage group:" + group;
-            throw audit.denied(request, action, "group:" + group, reason);
+            throw audit.recordDenial(request, action, "group:" + group, reason);
         }
     }
 
@@ -186,14 +187,14 @@ record AdminClientInfoHandler(
      * Finds the connected remoting consumer that the request names. The request may give the consumer's own client ID.
      * It may also give the longer ID that client listings show, which includes the consumer group.
      */
-    private void find(RemotingRequest request, Consumer<Member> callback) {
+    private void findConsumer(RemotingRequest request, Consumer<Member> callback) {
         String group = request.text("consumerGroup");
         String id = request.text("clientId");
         List<String> ids = List.of(id, RemotingClientSessions.clientId(id, group));
         if (group.isEmpty()) {
             throw RemotingResponseCode.illegal("the field consumerGroup is empty");
         }
-        list(request, group, client -> ids.contains(client.getClientId()), living -> {
+        listClients(request, group, client -> ids.contains(client.getClientId()), living -> {
             String reason = "no remoting consumer " + id + " of the group " + group + " is connected here";
             var members = living.stream().flatMap(client -> member(client).stream());
             callback.accept(members.findFirst()
@@ -202,7 +203,7 @@ record AdminClientInfoHandler(
     }
 
     private Optional<Member> member(ClientInfo client) {
-        return clients.byName.values().stream()
+        return clients.sessionsByClient.values().stream()
                 .filter(sessions ->
                         client.getUser().isEmpty() || client.getUser().equals(sessions.user()))
                 .flatMap(sessions ->
@@ -216,7 +217,7 @@ record AdminClientInfoHandler(
             return;
         }
         member.sessions.connection.sendRequest(request.frame.code(), fields, body, response -> {
-            request.charge(response.body().size());
+            request.chargeMemory(response.body().size());
             request.respond(response.code(), response.remark(), Map.of(), response.body());
         });
     }

@@ -44,11 +44,11 @@ import java.util.stream.Collectors;
 record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, InstantSource clock) {
 
     /** The name of the RocketMQ topic attribute that holds the topic's type, such as FIFO. */
-    static final String TYPE = "message.type";
+    static final String TYPE_ATTRIBUTE = "message.type";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    private static final String VERSION = "{\"counter\":0,\"stateVersion\":0,\"timestamp\":0}";
+    private static final String DATA_VERSION_JSON = "{\"counter\":0,\"stateVersion\":0,\"timestamp\":0}";
 
     // ---- topics ----
 
@@ -61,21 +61,21 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
             TreeSet<String> names = new TreeSet<>();
             topics.getTopicsList().forEach(topic -> names.add(topic.getName()));
             groups.getGroupsList().forEach(group -> names.add(ResourceNames.RETRY_PREFIX + group));
-            request.done("{\"topicList\":" + RemotingJson.array(names) + "}");
+            request.respondOk("{\"topicList\":" + RemotingJson.array(names) + "}");
         });
     }
 
-    void topicSettings(RemotingRequest request) {
+    void listTopicSettings(RemotingRequest request) {
         listTopics(request, false, topics -> {
             String table = RemotingJson.join(
                     topics.getTopicsList(),
                     topicInfo -> RemotingJson.quoted(topicInfo.getName()) + ':' + settings(topicInfo));
-            request.done("{\"dataVersion\":" + VERSION + ",\"topicConfigTable\":{" + table + "}}");
+            request.respondOk("{\"dataVersion\":" + DATA_VERSION_JSON + ",\"topicConfigTable\":{" + table + "}}");
         });
     }
 
-    void settingsOfTopic(RemotingRequest request) {
-        describeTopic(request, request.text("topic"), response -> request.done(settings(response.getTopic())));
+    void queryTopicSettings(RemotingRequest request) {
+        describeTopic(request, request.text("topic"), response -> request.respondOk(settings(response.getTopic())));
     }
 
     /**
@@ -89,7 +89,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
             case TOPIC_PERMISSION_READ -> 4;
             case TOPIC_PERMISSION_READ_WRITE, TOPIC_PERMISSION_UNSPECIFIED, UNRECOGNIZED -> 6;
         };
-        return "{\"attributes\":{" + RemotingJson.quoted(TYPE) + ':'
+        return "{\"attributes\":{" + RemotingJson.quoted(TYPE_ATTRIBUTE) + ':'
                 + RemotingJson.quoted(topic.getType() == TopicType.TOPIC_TYPE_FIFO ? "FIFO" : "NORMAL")
                 + "},\"order\":false,\"perm\":" + permission + ",\"readQueueNums\":" + topic.getQueueCount()
                 + ",\"topicFilterType\":\"SINGLE_TAG\",\"topicName\":" + RemotingJson.quoted(topic.getName())
@@ -97,7 +97,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
     }
 
     /** Responds with the minimum and maximum offset of each queue of a topic. */
-    void topicState(RemotingRequest request) {
+    void queryTopicOffsets(RemotingRequest request) {
         String topic = request.text("topic");
         describeTopic(request, topic, response -> {
             List<String> queues = new ArrayList<>();
@@ -109,38 +109,38 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
                         + (queue.getMaxOffset() > queue.getMinOffset() ? newest : 0) + ",\"maxOffset\":"
                         + queue.getMaxOffset() + ",\"minOffset\":" + queue.getMinOffset() + '}');
             }
-            request.done("{\"offsetTable\":{" + String.join(",", queues) + "}}");
+            request.respondOk("{\"offsetTable\":{" + String.join(",", queues) + "}}");
         });
     }
 
     void groupsOfTopic(RemotingRequest request) {
         describeTopic(request, request.text("topic"), response -> {
-            request.done("{\"groupList\":" + RemotingJson.array(response.getConsumerGroupsList()) + "}");
+            request.respondOk("{\"groupList\":" + RemotingJson.array(response.getConsumerGroupsList()) + "}");
         });
     }
 
     // ---- consumer groups ----
 
-    void groupSettings(RemotingRequest request) {
+    void listGroupSettings(RemotingRequest request) {
         listGroups(request, false, groups -> {
             Set<String> paused =
                     groups.getPausedList().stream().map(PausedGroup::getName).collect(Collectors.toSet());
             Function<String, String> entry = name -> RemotingJson.quoted(name)
                     + ':'
-                    + groupSettings(name, attempts.applyAsInt(name), paused.contains(name));
+                    + groupSettingsJson(name, attempts.applyAsInt(name), paused.contains(name));
             String table = RemotingJson.join(groups.getGroupsList(), entry);
-            request.done("{\"dataVersion\":" + VERSION + ",\"subscriptionGroupTable\":{" + table + "}}");
+            request.respondOk("{\"dataVersion\":" + DATA_VERSION_JSON + ",\"subscriptionGroupTable\":{" + table + "}}");
         });
     }
 
     /** Responds with the settings of a consumer group, or with the defaults if it does not exist yet. */
-    void settingsOfGroup(RemotingRequest request) {
-        String name = request.find("group").orElseGet(() -> request.text("groupName"));
+    void queryGroupSettings(RemotingRequest request) {
+        String name = request.findField("group").orElseGet(() -> request.text("groupName"));
         describeGroup(request, name, group -> {
             var settings = group.getSettings();
             int attemptsMax =
                     group.hasSettings() ? settings.getAttempts() : ClientSettingsPolicy.DEFAULT.deliveryAttempts();
-            request.done(groupSettings(name, attemptsMax, settings.getPausedUntilMillis() > clock.millis()));
+            request.respondOk(groupSettingsJson(name, attemptsMax, settings.getPausedUntilMillis() > clock.millis()));
         });
     }
 
@@ -148,7 +148,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
      * Returns the settings of a consumer group as JSON. RocketMQ's dashboard sends all these settings back when a user
      * changes one.
      */
-    private static String groupSettings(String name, int attempts, boolean isPaused) {
+    private static String groupSettingsJson(String name, int attempts, boolean isPaused) {
         return "{\"brokerId\":0,\"consumeBroadcastEnable\":true,\"consumeEnable\":" + !isPaused
                 + ",\"consumeFromMinEnable\":true,\"groupName\":" + RemotingJson.quoted(name)
                 + ",\"notifyConsumerIdsChangedEnable\":true,\"retryMaxTimes\":" + (attempts - 1)
@@ -159,7 +159,7 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
         describeGroup(request, request.text("group"), group -> {
             TreeSet<String> topics = new TreeSet<>();
             group.getQueuesList().forEach(queue -> topics.add(queue.getTopic()));
-            request.done("{\"topicList\":" + RemotingJson.array(topics) + "}");
+            request.respondOk("{\"topicList\":" + RemotingJson.array(topics) + "}");
         });
     }
 
@@ -271,6 +271,6 @@ record AdminQueryHandler(RouteSource routes, ToIntFunction<String> attempts, Ins
 
     /** Returns the RocketMQ broker name that topic routes give for the queues of this replica. */
     String brokerName() {
-        return routes.ownGroups().stream().findFirst().map(BrokerGroup::name).orElse("");
+        return routes.localGroups().stream().findFirst().map(BrokerGroup::name).orElse("");
     }
 }

@@ -54,10 +54,10 @@ final class AdminStatisticsHandler {
     // ---- statistics of this replica ----
 
     /** Responds with the configuration of this replica in the format of a properties file. */
-    void configuration(RemotingRequest request) {
+    void queryConfig(RemotingRequest request) {
         describeReplica(
                 request,
-                state -> request.done(String.join(
+                state -> request.respondOk(String.join(
                         "\n",
                         "brokerClusterName=" + RemotingRouteHandler.CLUSTER,
                         "brokerName=" + state.getGroupName(),
@@ -86,9 +86,9 @@ final class AdminStatisticsHandler {
         table.put("role", state.getRole());
         // Track the message totals separately for each user, because they include only the topics and consumer groups
         // that the user may see.
-        traffic(table, sample("in " + request.user, written), "msgPutTotal", "putTps");
+        putTrafficStats(table, sample("in " + request.user, written), "msgPutTotal", "putTps");
         MessageRateTracker.CounterHistory consumed = sample("out " + request.user, done);
-        traffic(table, consumed, "msgGetTotal", "getTotalTps", "getTransferredTps", "getTransferedTps");
+        putTrafficStats(table, consumed, "msgGetTotal", "getTotalTps", "getTransferredTps", "getTransferedTps");
         // Report 0 for RocketMQ's thread pool queues and page cache lock. Argosy has neither, but tools require these
         // entries.
         for (String number : List.of(
@@ -104,23 +104,23 @@ final class AdminStatisticsHandler {
         table.put("commitLogDiskRatio", String.format(Locale.ROOT, "%.4f", used));
         String entries = RemotingJson.join(
                 table.entrySet(), e -> RemotingJson.quoted(e.getKey()) + ':' + RemotingJson.quoted(e.getValue()));
-        request.done("{\"table\":{" + entries + "}}");
+        request.respondOk("{\"table\":{" + entries + "}}");
     }
 
-    private void traffic(
+    private void putTrafficStats(
             Map<String, String> table, MessageRateTracker.CounterHistory count, String total, String... rateNames) {
-        String rate = decimal(count.perSecond());
+        String rate = formatDecimal(count.perSecond());
         for (String name : rateNames) {
             // Admin tools expect three rates, for different time spans.
             table.put(name, rate + ' ' + rate + ' ' + rate);
         }
         ZonedDateTime midnight = clock.instant().atZone(ZoneId.systemDefault()).truncatedTo(ChronoUnit.DAYS);
-        table.put(total + "YesterdayMorning", at(count, midnight.minusDays(1)));
-        table.put(total + "TodayMorning", at(count, midnight));
+        table.put(total + "YesterdayMorning", countAt(count, midnight.minusDays(1)));
+        table.put(total + "TodayMorning", countAt(count, midnight));
         table.put(total + "TodayNow", Long.toString(count.now()));
     }
 
-    private static String at(MessageRateTracker.CounterHistory count, ZonedDateTime time) {
+    private static String countAt(MessageRateTracker.CounterHistory count, ZonedDateTime time) {
         return Long.toString(count.valueAt(time.toInstant().toEpochMilli()));
     }
 
@@ -143,7 +143,7 @@ final class AdminStatisticsHandler {
         } else if (kind.equals("GROUP_GET_NUMS") && at > 0) {
             String topic = key.substring(0, at);
             String group = key.substring(at + 1);
-            queues(request, group, topic, queues -> rate(request, done(group, topic, queues)));
+            queues(request, group, topic, queues -> rate(request, consumedHistory(group, topic, queues)));
         } else {
             request.respond(
                     RemotingResponseCode.ERROR, "Argosy does not count " + kind + " for tools: see its metrics");
@@ -152,7 +152,7 @@ final class AdminStatisticsHandler {
 
     private void rate(RemotingRequest request, MessageRateTracker.CounterHistory count) {
         double perSecond = count.perSecond();
-        request.done("{\"statsMinute\":" + item(Math.round(perSecond * 60), perSecond) + ",\"statsHour\":"
+        request.respondOk("{\"statsMinute\":" + item(Math.round(perSecond * 60), perSecond) + ",\"statsHour\":"
                 + item(count, Duration.ofHours(1)) + ",\"statsDay\":" + item(count, Duration.ofDays(1)) + '}');
     }
 
@@ -162,7 +162,7 @@ final class AdminStatisticsHandler {
     }
 
     private static String item(long sum, double perSecond) {
-        return "{\"avgpt\":0.0,\"sum\":" + sum + ",\"tps\":" + decimal(perSecond) + '}';
+        return "{\"avgpt\":0.0,\"sum\":" + sum + ",\"tps\":" + formatDecimal(perSecond) + '}';
     }
 
     /** Responds with the offsets of a consumer group in each queue. */
@@ -170,18 +170,18 @@ final class AdminStatisticsHandler {
         String group = request.text("consumerGroup");
         String topic = request.textOr("topic", "");
         queues(request, group, topic, queues -> {
-            String rate = decimal(done(group, topic, queues).perSecond());
-            request.done("{\"consumeTps\":" + rate + ",\"offsetTable\":{" + RemotingJson.join(queues, this::progress)
-                    + "}}");
+            String rate = formatDecimal(consumedHistory(group, topic, queues).perSecond());
+            request.respondOk("{\"consumeTps\":" + rate + ",\"offsetTable\":{"
+                    + RemotingJson.join(queues, this::progress) + "}}");
         });
     }
 
     private String progress(GroupQueueInfo queue) {
         // Admin tools compute the in-flight count as pullOffset minus consumerOffset, so pullOffset must include the
         // messages in flight.
-        long pulled = Math.max(queue.getPulledOffset(), done(queue) + queue.getInFlight());
+        long pulled = Math.max(queue.getPulledOffset(), consumedCount(queue) + queue.getInFlight());
         return adminQueries.queue(queue.getTopic(), queue.getQueueId()) + ":{\"brokerOffset\":" + queue.getMaxOffset()
-                + ",\"consumerOffset\":" + done(queue) + ",\"lastTimestamp\":" + queue.getLastConsumedMillis()
+                + ",\"consumerOffset\":" + consumedCount(queue) + ",\"lastTimestamp\":" + queue.getLastConsumedMillis()
                 + ",\"pullOffset\":" + Math.min(pulled, queue.getMaxOffset()) + '}';
     }
 
@@ -200,14 +200,15 @@ final class AdminStatisticsHandler {
                         .toList()));
     }
 
-    private MessageRateTracker.CounterHistory done(String group, String topic, List<GroupQueueInfo> queues) {
+    private MessageRateTracker.CounterHistory consumedHistory(String group, String topic, List<GroupQueueInfo> queues) {
         // Queries for consumer groups or topics that do not exist all share one rate counter. The number of counters is
         // limited, and such queries could otherwise evict the real ones.
         return sample(
-                queues.isEmpty() ? "" : "group " + group + ' ' + topic, sum(queues, AdminStatisticsHandler::done));
+                queues.isEmpty() ? "" : "group " + group + ' ' + topic,
+                sum(queues, AdminStatisticsHandler::consumedCount));
     }
 
-    private static long done(GroupQueueInfo queue) {
+    private static long consumedCount(GroupQueueInfo queue) {
         return queue.getMaxOffset() - queue.getLag();
     }
 
@@ -215,7 +216,7 @@ final class AdminStatisticsHandler {
         return items.stream().mapToLong(value).sum();
     }
 
-    private static String decimal(double number) {
+    private static String formatDecimal(double number) {
         return String.format(Locale.ROOT, "%.2f", number);
     }
 }

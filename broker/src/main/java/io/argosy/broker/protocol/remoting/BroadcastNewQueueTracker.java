@@ -28,15 +28,15 @@ final class BroadcastNewQueueTracker {
          * The number of the topic's queues that the consumer already knows. Queues with this ID or higher count as
          * newly added.
          */
-        int knownCount;
+        int knownQueueCount;
 
-        int currentCount;
+        int queueCount;
         long changedMillis;
-        final BitSet pulled = new BitSet(0);
+        final BitSet pulledQueues = new BitSet(0);
 
         Topic(int count) {
-            knownCount = count;
-            currentCount = count;
+            knownQueueCount = count;
+            queueCount = count;
         }
     }
 
@@ -57,17 +57,17 @@ final class BroadcastNewQueueTracker {
      *
      * @param queueCount returns the number of queues of a topic in this broker group; 0 if it has none
      */
-    synchronized void heartbeat(ConsumerMode mode, Set<String> subscribed, ToIntFunction<String> queueCount) {
+    synchronized void onHeartbeat(ConsumerMode mode, Set<String> subscribed, ToIntFunction<String> queueCount) {
         Set<String> tracked = mode.getBroadcasting() && ConsumerModeCodec.startsAtEnd(mode) ? subscribed : Set.of();
         topics.keySet().retainAll(tracked);
         long nowMillis = clock.millis();
         for (String name : tracked) {
             int count = queueCount.applyAsInt(name);
             Topic topic = topics.computeIfAbsent(name, first -> new Topic(count));
-            if (count != topic.currentCount) {
-                topic.currentCount = count;
+            if (count != topic.queueCount) {
+                topic.queueCount = count;
                 topic.changedMillis = nowMillis;
-            } else if (count != topic.knownCount && nowMillis - topic.changedMillis >= RETENTION.toMillis()) {
+            } else if (count != topic.knownQueueCount && nowMillis - topic.changedMillis >= RETENTION.toMillis()) {
                 topics.put(name, new Topic(count));
             }
         }
@@ -75,13 +75,13 @@ final class BroadcastNewQueueTracker {
 
     synchronized void pulled(String name, int queueId, ToIntFunction<String> queueCount) {
         Topic topic = topics.get(name);
-        if (topic != null && queueId >= topic.knownCount && queueId < queueCount.applyAsInt(name)) {
-            topic.pulled.set(queueId);
+        if (topic != null && queueId >= topic.knownQueueCount && queueId < queueCount.applyAsInt(name)) {
+            topic.pulledQueues.set(queueId);
         }
     }
 
     synchronized boolean contains(String name, int queueId) {
         Topic topic = topics.get(name);
-        return topic != null && queueId >= topic.knownCount && !topic.pulled.get(queueId);
+        return topic != null && queueId >= topic.knownQueueCount && !topic.pulledQueues.get(queueId);
     }
 }

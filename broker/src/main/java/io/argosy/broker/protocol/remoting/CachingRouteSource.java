@@ -5,7 +5,7 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * A route source that caches {@link #ownGroups} for a few milliseconds. Every message ID that a remoting client gets
+ * A route source that caches {@link #localGroups} for a few milliseconds. Every message ID that a remoting client gets
  * contains the leader's address, and looking that address up for each ID would cost more than storing the message.
  * Thread-safe.
  */
@@ -25,12 +25,12 @@ final class CachingRouteSource implements RouteSource {
     }
 
     @Override
-    public List<BrokerGroup> ownGroups() {
+    public List<BrokerGroup> localGroups() {
         Cached known = cached;
         long nowMillis = clock.millis();
         // Use the absolute age of the cached value, because the age is negative after the clock was set back.
         if (known.groups.isEmpty() || Math.abs(nowMillis - known.atMillis) > AGE_MILLIS_MAX) {
-            known = new Cached(source.ownGroups(), nowMillis);
+            known = new Cached(source.localGroups(), nowMillis);
             cached = known;
         }
         return known.groups;

@@ -12,8 +12,8 @@ final class ConsumerModeCodec {
 
     // The values of RocketMQ's enums, in declaration order. Java and Go clients send a value's name, and the C++ client
     // sends its index.
-    private static final List<String> MODELS = List.of("BROADCASTING", "CLUSTERING");
-    private static final List<String> TYPES = List.of("CONSUME_ACTIVELY", "CONSUME_PASSIVELY");
+    private static final List<String> MESSAGE_MODELS = List.of("BROADCASTING", "CLUSTERING");
+    private static final List<String> CONSUME_TYPES = List.of("CONSUME_ACTIVELY", "CONSUME_PASSIVELY");
     private static final List<String> START_POSITIONS = List.of(
             "CONSUME_FROM_LAST_OFFSET",
             "CONSUME_FROM_LAST_OFFSET_AND_FROM_MIN_WHEN_BOOT_FIRST",
@@ -31,9 +31,10 @@ final class ConsumerModeCodec {
      */
     static ConsumerMode parse(RemotingJson consumer) {
         return ConsumerMode.newBuilder()
-                .setBroadcasting(constant(consumer, "messageModel", MODELS).equals(MODELS.get(0)))
-                .setPulling(constant(consumer, "consumeType", TYPES).equals(TYPES.get(0)))
-                .setStartPosition(constant(consumer, "consumeFromWhere", START_POSITIONS))
+                .setBroadcasting(
+                        enumName(consumer, "messageModel", MESSAGE_MODELS).equals(MESSAGE_MODELS.get(0)))
+                .setPulling(enumName(consumer, "consumeType", CONSUME_TYPES).equals(CONSUME_TYPES.get(0)))
+                .setStartPosition(enumName(consumer, "consumeFromWhere", START_POSITIONS))
                 .build();
     }
 
@@ -48,7 +49,7 @@ final class ConsumerModeCodec {
      * Returns the enum name in a heartbeat field, which may hold the name or its index. Returns an empty string for a
      * missing or unknown value.
      */
-    private static String constant(RemotingJson consumer, String field, List<String> names) {
+    private static String enumName(RemotingJson consumer, String field, List<String> names) {
         String value = consumer.text(field).orElse("");
         for (int i = 0; i < names.size(); i++) {
             if (value.equalsIgnoreCase(names.get(i)) || value.equals(Integer.toString(i))) {
@@ -65,7 +66,7 @@ final class ConsumerModeCodec {
     static String json(ConsumerMode mode) {
         String start = mode.getStartPosition().isEmpty() ? START_POSITIONS.get(0) : mode.getStartPosition();
         return "\"consumeFromWhere\":" + RemotingJson.quoted(start)
-                + ",\"consumeType\":" + RemotingJson.quoted(TYPES.get(mode.getPulling() ? 0 : 1))
-                + ",\"messageModel\":" + RemotingJson.quoted(MODELS.get(mode.getBroadcasting() ? 0 : 1));
+                + ",\"consumeType\":" + RemotingJson.quoted(CONSUME_TYPES.get(mode.getPulling() ? 0 : 1))
+                + ",\"messageModel\":" + RemotingJson.quoted(MESSAGE_MODELS.get(mode.getBroadcasting() ? 0 : 1));
     }
 }

@@ -34,13 +34,13 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** The default number of times that RocketMQ's clients let a failed message be redelivered. */
-    private static final int RETRIES = 16;
+    private static final int DEFAULT_RETRIES = 16;
 
     /**
      * The RocketMQ delay level (an index into a fixed list of delays) for the first retry of a failed message. Level 3
      * is 10 seconds.
      */
-    private static final int FIRST_LEVEL = 3;
+    private static final int FIRST_DELAY_LEVEL = 3;
 
     void sendBack(RemotingRequest request) {
         String group = request.text("group");
@@ -52,11 +52,11 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
                 ? ResourceNames.RETRY_PREFIX + group
                 : request.textOr("originTopic", "");
         OffsetMessageIds.Location location =
-                ids.locate(request, position, named).orElseThrow(ConsumerSendBackHandler::notStored);
-        PullAndOffsetHandler.readOne(request, group, location.topic(), location.position(), found -> {
-            Message message = found.filter(read -> isRequested(request, position, location.position(), read))
-                    .orElseThrow(ConsumerSendBackHandler::notStored);
-            request.next(() -> scheduleRetry(request, group, location, message));
+                ids.locate(request, position, named).orElseThrow(ConsumerSendBackHandler::notFoundError);
+        PullAndOffsetHandler.readMessage(request, group, location.topic(), location.position(), found -> {
+            Message message = found.filter(read -> matchesRequest(request, position, location.position(), read))
+                    .orElseThrow(ConsumerSendBackHandler::notFoundError);
+            request.runLater(() -> scheduleRetry(request, group, location, message));
         });
     }
 
@@ -64,7 +64,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      * Returns the error for a failed message that cannot be found. After this error, a Java client sends a copy to the
      * retry topic itself, and other clients retry the message locally.
      */
-    private static RemotingResponseCode.RejectedException notStored() {
+    private static RemotingResponseCode.RejectedException notFoundError() {
         return new RemotingResponseCode.RejectedException(
                 RemotingResponseCode.ERROR, "the message is no longer stored, or is not in that topic");
     }
@@ -74,7 +74,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      * Some message IDs do not encode the topic, and the lookup then uses the topic in the request. The application may
      * have changed that topic, so the lookup can find a different message.
      */
-    private static boolean isRequested(
+    private static boolean matchesRequest(
             RemotingRequest request, long position, MessageQueuePosition place, Message read) {
         String id = request.textOr("originMsgId", "");
         return read.getSystemProperties().getQueueOffset() == place.offset()
@@ -95,7 +95,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      */
     boolean deadLetterIfExhausted(
             RemotingRequest request, RemotingMessageCodec.SentMessage sent, long retriesMax, Message message) {
-        if (!RemotingMessageCodec.isRetry(sent.topic())) {
+        if (!RemotingMessageCodec.isRetryTopic(sent.topic())) {
             return false;
         }
         long attempts = failedAttempts(sent);
@@ -118,8 +118,8 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
      */
     private static long failedAttempts(RemotingMessageCodec.SentMessage copy) {
         long count = copy.reconsumeTimes();
-        boolean lacksLast =
-                Long.toString(FIRST_LEVEL + count).equals(copy.properties().get(RemotingProperties.DELAY));
+        boolean lacksLast = Long.toString(FIRST_DELAY_LEVEL + count)
+                .equals(copy.properties().get(RemotingProperties.DELAY));
         return lacksLast ? count + 1 : count;
     }
 
@@ -129,9 +129,9 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
         int level = (int) request.numberOr("delayLevel", 0);
         Optional<GroupRetrySettings> rules = RemotingClientSessions.of(request).rules(group);
         long asked = request.numberOr("maxReconsumeTimes", -1);
-        long retries = rules.flatMap(GroupRetrySettings::retries).orElse((int) (asked < 0 ? RETRIES : asked));
+        long retries = rules.flatMap(GroupRetrySettings::retries).orElse((int) (asked < 0 ? DEFAULT_RETRIES : asked));
         ClassicPart.Builder part = own.toBuilder().setReconsumeTimes(own.getReconsumeTimes() + 1);
-        addOnce(
+        addIfAbsent(
                 part,
                 RemotingProperties.ORIGIN_ID,
                 message.getSystemProperties().getMessageId());
@@ -144,14 +144,14 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
             return;
         }
         long delayMillis = level > 0
-                ? RemotingMessageCodec.levelMillis(level)
+                ? RemotingMessageCodec.delayLevelMillis(level)
                 : rules.flatMap(known -> known.delayMillis(own.getReconsumeTimes()))
-                        .orElse(RemotingMessageCodec.levelMillis(FIRST_LEVEL + own.getReconsumeTimes()));
+                        .orElse(RemotingMessageCodec.delayLevelMillis(FIRST_DELAY_LEVEL + own.getReconsumeTimes()));
         SendRequestBuilder send = new SendRequestBuilder();
         send.add(copy(message, ResourceNames.RETRY_PREFIX + group, part, delayMillis));
         RemotingApiCall call = new RemotingApiCall(request, group, TIMEOUT);
         call.invoke(BrokerApi::send, send.build(senderIds.getAsLong()), result -> {
-            result.messages().get(0).error().ifPresentOrElse(call.onError(), request::done);
+            result.messages().get(0).error().ifPresentOrElse(call.onError(), request::respondOk);
         });
     }
 
@@ -175,11 +175,11 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
                 .filter(property -> !property.getName().equals(RemotingProperties.RETRY_TOPIC)
                         || ResourceNames.isDlqTopic(location.topic()))
                 .forEach(changed::addProperties);
-        addOnce(changed, RemotingProperties.RETRY_TOPIC, location.topic());
+        addIfAbsent(changed, RemotingProperties.RETRY_TOPIC, location.topic());
         return changed.build();
     }
 
-    private static void addOnce(ClassicPart.Builder part, String name, String value) {
+    private static void addIfAbsent(ClassicPart.Builder part, String name, String value) {
         if (part.getPropertiesList().stream()
                 .noneMatch(property -> property.getName().equals(name))) {
             part.addProperties(ClassicProperty.newBuilder().setName(name).setValue(value));
@@ -194,7 +194,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
             if (MessageAttributeRules.checkProperty(name, value).isEmpty()) {
                 copy.putUserProperties(name, value);
             } else {
-                addOnce(part, name, value);
+                addIfAbsent(part, name, value);
             }
         });
         SystemProperties from = message.getSystemProperties();
@@ -235,7 +235,7 @@ record ConsumerSendBackHandler(OffsetMessageIds ids, InstantSource clock, LongSu
                 error -> request.respond(RemotingApiCall.responseCode(error), error.text(), fields, ByteString.EMPTY);
         new RemotingApiCall(request, group, TIMEOUT, onError)
                 .invoke(
-                        BrokerApi::copy,
+                        BrokerApi::copyToDlq,
                         copy,
                         done -> request.respond(RemotingResponseCode.SUCCESS, "OK", fields, ByteString.EMPTY));
     }

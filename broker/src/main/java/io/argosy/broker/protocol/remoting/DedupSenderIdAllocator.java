@@ -41,7 +41,7 @@ final class DedupSenderIdAllocator {
     }
 
     /** Returns the sender ID for a send request with these message IDs. */
-    synchronized long of(List<String> messageIds) {
+    synchronized long senderIdOf(List<String> messageIds) {
         if (ids.size() >= IDS_MAX || messageIds.stream().anyMatch(id -> ids.contains(id.hashCode()))) {
             sharedId = newId();
             ids = new HashSet<>();

@@ -17,7 +17,7 @@ final class MessageRateTracker {
      * The maximum total number of counters, where each topic and each (consumer group, topic) pair has one. Beyond this
      * limit, the least recently queried counter is evicted.
      */
-    static final int COUNTS_MAX = 5000;
+    static final int COUNTERS_MAX = 5000;
 
     private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
 
@@ -43,7 +43,7 @@ final class MessageRateTracker {
             if (known == null || !known.append(now)) {
                 known = new CounterHistory(now);
                 counts.put(name, known);
-                if (counts.size() > COUNTS_MAX) {
+                if (counts.size() > COUNTERS_MAX) {
                     counts.remove(counts.keySet().iterator().next());
                 }
             }
@@ -55,23 +55,23 @@ final class MessageRateTracker {
     static final class CounterHistory {
 
         /** The first sample of each hour. */
-        private final Deque<Sample> hours = new ArrayDeque<>();
+        private final Deque<Sample> hourlySamples = new ArrayDeque<>();
 
         private Sample newest;
 
         /**
-         * The sample from which the message rate is computed. The newer sample {@code next} replaces it once that
+         * The sample from which the message rate is computed. The newer sample {@code nextBaseline} replaces it once that
          * sample is ten seconds old.
          */
-        private Sample before;
+        private Sample baseline;
 
-        private Sample next;
+        private Sample nextBaseline;
 
         private CounterHistory(Sample first) {
-            hours.add(first);
+            hourlySamples.add(first);
             newest = first;
-            before = first;
-            next = first;
+            baseline = first;
+            nextBaseline = first;
         }
 
         /**
@@ -82,27 +82,27 @@ final class MessageRateTracker {
                 return false;
             }
             newest = now;
-            if (now.millis - next.millis >= INTERVAL_MILLIS) {
-                before = next;
-                next = now;
+            if (now.millis - nextBaseline.millis >= INTERVAL_MILLIS) {
+                baseline = nextBaseline;
+                nextBaseline = now;
             }
-            if (now.millis / HOUR_MILLIS != hours.getLast().millis / HOUR_MILLIS) {
-                hours.add(now);
-                if (hours.size() > HOURS_MAX) {
-                    hours.removeFirst();
+            if (now.millis / HOUR_MILLIS != hourlySamples.getLast().millis / HOUR_MILLIS) {
+                hourlySamples.add(now);
+                if (hourlySamples.size() > HOURS_MAX) {
+                    hourlySamples.removeFirst();
                 }
             }
             return true;
         }
 
         synchronized double perSecond() {
-            long millis = newest.millis - before.millis;
-            return millis <= 0 ? 0 : (newest.count - before.count) * 1000.0 / millis;
+            long millis = newest.millis - baseline.millis;
+            return millis <= 0 ? 0 : (newest.count - baseline.count) * 1000.0 / millis;
         }
 
         /** Returns the value of the first retained sample at or after the given time. */
         synchronized long valueAt(long millis) {
-            return hours.stream()
+            return hourlySamples.stream()
                     .filter(look -> look.millis >= millis)
                     .findFirst()
                     .orElse(newest)

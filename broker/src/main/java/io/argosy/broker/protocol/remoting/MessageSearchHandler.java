@@ -42,7 +42,7 @@ record MessageSearchHandler(
             request.respond(RemotingResponseCode.NOT_FOUND, "only the leader serves this request");
             return;
         }
-        if (!request.flag("_UNIQUE_KEY_QUERY")) {
+        if (!request.booleanField("_UNIQUE_KEY_QUERY")) {
             find(request, topic, "", key);
             return;
         }
@@ -59,7 +59,7 @@ record MessageSearchHandler(
             if (found.isEmpty()) {
                 // Nothing is stored at that offset. The text may be a producer-generated message ID that only looks
                 // like a broker-generated one, so search for it as such.
-                request.next(() -> find(request, topic, key, ""));
+                request.runLater(() -> find(request, topic, key, ""));
             } else {
                 respond(request, topic, found, OffsetMessageIds.Id.parse(key));
             }
@@ -76,15 +76,15 @@ record MessageSearchHandler(
 
     /** Encodes a message that a lookup has found in the format that remoting consumers read. */
     ByteString encode(RemotingRequest request, String topic, Message message) {
-        return RemotingMessageCodec.read(
-                ResponseDecompressor.inflateOne(message), topic, ids.of(request, topic, message));
+        return RemotingMessageCodec.encode(
+                ResponseDecompressor.decompressUnmetered(message), topic, ids.of(request, topic, message));
     }
 
     /**
      * Responds with the message at the storage position that the client took from a broker-generated message ID.
      * Clients before 5.x do not name the topic in this request.
      */
-    void byOffsetId(RemotingRequest request) {
+    void findByOffsetId(RemotingRequest request) {
         String named = request.textOr("topic", "");
         ids.locate(request, request.number("offset"), named)
                 .ifPresentOrElse(
@@ -96,7 +96,7 @@ record MessageSearchHandler(
         String full = request.fullName(topic);
         if (!keys.mayRead(request.user, full)) {
             String reason = "user '" + request.user + "' lacks the permission to subscribe topic:" + full;
-            throw audit.denied(request, "find messages", "topic:" + full, reason);
+            throw audit.recordDenial(request, "find messages", "topic:" + full, reason);
         }
         return full;
     }
@@ -105,10 +105,10 @@ record MessageSearchHandler(
         return finder.forCaller(request.user, request.address());
     }
 
-    private Consumer<List<Message>> audited(RemotingRequest request, String topic, Consumer<List<Message>> callback) {
+    private Consumer<List<Message>> withAudit(RemotingRequest request, String topic, Consumer<List<Message>> callback) {
         return found -> {
             if (!found.isEmpty()) {
-                audit.read(request, request.fullName(topic));
+                audit.recordRead(request, request.fullName(topic));
             }
             callback.accept(found);
         };
@@ -120,7 +120,8 @@ record MessageSearchHandler(
         long to = Math.min(request.numberOr("endTimestamp", Long.MAX_VALUE), clock.millis() + 1000);
         long from = Math.max(0, request.numberOr("beginTimestamp", 0));
         var query = new MessageLookupSource.Query(full, id, key, from, to, max);
-        finderOf(request).find(query, audited(request, topic, found -> respond(request, topic, found)), request::fail);
+        finderOf(request)
+                .find(query, withAudit(request, topic, found -> respond(request, topic, found)), request::fail);
     }
 
     /**
@@ -132,7 +133,12 @@ record MessageSearchHandler(
             RemotingRequest request, String topic, MessageQueuePosition position, Consumer<List<Message>> callback) {
         String full = requireReadable(request, topic);
         finderOf(request)
-                .findAt(full, position.queueId(), position.offset(), audited(request, topic, callback), request::fail);
+                .findAt(
+                        full,
+                        position.queueId(),
+                        position.offset(),
+                        withAudit(request, topic, callback),
+                        request::fail);
     }
 
     private void respond(RemotingRequest request, String topic, List<Message> messages) {
@@ -165,10 +171,10 @@ record MessageSearchHandler(
                 properties.remove(RemotingProperties.ID);
             }
             OffsetMessageIds.Id id = asked.orElseGet(() -> ids.of(request, topic, message));
-            read.add(RemotingMessageCodec.read(message, topic, properties, 0, own, id));
+            read.add(RemotingMessageCodec.encode(message, topic, properties, 0, own, id));
             bytes += found.getSerializedSize();
         }
-        request.charge(bytes);
+        request.chargeMemory(bytes);
         var fields = Map.of("indexLastUpdateTimestamp", "0", "indexLastUpdatePhyoffset", "0");
         request.respond(RemotingResponseCode.SUCCESS, "", fields, ByteString.copyFrom(read));
     }

@@ -37,14 +37,14 @@ import java.util.regex.Pattern;
  */
 record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost, BiPredicate<String, String> mayRead) {
 
-    private static final Pattern TEXT = Pattern.compile("\\p{XDigit}{32}|\\p{XDigit}{56}");
+    private static final Pattern ID_PATTERN = Pattern.compile("\\p{XDigit}{32}|\\p{XDigit}{56}");
     private static final int POSITION_DIGITS = 16;
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     private static final int OFFSET_BITS = 36;
     private static final int QUEUE_BITS = 10;
     private static final int TOPIC_SHIFT = QUEUE_BITS + OFFSET_BITS;
-    private static final long WITH_TOPIC = 1L << 62;
+    private static final long HAS_TOPIC_FLAG = 1L << 62;
 
     /**
      * A broker-generated message ID (offset ID): the broker's address and a number that encodes where the message is
@@ -57,7 +57,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
          * producer-generated message ID can have the same form, and then parses too.
          */
         static Optional<Id> parse(String text) {
-            if (!TEXT.matcher(text).matches()) {
+            if (!ID_PATTERN.matcher(text).matches()) {
                 return Optional.empty();
             }
             int hostDigits = text.length() - POSITION_DIGITS;
@@ -91,7 +91,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     private HostAddress host(RemotingConnection connection, boolean supportsIpv6) {
         Predicate<HostAddress> usable = address -> supportsIpv6 || !address.isIpv6();
         return storeHost
-                .advertised()
+                .advertisedAddress()
                 .filter(usable)
                 .or(() -> Optional.of(localHost(connection)).filter(usable))
                 .orElse(HostAddress.NONE);
@@ -106,8 +106,8 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     Id of(RemotingRequest request, String topic, Message message) {
         SystemProperties system = message.getSystemProperties();
         MessageQueuePosition position = new MessageQueuePosition(
-                RemotingMessageCodec.isRetry(topic), system.getQueueId(), system.getQueueOffset());
-        return new Id(host(request), issuedPosition(topics.numberOf(request.fullName(topic)), position));
+                RemotingMessageCodec.isRetryTopic(topic), system.getQueueId(), system.getQueueOffset());
+        return new Id(host(request), encodePosition(topics.numberOf(request.fullName(topic)), position));
     }
 
     /**
@@ -120,8 +120,8 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
             return ofPending(
                     request, RecallHandleCodec.ticket(sent.recallHandle().get()));
         }
-        var position = new MessageQueuePosition(RemotingMessageCodec.isRetry(topic), queueId, sent.offset());
-        return new Id(host(request), issuedPosition(sent.topicNumber(), position));
+        var position = new MessageQueuePosition(RemotingMessageCodec.isRetryTopic(topic), queueId, sent.offset());
+        return new Id(host(request), encodePosition(sent.topicNumber(), position));
     }
 
     /**
@@ -129,22 +129,22 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      * lookup of this ID finds nothing.
      */
     Id ofPending(RemotingRequest request, long ticket) {
-        return new Id(host(request), issuedPosition(ticket));
+        return new Id(host(request), encodePosition(ticket));
     }
 
     /**
      * Returns the message ID to put into a transaction status check, which asks a producer whether to commit a message.
      * The ID never contains an IPv6 address, so that every client can decode it.
      */
-    Id ofChecked(RemotingConnection producer, long ticket) {
-        return new Id(host(producer, false), issuedPosition(ticket));
+    Id forTransactionCheck(RemotingConnection producer, long ticket) {
+        return new Id(host(producer, false), encodePosition(ticket));
     }
 
     /**
      * Returns the number that encodes a message's topic, queue and offset in its message ID. During a rolling upgrade
      * the topic is left out, because a client may send the ID to an older replica that cannot decode that layout.
      */
-    long issuedPosition(int topicNumber, MessageQueuePosition position) {
+    long encodePosition(int topicNumber, MessageQueuePosition position) {
         return topics.areEnabled() ? position(topicNumber, position) : position.encode();
     }
 
@@ -153,7 +153,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      * message ID. The number is the message's internal ID ({@code ticket}), plus bits that mark this kind of message.
      * During a rolling upgrade those bits are left out, because older replicas do not expect them.
      */
-    long issuedPosition(long ticket) {
+    long encodePosition(long ticket) {
         return topics.areEnabled() ? EndTransactionHandler.pendingPosition(ticket) : ticket;
     }
 
@@ -162,7 +162,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
                 && position.queueId() >>> QUEUE_BITS == 0
                 && position.offset() >>> OFFSET_BITS == 0;
         return fits
-                ? WITH_TOPIC
+                ? HAS_TOPIC_FLAG
                         | (long) topicNumber << TOPIC_SHIFT
                         | (long) position.queueId() << OFFSET_BITS
                         | position.offset()
@@ -176,7 +176,7 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
      * request must also name the topic.
      */
     static boolean isComplete(long position) {
-        return position >>> TOPIC_SHIFT > WITH_TOPIC >>> TOPIC_SHIFT;
+        return position >>> TOPIC_SHIFT > HAS_TOPIC_FLAG >>> TOPIC_SHIFT;
     }
 
     /**
@@ -188,11 +188,11 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
     Optional<Location> locate(RemotingRequest request, long position, String named) {
         if (!isComplete(position)) {
             MessageQueuePosition place = MessageQueuePosition.decode(position);
-            return named.isEmpty() || place.retry() != RemotingMessageCodec.isRetry(named)
+            return named.isEmpty() || place.retry() != RemotingMessageCodec.isRetryTopic(named)
                     ? Optional.empty()
                     : Optional.of(new Location(named, place));
         }
-        long topicNumber = (position - WITH_TOPIC) >>> TOPIC_SHIFT;
+        long topicNumber = (position - HAS_TOPIC_FLAG) >>> TOPIC_SHIFT;
         if (topicNumber > OffsetIdTopicNumbers.MAX) {
             return Optional.empty();
         }
@@ -204,8 +204,8 @@ record OffsetMessageIds(OffsetIdTopicNumbers topics, StoreHostResolver storeHost
                 // A permission error would reveal the name of a topic that the client has not named.
                 .filter(full -> full.equals(request.fullName(named)) || mayRead.test(request.user, full))
                 .map(full -> new Location(
-                        Namespaces.strip(namespace, full),
-                        new MessageQueuePosition(RemotingMessageCodec.isRetry(full), queueId, offset)));
+                        Namespaces.stripPrefix(namespace, full),
+                        new MessageQueuePosition(RemotingMessageCodec.isRetryTopic(full), queueId, offset)));
     }
 
     /**

@@ -46,7 +46,7 @@ public final class OpenTransactionScanner {
      */
     public static final int ROWS_MAX = 10_000;
 
-    private static final PendingMessageTable.DueTicket FIRST = new PendingMessageTable.DueTicket(0, 0);
+    private static final PendingMessageTable.DueTicket SCAN_START = new PendingMessageTable.DueTicket(0, 0);
 
     private final long ageMillisMin;
     private final int rowsMax;
@@ -59,13 +59,13 @@ public final class OpenTransactionScanner {
     private final LongSupplier nanoClock;
 
     private final AtomicBoolean scanning = new AtomicBoolean();
-    private volatile long nextNanos;
-    private volatile Map<String, Set<String>> open = Map.of();
+    private volatile long nextScanNanos;
+    private volatile Map<String, Set<String>> openTransactions = Map.of();
 
     // The results so far, and the next position, of the current pass over all open transactions. A pass may take
     // several scans. Only the thread that has set `scanning` uses these two fields.
     private final Map<String, Set<String>> foundInPass = new HashMap<>();
-    private PendingMessageTable.DueTicket next = FIRST;
+    private PendingMessageTable.DueTicket scanCursor = SCAN_START;
 
     /**
      * Creates the scanner.
@@ -95,33 +95,33 @@ public final class OpenTransactionScanner {
         this.background = background;
         this.clock = clock;
         this.nanoClock = nanoClock;
-        this.nextNanos = nanoClock.getAsLong();
+        this.nextScanNanos = nanoClock.getAsLong();
     }
 
     /**
      * Returns the topics with transactions that are due for a status check, by {@link TransactionCheckTargets#groupOf producer group},
      * as of the last scan. Does not block.
      */
-    public Map<String, Set<String>> open() {
-        if (nanoClock.getAsLong() - nextNanos >= 0 && scanning.compareAndSet(false, true)) {
+    public Map<String, Set<String>> openTransactions() {
+        if (nanoClock.getAsLong() - nextScanNanos >= 0 && scanning.compareAndSet(false, true)) {
             try {
                 background.execute(this::scan);
             } catch (RejectedExecutionException busy) {
                 scanning.set(false); // The next call tries again.
             }
         }
-        return open;
+        return openTransactions;
     }
 
     private void scan() {
         long beginNanos = nanoClock.getAsLong();
         try {
             if (continueScan(clock.millis() - ageMillisMin + 1)) {
-                open = Map.copyOf(foundInPass);
+                openTransactions = Map.copyOf(foundInPass);
                 foundInPass.clear();
-                next = FIRST;
+                scanCursor = SCAN_START;
             } else {
-                open = union(open, foundInPass);
+                openTransactions = union(openTransactions, foundInPass);
             }
         } catch (StoreClosedException e) {
             log.debug("transaction lookup ended by shutdown");
@@ -129,7 +129,7 @@ public final class OpenTransactionScanner {
             log.warn("cannot look up open transactions of remoting producers, retrying", e);
         } finally {
             long nowNanos = nanoClock.getAsLong();
-            nextNanos = nowNanos
+            nextScanNanos = nowNanos
                     + Math.min(PAUSE_NANOS_MAX, Math.max(PAUSE_NANOS_MIN, PAUSE_FACTOR * (nowNanos - beginNanos)));
             scanning.set(false);
         }
@@ -141,8 +141,8 @@ public final class OpenTransactionScanner {
      */
     private boolean continueScan(long toMillis) {
         int[] rows = {0};
-        pendingTable.scanHalves(next, toMillis, due -> {
-            next = due;
+        pendingTable.scanHalfMessages(scanCursor, toMillis, due -> {
+            scanCursor = due;
             if (++rows[0] > rowsMax) {
                 return false;
             }

@@ -25,14 +25,14 @@ final class PendingOffsetCommits {
         }
     }
 
-    private final Map<Key, RemotingRequest> latest = new ConcurrentHashMap<>();
+    private final Map<Key, RemotingRequest> latestCommits = new ConcurrentHashMap<>();
 
     /** Tracks a Go client's offset commit until it has succeeded or failed. Commits of other clients are ignored. */
     void add(RemotingRequest commit) {
-        if (GoClientQuirks.sent(commit.frame)) {
+        if (GoClientQuirks.isFromGoClient(commit.frame)) {
             Key key = Key.of(commit);
-            latest.put(key, commit);
-            commit.whenWritten(() -> latest.remove(key, commit));
+            latestCommits.put(key, commit);
+            commit.whenWritten(() -> latestCommits.remove(key, commit));
         }
     }
 
@@ -41,11 +41,11 @@ final class PendingOffsetCommits {
      * immediately if none is in flight.
      */
     void afterCommit(RemotingRequest query, Runnable action) {
-        RemotingRequest commit = latest.get(Key.of(query));
+        RemotingRequest commit = latestCommits.get(Key.of(query));
         if (commit == null) {
             action.run();
         } else {
-            commit.whenWritten(() -> query.next(action));
+            commit.whenWritten(() -> query.runLater(action));
         }
     }
 }

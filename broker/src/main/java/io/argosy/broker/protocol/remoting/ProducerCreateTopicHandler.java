@@ -25,7 +25,7 @@ final class ProducerCreateTopicHandler {
      * Returns a handler that first runs a create-topic request as an admin request. If the caller lacks the permission
      * for that, the handler tries to create the topic under the rules for producers.
      */
-    static Consumer<RemotingRequest> orAsProducer(
+    static Consumer<RemotingRequest> withProducerFallback(
             Consumer<RemotingRequest> asOperator, TopicRegistrationWaiter nameServers) {
         return request -> {
             long queues = request.numberOr("writeQueueNums", 0);
@@ -33,13 +33,14 @@ final class ProducerCreateTopicHandler {
                     && queues == request.numberOr("readQueueNums", 0)
                     && request.numberOr("perm", READ_WRITE) == READ_WRITE
                     && request.textOr("attributes", "").isEmpty()) {
-                request.onDenied(reason -> request.next(() -> asProducer(request, (int) queues, reason, nameServers)));
+                request.onDenied(
+                        reason -> request.runLater(() -> createAsProducer(request, (int) queues, reason, nameServers)));
             }
             asOperator.accept(request);
         };
     }
 
-    private static void asProducer(
+    private static void createAsProducer(
             RemotingRequest request, int queues, String denial, TopicRegistrationWaiter nameServers) {
         request.onDenied(reason -> request.respond(RemotingResponseCode.NO_PERMISSION, reason));
         Consumer<BrokerError> onError = error -> request.respond(
@@ -47,12 +48,12 @@ final class ProducerCreateTopicHandler {
                 error.text() + ". An operator can use 'argosy topic create' or 'argosy topic alter'. This client is not"
                         + " an operator: " + denial);
         RemotingApiCall.Method<String, EmptyResult> ensure =
-                (api, context, topic, done) -> api.ensure(context, topic, queues, done);
+                (api, context, topic, done) -> api.createIfAbsent(context, topic, queues, done);
         String name = request.text("topic");
         new RemotingApiCall(request, "", TIMEOUT, onError)
                 .invoke(
                         ensure,
                         name,
-                        done -> nameServers.whenRegistered(request.fullName(name), queues, request::done));
+                        done -> nameServers.whenRegistered(request.fullName(name), queues, request::respondOk));
     }
 }

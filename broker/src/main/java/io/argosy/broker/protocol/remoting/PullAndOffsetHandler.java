@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
-import static io.argosy.server.remoting.RemotingResponseCode.MOVED;
+import static io.argosy.server.remoting.RemotingResponseCode.OFFSET_MOVED;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.BrokerError;
@@ -58,14 +58,14 @@ final class PullAndOffsetHandler {
 
     // The bits in the system flag of a pull.
     private static final int COMMIT_FLAG = 1;
-    private static final int MAY_WAIT = 2;
-    private static final int HAS_SUBSCRIPTION = 4;
+    private static final int SUSPEND_FLAG = 2;
+    private static final int SUBSCRIPTION_FLAG = 4;
 
     /**
      * How long the empty response is delayed when a consumer pulls from a topic that does not exist yet. Without the
      * delay, consumers would poll in a tight loop.
      */
-    private static final long ABSENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long NO_TOPIC_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * How long the empty response is delayed when a consumer pulls from a retry topic that does not exist yet. This
@@ -86,7 +86,7 @@ final class PullAndOffsetHandler {
      */
     static final String TOOLS_GROUP = "TOOLS_CONSUMER";
 
-    private final int self;
+    private final int selfId;
     private final RouteSource routes;
     private final OffsetMessageIds ids;
     private final QueueBoundsLookup queueBounds;
@@ -94,9 +94,9 @@ final class PullAndOffsetHandler {
     private final PendingOffsetCommits pendingCommits = new PendingOffsetCommits();
 
     PullAndOffsetHandler(
-            int self, RouteSource routes, OffsetMessageIds ids, QueueBoundsLookup queueBounds, InstantSource clock) {
+            int selfId, RouteSource routes, OffsetMessageIds ids, QueueBoundsLookup queueBounds, InstantSource clock) {
         this.clock = clock;
-        this.self = self;
+        this.selfId = selfId;
         this.routes = routes;
         this.ids = ids;
         this.queueBounds = queueBounds;
@@ -110,18 +110,19 @@ final class PullAndOffsetHandler {
         int queueId = (int) request.number("queueId");
         long offset = request.number("queueOffset");
         int flag = (int) request.numberOr("sysFlag", 0);
-        long waitMillis = (flag & MAY_WAIT) == 0
+        long waitMillis = (flag & SUSPEND_FLAG) == 0
                 ? 0
                 : Math.max(0, Math.min(WAIT_MILLIS_MAX, request.numberOr("suspendTimeoutMillis", 0)));
         RemotingClientSessions.of(request).onPulled(request, group, topic, queueId);
         if ((flag & COMMIT_FLAG) != 0 && request.numberOr("commitOffset", -1) > 0) {
-            RemotingRequest commit =
-                    request.detached(reason -> log.debug("an offset was not stored group={} reason={}", group, reason));
-            update(commit, groupQueue(request), request.number("commitOffset"), () -> {});
+            RemotingRequest commit = request.detachedCopy(
+                    reason -> log.debug("an offset was not stored group={} reason={}", group, reason));
+            commitOffset(commit, groupQueue(request), request.number("commitOffset"), () -> {});
         }
         if (offset < 0) {
-            RemotingRequest lookup = request.detached(reason -> request.respond(RemotingResponseCode.ERROR, reason));
-            offset(lookup, groupQueue(request), stored -> respond(request, MOVED, Math.max(0, stored)));
+            RemotingRequest lookup =
+                    request.detachedCopy(reason -> request.respond(RemotingResponseCode.ERROR, reason));
+            offset(lookup, groupQueue(request), stored -> respond(request, OFFSET_MOVED, Math.max(0, stored)));
             return;
         }
         if (needsHeartbeat(request)) {
@@ -160,9 +161,9 @@ final class PullAndOffsetHandler {
      */
     private static boolean needsHeartbeat(RemotingRequest request) {
         String topic = request.text("topic");
-        return GoClientQuirks.sent(request.frame)
-                && (request.numberOr("sysFlag", 0) & HAS_SUBSCRIPTION) == 0
-                && !RemotingMessageCodec.isRetry(topic)
+        return GoClientQuirks.isFromGoClient(request.frame)
+                && (request.numberOr("sysFlag", 0) & SUBSCRIPTION_FLAG) == 0
+                && !RemotingMessageCodec.isRetryTopic(topic)
                 && RemotingClientSessions.of(request)
                         .subscribedFilter(request.text("consumerGroup"), topic)
                         .isEmpty();
@@ -171,7 +172,7 @@ final class PullAndOffsetHandler {
     /** Returns the filter in the pull request, or else the one in the client's last heartbeat. */
     private RawFilterExpression filter(RemotingRequest request, int flag, String group, String topic) {
         String type = request.textOr("expressionType", "TAG");
-        if ((flag & HAS_SUBSCRIPTION) != 0) {
+        if ((flag & SUBSCRIPTION_FLAG) != 0) {
             return RemotingClientSessions.filter(request.textOr("subscription", "*"), type);
         }
         Optional<SubscriptionVersions> outdated = RemotingClientSessions.of(request)
@@ -208,7 +209,7 @@ final class PullAndOffsetHandler {
                 next = delivered.metadata().queueOffset(); // The response is full.
                 break;
             }
-            messages.add(RemotingMessageCodec.read(open.get(), topic, ids.of(request, topic, open.get())));
+            messages.add(RemotingMessageCodec.encode(open.get(), topic, ids.of(request, topic, open.get())));
         }
         if (messages.isEmpty() && !result.messages().isEmpty()) {
             request.respond(RemotingResponseCode.BUSY, "the broker's response memory is full, try again");
@@ -222,10 +223,11 @@ final class PullAndOffsetHandler {
         switch (error.code()) {
             case MESSAGE_NOT_FOUND ->
                 respond(request, next > asked ? RemotingResponseCode.FILTERED : RemotingResponseCode.NO_MESSAGE, next);
-            case OFFSET_NOT_FOUND -> outOfRange(request, next);
+            case OFFSET_NOT_FOUND -> respondOutOfRange(request, next);
             case TOPIC_NOT_FOUND -> {
-                if (mayAppear(request, topic)) {
-                    long delayNanos = RemotingMessageCodec.isRetry(topic) ? NO_RETRIES_NANOS : ABSENT_NANOS;
+                if (canBeAutoCreated(request, topic)) {
+                    long delayNanos =
+                            RemotingMessageCodec.isRetryTopic(topic) ? NO_RETRIES_NANOS : NO_TOPIC_DELAY_NANOS;
                     request.connection.schedule(
                             delayNanos, () -> respond(request, RemotingResponseCode.NO_MESSAGE, asked));
                 } else {
@@ -237,7 +239,7 @@ final class PullAndOffsetHandler {
     }
 
     /**
-     * Responds to a pull whose offset is outside the queue. Consumers normally get {@link RemotingResponseCode#MOVED}.
+     * Responds to a pull whose offset is outside the queue. Consumers normally get {@link RemotingResponseCode#OFFSET_MOVED}.
      *
      * <p>A broadcast consumer, which keeps its offsets in a local file, gets {@link RemotingResponseCode#FILTERED}
      * instead. That code makes it continue at the offset in the response. After MOVED, it would reread its file, and
@@ -246,22 +248,22 @@ final class PullAndOffsetHandler {
      * <p>A broadcast consumer whose offset is beyond the end is sent to the queue's first message. Its offset comes
      * from a deleted topic of the same name, so it has seen none of the retained messages.
      */
-    private void outOfRange(RemotingRequest request, long nearest) {
+    private void respondOutOfRange(RemotingRequest request, long nearest) {
         if (RemotingClientSessions.of(request).isBroadcast(request.text("consumerGroup"))) {
-            long first = ends(request).min();
+            long first = boundsOf(request).min();
             boolean trimmed = nearest > request.number("queueOffset");
             respond(request, RemotingResponseCode.FILTERED, trimmed ? nearest : Math.min(nearest, first));
         } else {
-            respond(request, MOVED, nearest);
+            respond(request, OFFSET_MOVED, nearest);
         }
     }
 
-    private boolean mayAppear(RemotingRequest request, String topic) {
+    private boolean canBeAutoCreated(RemotingRequest request, String topic) {
         String full = request.fullName(topic);
-        return RemotingMessageCodec.isRetry(full)
+        return RemotingMessageCodec.isRetryTopic(full)
                 || ResourceNames.isDlqTopic(full)
                 || (ResourceNames.isAutoCreatable(full)
-                        && routes.ownGroups().stream()
+                        && routes.localGroups().stream()
                                 .anyMatch(group -> group.autoCreateQueues().isPresent()));
     }
 
@@ -273,7 +275,7 @@ final class PullAndOffsetHandler {
         return new GroupQueue(request.text("consumerGroup"), queue(request), true);
     }
 
-    private QueueBoundsLookup.Bounds ends(RemotingRequest request) {
+    private QueueBoundsLookup.Bounds boundsOf(RemotingRequest request) {
         return queueBounds.of(request.fullName(request.text("topic")), (int) request.number("queueId"));
     }
 
@@ -282,7 +284,7 @@ final class PullAndOffsetHandler {
     }
 
     private void respond(RemotingRequest request, int code, long next, ByteString messages) {
-        QueueBoundsLookup.Bounds now = ends(request);
+        QueueBoundsLookup.Bounds now = boundsOf(request);
         Map<String, String> fields = new HashMap<>();
         fields.put("nextBeginOffset", Long.toString(next));
         fields.put("minOffset", Long.toString(now.min()));
@@ -298,19 +300,21 @@ final class PullAndOffsetHandler {
     private int nextReplica(RemotingRequest request, int queueId) {
         RemotingConnection connection = request.connection;
         boolean here = !connection.isClosing() && !needsHeartbeat(request);
-        List<Replica> living = routes.ownGroups().stream()
+        List<Replica> living = routes.localGroups().stream()
                 .findFirst()
                 .map(group -> group.replicas().stream()
                         .filter(replica ->
-                                RemotingRouteHandler.isAvailable(group, replica) && (here || replica.id() != self))
+                                RemotingRouteHandler.isAvailable(group, replica) && (here || replica.id() != selfId))
                         .toList())
                 .orElse(List.of());
         if (living.isEmpty()) {
             return 0;
         }
         int turn = living.get(Math.floorMod(queueId, living.size())).id();
-        boolean mayStay = turn != self && living.stream().anyMatch(replica -> replica.id() == self);
-        return mayStay && RemotingClientSessions.of(request).redirects.shouldStay(turn, clock.millis()) ? self : turn;
+        boolean mayStay = turn != selfId && living.stream().anyMatch(replica -> replica.id() == selfId);
+        return mayStay && RemotingClientSessions.of(request).redirects.shouldDelayRedirect(turn, clock.millis())
+                ? selfId
+                : turn;
     }
 
     // ---- offsets ----
@@ -326,9 +330,9 @@ final class PullAndOffsetHandler {
     private void readCommitted(RemotingRequest request) {
         offset(request, groupQueue(request), stored -> {
             if (stored >= 0) {
-                request.done(Map.of("offset", Long.toString(stored)));
+                request.respondOk(Map.of("offset", Long.toString(stored)));
             } else {
-                first(request, "false".equals(request.textOr("setZeroIfNotFound", "")));
+                sendStartOffset(request, "false".equals(request.textOr("setZeroIfNotFound", "")));
             }
         });
     }
@@ -338,10 +342,10 @@ final class PullAndOffsetHandler {
      * message, the response is offset 0. A consumer that started together with the producer then misses nothing.
      * Otherwise the response is "not found".
      */
-    private void first(RemotingRequest request, boolean neverZero) {
+    private void sendStartOffset(RemotingRequest request, boolean neverZero) {
         query(request, Position.BEGINNING, 0, first -> {
             if (first == 0 && !neverZero) {
-                request.done(Map.of("offset", "0"));
+                request.respondOk(Map.of("offset", "0"));
             } else {
                 request.respond(RemotingResponseCode.NOT_FOUND, "the group has no offset in this queue yet");
             }
@@ -366,15 +370,15 @@ final class PullAndOffsetHandler {
         };
 
         new RemotingApiCall(request, queue.group(), OFFSET_QUERY_TIMEOUT, onError)
-                .invoke(BrokerApi::committed, queue, response::accept);
+                .invoke(BrokerApi::fetchCommitted, queue, response::accept);
     }
 
-    void update(RemotingRequest request) {
+    void commitOffset(RemotingRequest request) {
         pendingCommits.add(request);
-        update(request, groupQueue(request), request.number("commitOffset"), request::done);
+        commitOffset(request, groupQueue(request), request.number("commitOffset"), request::respondOk);
     }
 
-    private static void update(RemotingRequest request, GroupQueue queue, long offset, Runnable done) {
+    private static void commitOffset(RemotingRequest request, GroupQueue queue, long offset, Runnable done) {
         Consumer<BrokerError> onError = error -> {
             // A missing topic is not an error, because consumers commit offsets for their consumer group's retry topic
             // before it exists.
@@ -390,7 +394,7 @@ final class PullAndOffsetHandler {
         new RemotingApiCall(request, queue.group(), TIMEOUT, onError).invoke(commit, offset, stored -> done.run());
     }
 
-    void byTime(RemotingRequest request) {
+    void queryOffsetByTime(RemotingRequest request) {
         sendOffset(request, Position.TIMESTAMP, request.number("timestamp"));
     }
 
@@ -410,7 +414,7 @@ final class PullAndOffsetHandler {
     }
 
     private static void sendOffset(RemotingRequest request, Position policy, long millis) {
-        query(request, policy, millis, offset -> request.done(Map.of("offset", Long.toString(offset))));
+        query(request, policy, millis, offset -> request.respondOk(Map.of("offset", Long.toString(offset))));
     }
 
     private static void query(RemotingRequest request, Position policy, long millis, LongConsumer response) {
@@ -424,11 +428,11 @@ final class PullAndOffsetHandler {
             }
         };
         new RemotingApiCall(request, request.textOr("consumerGroup", ""), TIMEOUT, onError)
-                .invoke(BrokerApi::find, query, response::accept);
+                .invoke(BrokerApi::findOffset, query, response::accept);
     }
 
     /** Responds with the store time of the oldest message of a queue, or with -1 if the queue is empty. */
-    void oldestTime(RemotingRequest request) {
+    void queryEarliestTime(RemotingRequest request) {
         String group = request.textOr("consumerGroup", TOOLS_GROUP);
         String topic = request.text("topic");
         int queueId = (int) request.number("queueId");
@@ -436,28 +440,28 @@ final class PullAndOffsetHandler {
             long millis = found.map(message -> RemotingMessageCodec.millis(
                             message.getSystemProperties().getStoreTimestamp()))
                     .orElse(-1L);
-            request.done(Map.of("timestamp", Long.toString(millis)));
+            request.respondOk(Map.of("timestamp", Long.toString(millis)));
         };
         query(request, Position.BEGINNING, 0, first -> {
-            readOne(request, group, topic, new MessageQueuePosition(false, queueId, first), respond);
+            readMessage(request, group, topic, new MessageQueuePosition(false, queueId, first), respond);
         });
     }
 
     /** Reads the message at a queue position, and passes it to the callback; empty if there is none. */
-    static void readOne(
+    static void readMessage(
             RemotingRequest request,
             String group,
             String topic,
             MessageQueuePosition position,
             Consumer<Optional<Message>> callback) {
-        PullRequest pull =
-                lookup(group, new QueueName(topic, position.queueId()), position.offset(), RawFilterExpression.ALL);
+        PullRequest pull = lookupRequest(
+                group, new QueueName(topic, position.queueId()), position.offset(), RawFilterExpression.ALL);
         read(request, pull, TIMEOUT, result -> {
             callback.accept(result.messages().stream().findFirst().map(RemotingMessageCodec::parse));
         });
     }
 
-    private static PullRequest lookup(String group, QueueName queue, long offset, RawFilterExpression filter) {
+    private static PullRequest lookupRequest(String group, QueueName queue, long offset, RawFilterExpression filter) {
         return new PullRequest(group, queue, offset, filter, 1, Duration.ZERO, PullMode.LOOKUP);
     }
 
@@ -466,10 +470,10 @@ final class PullAndOffsetHandler {
         RemotingJson subscription = request.body().object("subscriptionData");
         String group = request.body().text("group").orElse("");
         QueueName queue = new QueueName(subscription.text("topic").orElse(""), 0);
-        read(request, lookup(group, queue, 0, RemotingClientSessions.filter(subscription)), TIMEOUT, result -> {
+        read(request, lookupRequest(group, queue, 0, RemotingClientSessions.filter(subscription)), TIMEOUT, result -> {
             var illegal = result.error().filter(error -> error.code() == ErrorCode.ILLEGAL_FILTER_EXPRESSION);
             illegal.ifPresentOrElse(
-                    error -> request.respond(RemotingResponseCode.ILLEGAL_FILTER, error.text()), request::done);
+                    error -> request.respond(RemotingResponseCode.ILLEGAL_FILTER, error.text()), request::respondOk);
         });
     }
 }

@@ -14,7 +14,7 @@ import java.util.Map;
  */
 final class PullRedirectDelay {
 
-    static final long STAY_MILLIS = Duration.ofSeconds(10).toMillis();
+    static final long DELAY_MILLIS = Duration.ofSeconds(10).toMillis();
 
     /**
      * How long the start time of a redirect delay is remembered. By then, the pulls that it delayed have been
@@ -26,15 +26,15 @@ final class PullRedirectDelay {
      * When this replica first served a pull that another replica normally serves, keyed by that other replica's ID.
      * Such pulls are redirected only after a delay, which starts at this time.
      */
-    private final Map<Integer, Long> sinceMillis = new HashMap<>();
+    private final Map<Integer, Long> delayStartMillis = new HashMap<>();
 
     /**
      * Returns whether the consumer should keep pulling from this replica for now. Otherwise it is redirected to the
      * given replica, which normally serves the queue.
      */
-    synchronized boolean shouldStay(int replica, long nowMillis) {
-        long firstMillis = sinceMillis.merge(
+    synchronized boolean shouldDelayRedirect(int replica, long nowMillis) {
+        long firstMillis = delayStartMillis.merge(
                 replica, nowMillis, (first, now) -> now >= first && now - first < EXPIRY_MILLIS ? first : now);
-        return nowMillis - firstMillis < STAY_MILLIS;
+        return nowMillis - firstMillis < DELAY_MILLIS;
     }
 }

@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 record QueueAssignmentHandler(RemotingRouteHandler routes) {
 
     /** The names of the two allocation strategies that RocketMQ's broker supports. */
-    static final String AVERAGE = "AVG";
+    static final String AVERAGE_STRATEGY = "AVG";
 
     static final String ROUND_ROBIN = "AVG_BY_CIRCLE";
 
@@ -26,25 +26,27 @@ record QueueAssignmentHandler(RemotingRouteHandler routes) {
 
     void query(RemotingRequest request) {
         RemotingJson body = request.body();
-        String topic = required(body, "topic");
-        String group = required(body, "consumerGroup");
+        String topic = requiredField(body, "topic");
+        String group = requiredField(body, "consumerGroup");
         String member = RemotingClientSessions.clientName(body, "clientId");
-        String strategy = required(body, "strategyName");
-        if (!strategy.equals(AVERAGE) && !strategy.equals(ROUND_ROBIN)) {
-            throw RemotingResponseCode.illegal("the broker supports only the allocation strategies " + AVERAGE + " and "
-                    + ROUND_ROBIN + "; call setClientRebalance(true) to use another strategy");
+        String strategy = requiredField(body, "strategyName");
+        if (!strategy.equals(AVERAGE_STRATEGY) && !strategy.equals(ROUND_ROBIN)) {
+            throw RemotingResponseCode.illegal("the broker supports only the allocation strategies " + AVERAGE_STRATEGY
+                    + " and " + ROUND_ROBIN + "; call setClientRebalance(true) to use another strategy");
         }
         routes.readQueueCounts(request, topic, counts -> {
             List<Queue> queues = new ArrayList<>();
             counts.forEach(
                     (broker, count) -> IntStream.range(0, count).forEach(id -> queues.add(new Queue(broker, id))));
             queues.sort(Comparator.comparing(Queue::brokerName).thenComparingInt(Queue::queueId));
-            request.next(() -> RemotingClientSessions.members(
-                    request, group, members -> request.done(json(topic, allocate(strategy, queues, members, member)))));
+            request.runLater(() -> RemotingClientSessions.members(
+                    request,
+                    group,
+                    members -> request.respondOk(json(topic, allocate(strategy, queues, members, member)))));
         });
     }
 
-    private static String required(RemotingJson body, String field) {
+    private static String requiredField(RemotingJson body, String field) {
         return body.text(field).orElseThrow(() -> RemotingResponseCode.illegal("the field " + field + " is missing"));
     }
 

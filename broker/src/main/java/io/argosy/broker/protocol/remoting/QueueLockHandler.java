@@ -21,14 +21,14 @@ final class QueueLockHandler {
     private QueueLockHandler() {}
 
     static void lock(RemotingRequest request) {
-        change(request, false);
+        lockOrUnlock(request, false);
     }
 
     static void unlock(RemotingRequest request) {
-        change(request, true);
+        lockOrUnlock(request, true);
     }
 
-    private static void change(RemotingRequest request, boolean unlock) {
+    private static void lockOrUnlock(RemotingRequest request, boolean unlock) {
         RemotingJson body = request.body();
         String group = body.text("consumerGroup").orElseThrow(() -> illegal("the consumerGroup is missing"));
         List<RemotingJson> queues = body.objects("mqSet");
@@ -38,7 +38,7 @@ final class QueueLockHandler {
         LockRequest lock = new LockRequest(group, RemotingClientSessions.clientName(body, "clientId"), names, unlock);
         new RemotingApiCall(request, group, TIMEOUT).invoke(BrokerApi::lock, lock, locked -> {
             String held = RemotingJson.join(locked, index -> queue(queues.get(index)));
-            request.done(unlock ? "" : "{\"lockOKMQSet\":[" + held + "]}");
+            request.respondOk(unlock ? "" : "{\"lockOKMQSet\":[" + held + "]}");
         });
     }
 

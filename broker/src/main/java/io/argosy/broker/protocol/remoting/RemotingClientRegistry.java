@@ -18,10 +18,10 @@ import java.util.stream.Collectors;
 final class RemotingClientRegistry {
 
     /** The producer group that every Java client registers, even if the application only consumes. */
-    private static final String INNER_PRODUCER = "CLIENT_INNER_PRODUCER";
+    private static final String INNER_PRODUCER_GROUP = "CLIENT_INNER_PRODUCER";
 
     final GroupSqlFilterRegistry filters = new GroupSqlFilterRegistry();
-    final Map<RemotingClientIdentity, RemotingClientSessions> byName = new ConcurrentHashMap<>();
+    final Map<RemotingClientIdentity, RemotingClientSessions> sessionsByClient = new ConcurrentHashMap<>();
 
     /** The connected producers, by the full name of their producer group. */
     private final Map<String, Set<RemotingClientSessions>> producers = new ConcurrentHashMap<>();
@@ -37,7 +37,7 @@ final class RemotingClientRegistry {
      * Creates an empty registry.
      *
      * @param openTransactions supplies the topics with open transactions, by producer group; see
-     *     {@link OpenTransactionScanner#open}
+     *     {@link OpenTransactionScanner#openTransactions}
      */
     RemotingClientRegistry(
             Supplier<Map<String, Set<String>>> openTransactions,
@@ -68,7 +68,7 @@ final class RemotingClientRegistry {
 
     RemotingProducers describeProducers(long nowNanos) {
         RemotingProducers.Builder description = RemotingProducers.newBuilder()
-                .setConnected(producers.keySet().stream().anyMatch(group -> !group.endsWith(INNER_PRODUCER)));
+                .setConnected(producers.keySet().stream().anyMatch(group -> !group.endsWith(INNER_PRODUCER_GROUP)));
         senders.stream()
                 .mapToLong(client -> TimeUnit.NANOSECONDS.toMillis(Math.max(0, nowNanos - client.lastSendNanos)))
                 .min()
@@ -78,7 +78,7 @@ final class RemotingClientRegistry {
 
     /** Removes a client whose connection has closed. */
     void remove(Optional<RemotingClientIdentity> name, RemotingClientSessions client) {
-        name.ifPresent(known -> byName.remove(known, client));
+        name.ifPresent(known -> sessionsByClient.remove(known, client));
         senders.remove(client);
         producers.keySet().forEach(group -> removeProducer(group, client));
     }
@@ -111,7 +111,8 @@ final class RemotingClientRegistry {
      *     if unknown
      * @return {@link OfferResult#GONE} if no producer on this replica may receive the check
      */
-    OfferResult sendCheck(String group, String topic, String user, RecoverOrphanedTransactionCommand question) {
+    OfferResult sendTransactionCheck(
+            String group, String topic, String user, RecoverOrphanedTransactionCommand question) {
         List<RemotingConnection> able = producers.getOrDefault(group, Set.of()).stream()
                 .filter(producer -> user.isEmpty() || producer.user().equals(user))
                 .filter(producer -> keys.mayWrite(producer.user(), topic))

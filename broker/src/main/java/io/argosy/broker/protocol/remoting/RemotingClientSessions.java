@@ -84,16 +84,16 @@ final class RemotingClientSessions implements RemotingClientState {
      * The code of the broker-to-client request that makes a consumer fetch the members of its consumer group and
      * rebalance.
      */
-    private static final int MEMBERS_CHANGED = 40;
+    private static final int MEMBERS_CHANGED_CODE = 40;
 
     /** The code of the broker-to-client request that resets a consumer's offsets in the queues of a topic. */
-    private static final int RESET_OFFSETS = 220;
+    private static final int RESET_OFFSETS_CODE = 220;
 
     /**
      * The delay after an offset reset at which the broker triggers a rebalance. A Java client releases its queues 10 s
      * after the reset, and resumes them only in its next rebalance.
      */
-    private static final long RESET_NANOS = TimeUnit.SECONDS.toNanos(11);
+    private static final long REBALANCE_DELAY_NANOS = TimeUnit.SECONDS.toNanos(11);
 
     final RemotingConnection connection;
     final Function<RemotingRequest, BrokerApi> api;
@@ -169,7 +169,7 @@ final class RemotingClientSessions implements RemotingClientState {
     /** Returns a function for the number of queues that a topic has in this broker group; 0 if it has none. */
     private ToIntFunction<String> queueCounts(RemotingRequest request) {
         return topic -> {
-            List<String> own = routes.ownGroups().stream()
+            List<String> own = routes.localGroups().stream()
                     .map(RouteSource.BrokerGroup::name)
                     .toList();
             return routes.placements(request.fullName(topic)).stream()
@@ -190,7 +190,7 @@ final class RemotingClientSessions implements RemotingClientState {
 
     /** Returns the session key of a producer group, which may have the same name as a consumer group. */
     static String producer(String group) {
-        return PRODUCER + group;
+        return PRODUCER_PREFIX + group;
     }
 
     /** Escapes the text for a gRPC header, which must be ASCII. */
@@ -225,14 +225,14 @@ final class RemotingClientSessions implements RemotingClientState {
             endSessions(); // The user has changed, and a session is tied to the user that opened it.
         }
         memory.reserve(
-                connection.client().shareOf(connection.client().limits().sessions(), request.user),
+                connection.client().shareOf(connection.client().limits().sessionBudget(), request.user),
                 clientName,
                 settings);
         RemotingClientIdentity now = new RemotingClientIdentity(request.user, clientName);
-        identity.filter(known -> !known.equals(now)).ifPresent(known -> clients.byName.remove(known, this));
+        identity.filter(known -> !known.equals(now)).ifPresent(known -> clients.sessionsByClient.remove(known, this));
 
         identity = Optional.of(now);
-        clients.byName.put(now, this);
+        clients.sessionsByClient.put(now, this);
         AtomicInteger left = new AtomicInteger(settings.size());
         Queue<RejectedException> problems = new ConcurrentLinkedQueue<>();
         Consumer<Optional<RejectedException>> heard = problem -> {
@@ -241,7 +241,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 return;
             }
             if (problems.size() < settings.size()) {
-                request.done(); // At least one group was accepted. A rejected group gets its error when it pulls.
+                request.respondOk(); // At least one group was accepted. A rejected group gets its error when it pulls.
             } else {
                 request.respond(problems.element().code, problems.element().reason());
             }
@@ -249,11 +249,11 @@ final class RemotingClientSessions implements RemotingClientState {
         settings.forEach((group, says) -> {
             Session session = session(clientName, group);
             if (says.hasPublishing()) {
-                session.addProducer(request.fullName(group.substring(PRODUCER.length())));
+                session.addProducer(request.fullName(group.substring(PRODUCER_PREFIX.length())));
             }
             RemotingJson consumer = consumers.getOrDefault(group, RemotingJson.EMPTY);
             session.mode = ConsumerModeCodec.parse(consumer);
-            session.addedQueues.heartbeat(
+            session.addedQueues.onHeartbeat(
                     session.mode, new HashSet<>(Session.topics(says.getSubscription())), queueCounts(request));
             session.update(request, says, heard);
             // Update the subscription version numbers only after the filters, so that no pull sees a new version
@@ -261,7 +261,7 @@ final class RemotingClientSessions implements RemotingClientState {
             session.versions = new SubscriptionVersions(consumer.objects("subscriptionDataSet"));
         });
         if (settings.isEmpty()) {
-            request.done();
+            request.respondOk();
         }
     }
 
@@ -316,7 +316,7 @@ final class RemotingClientSessions implements RemotingClientState {
             String topic = entry.text("topic").orElse("");
             // Leave the retry topic out of the subscriptions to authorize, because the permission for the consumer
             // group covers it.
-            if (!RemotingMessageCodec.isRetry(topic)) {
+            if (!RemotingMessageCodec.isRetryTopic(topic)) {
                 subscription.addSubscriptions(SubscriptionEntry.newBuilder()
                         .setTopic(RemotingRequest.resource(topic))
                         .setExpression(expression(filter(entry))));
@@ -350,7 +350,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 .build();
     }
 
-    private static RawFilterExpression selector(SubscriptionEntry entry) {
+    private static RawFilterExpression filterOf(SubscriptionEntry entry) {
         return new RawFilterExpression(
                 entry.getExpression().getType() == FilterType.SQL,
                 entry.getExpression().getExpression());
@@ -374,8 +374,8 @@ final class RemotingClientSessions implements RemotingClientState {
     /** Ends the session of a producer or consumer that the client has shut down. */
     void unregister(RemotingRequest request) {
         String clientName = request.text("clientID");
-        Optional<String> consumer = request.find("consumerGroup").filter(group -> !group.isEmpty());
-        String group = consumer.or(() -> request.find("producerGroup").map(RemotingClientSessions::producer))
+        Optional<String> consumer = request.findField("consumerGroup").filter(group -> !group.isEmpty());
+        String group = consumer.or(() -> request.findField("producerGroup").map(RemotingClientSessions::producer))
                 .orElseThrow(() -> RemotingResponseCode.illegal("a consumerGroup or a producerGroup is missing"));
         Optional<Session> left;
         synchronized (this) {
@@ -398,7 +398,7 @@ final class RemotingClientSessions implements RemotingClientState {
     private static void ignoreFailure(String reason) {}
 
     /** Ignores the result of joining a consumer group, for use when the heartbeat has already been answered. */
-    private static void ignoreJoin(Optional<RejectedException> problem) {}
+    private static void ignoreJoinResult(Optional<RejectedException> problem) {}
 
     private synchronized Session session(String clientName, String group) {
         return sessions.computeIfAbsent(clientId(clientName, group), id -> new Session(clientName, group));
@@ -440,7 +440,7 @@ final class RemotingClientSessions implements RemotingClientState {
 
     /** Returns the retry settings that an operator configured for the consumer group. */
     synchronized Optional<GroupRetrySettings> rules(String group) {
-        return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.rules);
+        return Optional.ofNullable(sessions.get(clientId(group))).map(session -> session.retrySettings);
     }
 
     /** Returns the version numbers of the client's subscriptions in the consumer group, as of its last heartbeat. */
@@ -465,7 +465,7 @@ final class RemotingClientSessions implements RemotingClientState {
     static Optional<RawFilterExpression> filter(Subscription subscription, String topic) {
         return subscription.getSubscriptionsList().stream()
                 .filter(entry -> entry.getTopic().getName().equals(topic))
-                .map(RemotingClientSessions::selector)
+                .map(RemotingClientSessions::filterOf)
                 .findFirst();
     }
 
@@ -478,7 +478,10 @@ final class RemotingClientSessions implements RemotingClientState {
             request.fail("the consumer has not sent a heartbeat on this connection yet; try again");
             return;
         }
-        members(request, group, members -> request.done("{\"consumerIdList\":" + RemotingJson.array(members) + '}'));
+        members(
+                request,
+                group,
+                members -> request.respondOk("{\"consumerIdList\":" + RemotingJson.array(members) + '}'));
     }
 
     /**
@@ -488,7 +491,7 @@ final class RemotingClientSessions implements RemotingClientState {
      */
     private synchronized boolean awaitsHeartbeat(String group) {
         return !sessions.containsKey(clientId(group))
-                && routes.ownGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
+                && routes.localGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
     }
 
     /** Looks up the member IDs of the consumer group and passes them to the action, or rejects the request. */
@@ -505,7 +508,7 @@ final class RemotingClientSessions implements RemotingClientState {
         private final String group;
         private final String connectionId = UUID.randomUUID().toString();
         private final BroadcastNewQueueTracker addedQueues = new BroadcastNewQueueTracker(clock);
-        private volatile GroupRetrySettings rules = new GroupRetrySettings(Optional.empty(), List.of());
+        private volatile GroupRetrySettings retrySettings = new GroupRetrySettings(Optional.empty(), List.of());
         private volatile Optional<Settings> lastSettings = Optional.empty();
         private volatile ConsumerMode mode = ConsumerMode.getDefaultInstance();
         private volatile SubscriptionVersions versions = new SubscriptionVersions(List.of());
@@ -515,9 +518,9 @@ final class RemotingClientSessions implements RemotingClientState {
 
         // Guarded by this.
         private Optional<InProcessServerCall> telemetry = Optional.empty();
-        private final Set<Consumer<Optional<RejectedException>>> waiting = new HashSet<>();
+        private final Set<Consumer<Optional<RejectedException>>> waiters = new HashSet<>();
 
-        private boolean watches;
+        private boolean watchingMembers;
         private Optional<RemotingRequest> watchRequest = Optional.empty();
         private Optional<RemotingRequest> openingRequest = Optional.empty();
         private boolean ended;
@@ -525,7 +528,7 @@ final class RemotingClientSessions implements RemotingClientState {
          * The full consumer group name under which this session's filters are stored in {@link GroupSqlFilterRegistry};
          * empty if they are not stored.
          */
-        private Optional<String> filtersOf = Optional.empty();
+        private Optional<String> filterGroupName = Optional.empty();
 
         private List<String> members = List.of();
 
@@ -551,20 +554,20 @@ final class RemotingClientSessions implements RemotingClientState {
         void update(RemotingRequest heartbeat, Settings settings, Consumer<Optional<RejectedException>> heard) {
             // The session retains this request, so use a copy of the heartbeat that holds only the client's identity
             // and not the body.
-            RemotingRequest request = heartbeat.detached(RemotingClientSessions::ignoreFailure);
+            RemotingRequest request = heartbeat.detachedCopy(RemotingClientSessions::ignoreFailure);
             Optional<InProcessServerCall> open;
             boolean known;
             synchronized (this) {
                 open = telemetry;
                 known = open.isPresent() && lastSettings.equals(Optional.of(settings));
                 if (!known) {
-                    boolean joins = settings.hasSubscription() && !watches;
-                    watches |= joins;
-                    waiting.add(problem -> {
+                    boolean joins = settings.hasSubscription() && !watchingMembers;
+                    watchingMembers |= joins;
+                    waiters.add(problem -> {
                         if (joins) {
                             join(request, problem, heard);
                         } else if (problem.isEmpty() && settings.hasSubscription()) {
-                            change(heartbeat, settings.getSubscription(), heard);
+                            changeSubscription(heartbeat, settings.getSubscription(), heard);
                         } else {
                             heard.accept(problem);
                         }
@@ -576,7 +579,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 return;
             }
             lastSettings = Optional.of(settings);
-            sendSettings(open.orElseGet(() -> open(request)), settings);
+            sendSettings(open.orElseGet(() -> openTelemetry(request)), settings);
         }
 
         private static void sendSettings(InProcessServerCall call, Settings settings) {
@@ -589,11 +592,11 @@ final class RemotingClientSessions implements RemotingClientState {
          * subscription when it arrives with the long poll for membership changes. A separate call is needed here,
          * because the poll in progress still carries the old subscription.
          */
-        private void change(
+        private void changeSubscription(
                 RemotingRequest heartbeat, Subscription subscription, Consumer<Optional<RejectedException>> heard) {
             // Only a permission error fails the heartbeat, so treat any other failure of this call to the leader as
             // success.
-            RemotingRequest request = heartbeat.detached(reason -> heard.accept(Optional.empty()));
+            RemotingRequest request = heartbeat.detachedCopy(reason -> heard.accept(Optional.empty()));
             WatchRequest lookup = WatchRequest.lookup(group, topics(subscription), connectionId);
             new RemotingApiCall(request, group, TIMEOUT, error -> heard.accept(denial(error)))
                     .invoke(BrokerApi::watch, lookup, result -> {
@@ -610,16 +613,16 @@ final class RemotingClientSessions implements RemotingClientState {
             Optional<Subscription> current = lastSettings.map(Settings::getSubscription);
             if (!ended && current.equals(Optional.of(subscription))) {
                 String full = request.fullName(group);
-                if (!filtersOf.equals(Optional.of(full))) {
-                    forgetFilters();
-                    filtersOf = Optional.of(full);
+                if (!filterGroupName.equals(Optional.of(full))) {
+                    unregisterFilters();
+                    filterGroupName = Optional.of(full);
                 }
                 clients.filters.put(full, this, current.get());
             }
         }
 
-        private synchronized void forgetFilters() {
-            filtersOf.ifPresent(full -> clients.filters.remove(full, this));
+        private synchronized void unregisterFilters() {
+            filterGroupName.ifPresent(full -> clients.filters.remove(full, this));
         }
 
         private static List<String> topics(Subscription subscription) {
@@ -638,11 +641,11 @@ final class RemotingClientSessions implements RemotingClientState {
                 Optional<RejectedException> problem,
                 Consumer<Optional<RejectedException>> heard) {
             if (problem.isEmpty()) {
-                watch(request, heard);
+                watchMembers(request, heard);
                 return;
             }
             synchronized (this) {
-                watches = false;
+                watchingMembers = false;
             }
             heard.accept(problem);
         }
@@ -653,8 +656,8 @@ final class RemotingClientSessions implements RemotingClientState {
          *
          * @param joined called once the other members can see this client, or with the reason why it may not join
          */
-        private void watch(RemotingRequest heartbeat, Consumer<Optional<RejectedException>> joined) {
-            RemotingRequest request = heartbeat.detached(reason -> watchAgain(heartbeat, reason, joined));
+        private void watchMembers(RemotingRequest heartbeat, Consumer<Optional<RejectedException>> joined) {
+            RemotingRequest request = heartbeat.detachedCopy(reason -> retryWatch(heartbeat, reason, joined));
             List<String> known;
             synchronized (this) {
                 if (ended) {
@@ -665,7 +668,7 @@ final class RemotingClientSessions implements RemotingClientState {
             }
             Subscription subscription = lastSettings.orElseThrow().getSubscription();
             List<FilterSummary> filters = subscription.getSubscriptionsList().stream()
-                    .map(entry -> FilterSummarizer.of(selector(entry)))
+                    .map(entry -> FilterSummarizer.of(filterOf(entry)))
                     .toList();
             String address = connection.client().address();
             WatchRequest watch = new WatchRequest(
@@ -683,7 +686,7 @@ final class RemotingClientSessions implements RemotingClientState {
             Consumer<BrokerError> onError = error -> {
                 if (denial(error).isPresent()) {
                     joined.accept(denial(error));
-                    watchAgain(heartbeat, error.text(), RemotingClientSessions::ignoreJoin);
+                    retryWatch(heartbeat, error.text(), RemotingClientSessions::ignoreJoinResult);
                 } else {
                     request.fail(error.text());
                 }
@@ -699,33 +702,35 @@ final class RemotingClientSessions implements RemotingClientState {
                             triggerRebalance();
                         }
                         result.resets().forEach(places -> sendReset(heartbeat, places));
-                        watch(heartbeat, RemotingClientSessions::ignoreJoin);
+                        watchMembers(heartbeat, RemotingClientSessions::ignoreJoinResult);
                     });
         }
 
         /** Sends an offset reset to the client, which pauses for 10 s and continues at the new offsets. */
         private void sendReset(RemotingRequest heartbeat, SoughtPlaces places) {
 
-            String topic = Namespaces.strip(heartbeat.isolatedNamespace(), places.getTopic());
+            String topic = Namespaces.stripPrefix(heartbeat.isolatedNamespace(), places.getTopic());
             Map<Integer, Long> offsets = places.getOffsetsMap();
             boolean cpp = ClientLanguageCodes.isCpp(heartbeat.frame.language());
             var body = ByteString.copyFromUtf8(
                     cpp ? adminQueries.offsetList(topic, offsets) : adminQueries.offsetTable(topic, offsets));
             connection.sendOneWay(
-                    RESET_OFFSETS, Map.of("topic", topic, "group", group, "timestamp", "0", "isForce", "true"), body);
-            connection.schedule(RESET_NANOS, this::triggerRebalance);
+                    RESET_OFFSETS_CODE,
+                    Map.of("topic", topic, "group", group, "timestamp", "0", "isForce", "true"),
+                    body);
+            connection.schedule(REBALANCE_DELAY_NANOS, this::triggerRebalance);
         }
 
         private void triggerRebalance() {
-            connection.sendOneWay(MEMBERS_CHANGED, Map.of("consumerGroup", group), ByteString.EMPTY);
+            connection.sendOneWay(MEMBERS_CHANGED_CODE, Map.of("consumerGroup", group), ByteString.EMPTY);
         }
 
-        private void watchAgain(RemotingRequest request, String reason, Consumer<Optional<RejectedException>> joined) {
+        private void retryWatch(RemotingRequest request, String reason, Consumer<Optional<RejectedException>> joined) {
             log.debug("the members of a group are not known now group={} reason={}", group, reason);
-            connection.schedule(RETRY_NANOS, () -> watch(request, joined));
+            connection.schedule(RETRY_NANOS, () -> watchMembers(request, joined));
         }
 
-        private InProcessServerCall open(RemotingRequest request) {
+        private InProcessServerCall openTelemetry(RemotingRequest request) {
             InProcessServerCall call = connection.newCall(MessagingServiceGrpc.getTelemetryMethod(), this);
             synchronized (this) {
                 telemetry = Optional.of(call);
@@ -746,7 +751,7 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         @Override
-        public void next(ByteString message) {
+        public void onResponse(ByteString message) {
             TelemetryCommand command;
             try {
                 command = TelemetryCommand.parseFrom(message);
@@ -755,7 +760,7 @@ final class RemotingClientSessions implements RemotingClientState {
             }
             if (command.hasSettings()) {
                 if (command.getSettings().hasSubscription()) {
-                    rules = rules(command.getSettings().getBackoffPolicy());
+                    retrySettings = rules(command.getSettings().getBackoffPolicy());
                 }
                 completeWaiters(Optional.empty());
             } else if (command.getStatus().getCode() != Code.OK
@@ -779,8 +784,8 @@ final class RemotingClientSessions implements RemotingClientState {
         private void completeWaiters(Optional<RejectedException> problem) {
             List<Consumer<Optional<RejectedException>>> all;
             synchronized (this) {
-                all = new ArrayList<>(waiting);
-                waiting.clear();
+                all = new ArrayList<>(waiters);
+                waiters.clear();
             }
             all.forEach(consumer -> consumer.accept(problem));
         }
@@ -792,7 +797,7 @@ final class RemotingClientSessions implements RemotingClientState {
          * opens another one immediately.
          */
         @Override
-        public void end(io.grpc.Status status) {
+        public void onEnd(io.grpc.Status status) {
             Optional<RemotingRequest> again;
             synchronized (this) {
                 again = status.isOk() && !ended ? openingRequest : Optional.empty();
@@ -800,7 +805,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 telemetry = Optional.empty();
             }
             if (again.isPresent()) {
-                InProcessServerCall call = open(again.get());
+                InProcessServerCall call = openTelemetry(again.get());
                 synchronized (this) {
                     openingRequest = Optional.empty();
                 }
@@ -816,7 +821,7 @@ final class RemotingClientSessions implements RemotingClientState {
             Optional<RemotingRequest> watch;
             synchronized (this) {
                 ended = true;
-                forgetFilters();
+                unregisterFilters();
                 open = telemetry;
                 watch = watchRequest;
             }

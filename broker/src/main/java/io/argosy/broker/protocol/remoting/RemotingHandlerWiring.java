@@ -39,14 +39,14 @@ public final class RemotingHandlerWiring {
     /**
      * The broker components that the remoting handlers need, beyond those shared with name servers.
      *
-     * @param self the ID of this replica
+     * @param selfId the ID of this replica
      * @param openTransactions supplies the topics with open transactions, by producer group
      * @param attempts returns the maximum delivery attempts of a consumer group, given its full name
      * @param adminService the admin service, which checks the permissions of its callers
      * @param closed the reason why clients are not accepted yet; empty if they are accepted
      */
     public record Dependencies(
-            int self,
+            int selfId,
             String brokerGroup,
             QueueBoundsLookup queueBounds,
             Supplier<Map<String, Set<String>>> openTransactions,
@@ -57,7 +57,7 @@ public final class RemotingHandlerWiring {
             Supplier<Optional<String>> closed,
             SendAdmission admission,
             HostResolver resolver,
-            TopicRegistrationWaiter nameServers) {
+            TopicRegistrationWaiter registrationWaiter) {
 
         public static Dependencies of(
                 BrokerServices services,
@@ -71,7 +71,7 @@ public final class RemotingHandlerWiring {
                     services.self().value(),
                     services.group(),
                     bounds,
-                    transactions::open,
+                    transactions::openTransactions,
                     new AppliedTopicNumbers(services.group(), services.topics(), services.features()),
                     finder,
                     group -> services.groupSettings().apply(group).deliveryAttempts(),
@@ -87,7 +87,7 @@ public final class RemotingHandlerWiring {
 
     final RemotingClientRegistry clients;
     private final Supplier<Namespaces> namespaces;
-    private final RemotingDispatcher protocol;
+    private final RemotingDispatcher dispatcher;
 
     /**
      * Creates the handlers and registers them by request code.
@@ -103,8 +103,8 @@ public final class RemotingHandlerWiring {
         RouteSource routes = server.routes();
         RemotingAccessControl keys = server.keys();
         InstantSource clock = server.clock();
-        BooleanSupplier isLeader = () ->
-                routes.ownGroups().stream().anyMatch(group -> group.leader().equals(Optional.of(dependencies.self)));
+        BooleanSupplier isLeader = () -> routes.localGroups().stream()
+                .anyMatch(group -> group.leader().equals(Optional.of(dependencies.selfId)));
         OffsetMessageIds ids = new OffsetMessageIds(
                 dependencies.topicNumbers,
                 new StoreHostResolver(new CachingRouteSource(routes, clock), dependencies.resolver, clock),
@@ -118,14 +118,14 @@ public final class RemotingHandlerWiring {
                 new RemotingSendHandler(routes, clients, ids, senders, retries, dependencies.admission, clock);
         RequestReplyForwarder replies = new RequestReplyForwarder(clients, dependencies.admission, clock);
         PullAndOffsetHandler pulling =
-                new PullAndOffsetHandler(dependencies.self, routes, ids, dependencies.queueBounds, clock);
+                new PullAndOffsetHandler(dependencies.selfId, routes, ids, dependencies.queueBounds, clock);
         RemotingRequestAuditor audit = new RemotingRequestAuditor(keys.audit());
         MessageSearchHandler searches =
                 new MessageSearchHandler(dependencies.finder, ids, isLeader, keys, audit, clock);
         AdminQueryHandler queries = new AdminQueryHandler(routes, dependencies.attempts, clock);
         AdminStatisticsHandler figures = new AdminStatisticsHandler(queries, isLeader, clock);
         AdminClientInfoHandler seen = new AdminClientInfoHandler(clients, queries, searches, keys, audit);
-        AdminChangeHandler changes = new AdminChangeHandler(queries, isLeader, dependencies.nameServers);
+        AdminChangeHandler changes = new AdminChangeHandler(queries, isLeader, dependencies.registrationWaiter);
 
         Map<RequestCode, Consumer<RemotingRequest>> handlers = new EnumMap<>(RequestCode.class);
         handlers.put(RequestCode.SEND, sending::send);
@@ -147,47 +147,47 @@ public final class RemotingHandlerWiring {
         handlers.put(RequestCode.PULL, pulling::pull);
         handlers.put(RequestCode.SEND_BACK, retries::sendBack);
         handlers.put(RequestCode.GET_COMMITTED_OFFSET, pulling::queryCommitted);
-        handlers.put(RequestCode.COMMIT_OFFSET, pulling::update);
-        handlers.put(RequestCode.GET_OFFSET_BY_TIME, pulling::byTime);
+        handlers.put(RequestCode.COMMIT_OFFSET, pulling::commitOffset);
+        handlers.put(RequestCode.GET_OFFSET_BY_TIME, pulling::queryOffsetByTime);
         handlers.put(RequestCode.GET_MAX_OFFSET, pulling::maxOffset);
         handlers.put(RequestCode.GET_MIN_OFFSET, pulling::minOffset);
-        handlers.put(RequestCode.GET_OLDEST_STORE_TIME, pulling::oldestTime);
+        handlers.put(RequestCode.GET_OLDEST_STORE_TIME, pulling::queryEarliestTime);
         handlers.put(RequestCode.SEARCH_MESSAGES, searches::search);
-        handlers.put(RequestCode.GET_MESSAGE_BY_OFFSET_ID, searches::byOffsetId);
+        handlers.put(RequestCode.GET_MESSAGE_BY_OFFSET_ID, searches::findByOffsetId);
         handlers.put(RequestCode.LIST_TOPICS, queries::topics);
-        handlers.put(RequestCode.LIST_TOPIC_CONFIGS, queries::topicSettings);
-        handlers.put(RequestCode.GET_TOPIC_CONFIG, queries::settingsOfTopic);
-        handlers.put(RequestCode.LIST_GROUP_CONFIGS, queries::groupSettings);
-        handlers.put(RequestCode.GET_GROUP_CONFIG, queries::settingsOfGroup);
-        handlers.put(RequestCode.GET_TOPIC_OFFSETS, queries::topicState);
+        handlers.put(RequestCode.LIST_TOPIC_CONFIGS, queries::listTopicSettings);
+        handlers.put(RequestCode.GET_TOPIC_CONFIG, queries::queryTopicSettings);
+        handlers.put(RequestCode.LIST_GROUP_CONFIGS, queries::listGroupSettings);
+        handlers.put(RequestCode.GET_GROUP_CONFIG, queries::queryGroupSettings);
+        handlers.put(RequestCode.GET_TOPIC_OFFSETS, queries::queryTopicOffsets);
         handlers.put(RequestCode.LIST_GROUPS_OF_TOPIC, queries::groupsOfTopic);
         handlers.put(RequestCode.LIST_TOPICS_OF_GROUP, queries::topicsOfGroup);
-        handlers.put(RequestCode.GET_BROKER_CONFIG, figures::configuration);
+        handlers.put(RequestCode.GET_BROKER_CONFIG, figures::queryConfig);
         handlers.put(RequestCode.GET_BROKER_STATISTICS, figures::replica);
         handlers.put(RequestCode.GET_GROUP_OFFSETS, figures::progress);
         handlers.put(RequestCode.GET_RATE, figures::rate);
         handlers.put(RequestCode.LIST_CONSUMER_CONNECTIONS, seen::consumers);
-        handlers.put(RequestCode.LIST_PRODUCER_CONNECTIONS, seen::producers);
+        handlers.put(RequestCode.LIST_PRODUCER_CONNECTIONS, seen::listProducers);
         handlers.put(RequestCode.GET_CONSUMER_STATE, seen::state);
-        handlers.put(RequestCode.REDELIVER_MESSAGE, seen::deliver);
+        handlers.put(RequestCode.REDELIVER_MESSAGE, seen::consumeDirectly);
         handlers.put(
                 RequestCode.CREATE_TOPIC,
-                ProducerCreateTopicHandler.orAsProducer(changes::topic, dependencies.nameServers));
+                ProducerCreateTopicHandler.withProducerFallback(changes::topic, dependencies.registrationWaiter));
         handlers.put(RequestCode.DELETE_TOPIC, changes::deleteTopic);
         handlers.put(RequestCode.CONFIGURE_GROUP, changes::group);
         handlers.put(RequestCode.DELETE_GROUP, changes::deleteGroup);
         handlers.put(RequestCode.RESET_OFFSETS, changes::seek);
 
         Function<RemotingConnection, RemotingClientState> states = connection -> new RemotingClientSessions(
-                connection, api, dependencies.self, routes, clients, queries, clock, nanoClock);
+                connection, api, dependencies.selfId, routes, clients, queries, clock, nanoClock);
         var broker = new RemotingDispatcher.BrokerExtension(
                 dependencies.brokerGroup, handlers, states, dependencies.adminService, dependencies.closed);
-        protocol = new RemotingDispatcher(server, Optional.of(broker));
+        dispatcher = new RemotingDispatcher(server, Optional.of(broker));
     }
 
     /** Returns the dispatcher that serves the remoting protocol on the client port. */
-    public RemotingDispatcher protocol() {
-        return protocol;
+    public RemotingDispatcher dispatcher() {
+        return dispatcher;
     }
 
     /** Returns the producers that can receive transaction status checks: the given gRPC producers and the remoting ones. */

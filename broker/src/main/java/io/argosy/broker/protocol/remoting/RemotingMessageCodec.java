@@ -47,7 +47,7 @@ final class RemotingMessageCodec {
      * The bit in a message's system flags that marks a half message, which is a transactional message that is not
      * committed yet.
      */
-    static final int HALF = 4;
+    static final int HALF_MESSAGE_FLAG = 4;
 
     /** The bit in a message's system flags that marks the broker address in the message (the store host) as IPv6. */
     private static final int STORE_HOST_IPV6 = 1 << 5;
@@ -112,7 +112,7 @@ final class RemotingMessageCodec {
      */
     static Message store(SentMessage sent, boolean ordered, long nowMillis) {
         Map<String, String> properties = sent.properties;
-        check(RemotingAttributeRules.size(sent.topic, RemotingProperties.encodedBytes(properties)));
+        throwIfViolated(RemotingAttributeRules.size(sent.topic, RemotingProperties.encodedBytes(properties)));
         rejectProperty(sent, "_SYS_MSG_PRIORITY_", UnsupportedFeatures.PRIORITIES);
         rejectProperty(sent, "__LITE_TOPIC", UnsupportedFeatures.LITE_TOPICS);
         SystemProperties.Builder system = SystemProperties.newBuilder()
@@ -123,25 +123,25 @@ final class RemotingMessageCodec {
                 .setQueueId(sent.queueId);
         String tag = properties.getOrDefault(RemotingProperties.TAGS, "");
         if (!tag.isEmpty()) {
-            check(RemotingAttributeRules.tag(tag));
+            throwIfViolated(RemotingAttributeRules.tag(tag));
             system.setTag(tag);
         }
         for (String key : properties.getOrDefault(RemotingProperties.KEYS, "").split(" ", -1)) {
             if (!key.isEmpty()) {
-                check(RemotingAttributeRules.key(key));
+                throwIfViolated(RemotingAttributeRules.key(key));
                 system.addKeys(key);
             }
         }
         Optional<Long> delivery = deliveryMillis(properties, nowMillis);
-        if (delivery.isPresent() && properties.containsKey(RemotingProperties.CANCELS)) {
+        if (delivery.isPresent() && properties.containsKey(RemotingProperties.CANCEL_TARGET)) {
             // Reject RocketMQ's special message that cancels a delayed message. If it were stored as an ordinary
             // message, consumers would receive both the cancellation and the delayed message.
             throw new RemotingResponseCode.RejectedException(
                     RemotingResponseCode.ILLEGAL,
-                    "the property " + RemotingProperties.CANCELS
+                    "the property " + RemotingProperties.CANCEL_TARGET
                             + " is not supported; cancel a delayed message with 'argosy timer recall'");
         }
-        if ((sent.systemFlag & HALF) != 0
+        if ((sent.systemFlag & HALF_MESSAGE_FLAG) != 0
                 && delivery.filter(millis -> millis > nowMillis).isPresent()) {
             // Reject a delayed transactional message. RocketMQ 5.3.3 accepts one, but never delivers it.
             throw new RemotingResponseCode.RejectedException(
@@ -156,7 +156,7 @@ final class RemotingMessageCodec {
                     "topic " + sent.topic + " is of type fifo and requires the property " + RemotingProperties.ORDER_KEY
                             + " in each message, which names its message group; topics of type normal do not");
         }
-        if ((sent.systemFlag & HALF) != 0) {
+        if ((sent.systemFlag & HALF_MESSAGE_FLAG) != 0) {
             system.setMessageType(MessageType.TRANSACTION);
         } else if (delivery.isPresent()) {
             system.setMessageType(MessageType.DELAY).setDeliveryTimestamp(timestamp(delivery.get()));
@@ -195,12 +195,12 @@ final class RemotingMessageCodec {
 
     /** Rejects a new message that has the property. A consumer must still be able to retry a stored message with it. */
     private static void rejectProperty(SentMessage sent, String name, String reason) {
-        if (sent.properties.containsKey(name) && !isRetry(sent.topic) && !ResourceNames.isDlqTopic(sent.topic)) {
+        if (sent.properties.containsKey(name) && !isRetryTopic(sent.topic) && !ResourceNames.isDlqTopic(sent.topic)) {
             throw RemotingResponseCode.illegal("the message has the property " + name + ", but " + reason);
         }
     }
 
-    private static void check(Optional<MessageAttributeRules.Violation> rule) {
+    private static void throwIfViolated(Optional<MessageAttributeRules.Violation> rule) {
         rule.ifPresent(broken -> {
             throw new RemotingResponseCode.RejectedException(RemotingResponseCode.ILLEGAL, broken.reason());
         });
@@ -220,7 +220,7 @@ final class RemotingMessageCodec {
     private static Optional<Long> deliveryMillis(Map<String, String> properties, long nowMillis) {
         long level = number(properties, RemotingProperties.DELAY);
         if (level > 0) {
-            return Optional.of(nowMillis + levelMillis(level));
+            return Optional.of(nowMillis + delayLevelMillis(level));
         }
         if (properties.containsKey(RemotingProperties.DELAY_SECONDS)) {
             return Optional.of(nowMillis + number(properties, RemotingProperties.DELAY_SECONDS) * 1000);
@@ -238,7 +238,7 @@ final class RemotingMessageCodec {
      *
      * @param level the delay level, from 1; a level above the highest counts as the highest
      */
-    static long levelMillis(long level) {
+    static long delayLevelMillis(long level) {
         return DELAY_LEVELS[(int) Math.min(DELAY_LEVELS.length, level) - 1] * 1000L;
     }
 
@@ -272,7 +272,7 @@ final class RemotingMessageCodec {
         own.getPropertiesList().forEach(property -> properties.put(property.getName(), property.getValue()));
         // Remove the property that marks a transactional message. Otherwise, if an application republished the received
         // message, its client would send it as transactional too.
-        properties.remove(RemotingProperties.HALF);
+        properties.remove(RemotingProperties.HALF_MESSAGE);
         return properties;
     }
 
@@ -281,10 +281,10 @@ final class RemotingMessageCodec {
      *
      * @param message the message, with a {@link ResponseDecompressor decompressed} body
      * @param topic the topic under the name that the consumer uses
-     * @param systemFlag {@link #HALF} for a half message, and otherwise 0
+     * @param systemFlag {@link #HALF_MESSAGE_FLAG} for a half message, and otherwise 0
      * @param own the part of the message that only remoting clients use
      */
-    static ByteString read(
+    static ByteString encode(
             Message message,
             String topic,
             Map<String, String> properties,
@@ -343,9 +343,9 @@ final class RemotingMessageCodec {
     }
 
     /** Encodes a stored message, with all its properties, for delivery to a remoting consumer. */
-    static ByteString read(Message message, String topic, OffsetMessageIds.Id id) {
+    static ByteString encode(Message message, String topic, OffsetMessageIds.Id id) {
         ClassicPart own = RemotingMessageProperties.of(message);
-        return read(message, topic, properties(message, own, RemotingRouteHandler.CLUSTER), 0, own, id);
+        return encode(message, topic, properties(message, own, RemotingRouteHandler.CLUSTER), 0, own, id);
     }
 
     /**
@@ -364,7 +364,7 @@ final class RemotingMessageCodec {
         return bytes << Integer.SIZE | Integer.parseInt(address.group(5));
     }
 
-    static boolean isRetry(String topic) {
+    static boolean isRetryTopic(String topic) {
         return topic.startsWith(ResourceNames.RETRY_PREFIX);
     }
 }

@@ -24,7 +24,7 @@ final class RemotingMessageIdDecoder {
      * The UTC offset of every time zone is a multiple of this duration. Times are compared modulo this value, because
      * the time in a message ID depends on the client's unknown time zone.
      */
-    private static final long ZONES_MILLIS = TimeUnit.MINUTES.toMillis(15);
+    private static final long ZONE_STEP_MILLIS = TimeUnit.MINUTES.toMillis(15);
 
     private RemotingMessageIdDecoder() {}
 
@@ -43,6 +43,6 @@ final class RemotingMessageIdDecoder {
         } catch (NumberFormatException e) {
             return false;
         }
-        return Math.floorMod(atMillis - madeMillis, ZONES_MILLIS) <= RECENT_MILLIS;
+        return Math.floorMod(atMillis - madeMillis, ZONE_STEP_MILLIS) <= RECENT_MILLIS;
     }
 }

@@ -64,7 +64,7 @@ public final class RemotingSendAdmission implements SendAdmission {
                 return Optional.of(rejection);
             }
         }
-        return quotaOf(user).flatMap(quota -> exhausted(quota));
+        return quotaOf(user).flatMap(quota -> quotaError(quota));
     }
 
     /**
@@ -74,7 +74,7 @@ public final class RemotingSendAdmission implements SendAdmission {
     @Override
     public Optional<BrokerError> chargeReply(String user, int bytes) {
         return quotaOf(user).flatMap(quota -> {
-            Optional<BrokerError> rejection = exhausted(quota);
+            Optional<BrokerError> rejection = quotaError(quota);
             if (rejection.isEmpty()) {
                 quota.charge(TrafficDirection.IN, 1, bytes, timers.nanoTime());
             }
@@ -84,7 +84,7 @@ public final class RemotingSendAdmission implements SendAdmission {
 
     @Override
     public List<byte[]> replyKeys() {
-        return secret.derive("reply addresses");
+        return secret.deriveKeys("reply addresses");
     }
 
     @Override
@@ -96,8 +96,8 @@ public final class RemotingSendAdmission implements SendAdmission {
         return quotas.of(() -> identity(user));
     }
 
-    private Optional<BrokerError> exhausted(UserQuota quota) {
-        return quota.exhausted(TrafficDirection.IN, timers.nanoTime())
+    private Optional<BrokerError> quotaError(UserQuota quota) {
+        return quota.exhaustedQuota(TrafficDirection.IN, timers.nanoTime())
                 .filter(usedUp -> usedUp.nanos() > SEND_WAIT_NANOS_MAX)
                 .map(usedUp -> quota.reject(usedUp.quota()));
     }

@@ -42,10 +42,10 @@ final class RemotingSendHandler {
     private final RemotingClientRegistry clients;
     private final OffsetMessageIds ids;
     private final DedupSenderIdAllocator senders;
-    private final ConsumerSendBackHandler retries;
+    private final ConsumerSendBackHandler sendBackHandler;
 
     private final SendAdmission admission;
-    private final ReplyAddressSigner replyAddresses;
+    private final ReplyAddressSigner replySigner;
     private final SendUnpacker unpacker;
 
     RemotingSendHandler(
@@ -53,16 +53,16 @@ final class RemotingSendHandler {
             RemotingClientRegistry clients,
             OffsetMessageIds ids,
             DedupSenderIdAllocator senders,
-            ConsumerSendBackHandler retries,
+            ConsumerSendBackHandler sendBackHandler,
             SendAdmission admission,
             InstantSource clock) {
         this.admission = admission;
-        this.replyAddresses = new ReplyAddressSigner(admission::replyKeys, admission::signsReplyAddresses);
+        this.replySigner = new ReplyAddressSigner(admission::replyKeys, admission::signsReplyAddresses);
         this.unpacker = new SendUnpacker(new DecompressionRateLimiter(() -> MILLISECONDS.toNanos(clock.millis())));
         this.clients = clients;
         this.ids = ids;
         this.senders = senders;
-        this.retries = retries;
+        this.sendBackHandler = sendBackHandler;
         this.routes = routes;
 
         this.clock = clock;
@@ -85,7 +85,7 @@ final class RemotingSendHandler {
         int systemFlag = (int) request.numberOr("sysFlag", 0);
         long nowMillis = clock.millis();
         Map<String, String> properties = RemotingProperties.parse(request.textOr("properties", ""));
-        replyAddresses.sign(request.user, properties);
+        replySigner.sign(request.user, properties);
         RemotingMessageCodec.SentMessage sent = new RemotingMessageCodec.SentMessage(
                 topic,
                 (int) Math.max(0, request.numberOr("queueId", 0)),
@@ -114,13 +114,13 @@ final class RemotingSendHandler {
             convert.accept(sent);
         }
         long retriesMax = request.numberOr("maxReconsumeTimes", Long.MAX_VALUE);
-        if (!batch && retries.deadLetterIfExhausted(request, sent, retriesMax, messages.first())) {
+        if (!batch && sendBackHandler.deadLetterIfExhausted(request, sent, retriesMax, messages.firstMessage())) {
             return;
         }
         SendRequest send = messages.build(
-                (systemFlag & RemotingMessageCodec.HALF) == 0
-                        ? senders.of(messages.ids())
-                        : senderOfHalf(group, sent, messages.ids()));
+                (systemFlag & RemotingMessageCodec.HALF_MESSAGE_FLAG) == 0
+                        ? senders.senderIdOf(messages.ids())
+                        : halfMessageSenderId(group, sent, messages.ids()));
         // Copy the queue ID, so that the callback holds no reference to the parsed messages. They would otherwise stay
         // in memory without counting toward the memory limit, which covers only the serialized request.
         int sentQueueId = sent.queueId();
@@ -134,12 +134,12 @@ final class RemotingSendHandler {
      * copies would be stored, and both would later be committed. A message that the application deliberately sends
      * again is recognized by a property, and is not deduplicated.
      */
-    private long senderOfHalf(String group, RemotingMessageCodec.SentMessage half, List<String> ids) {
+    private long halfMessageSenderId(String group, RemotingMessageCodec.SentMessage half, List<String> ids) {
         return RemotingMessageIdDecoder.isRecent(
                                 half.properties().getOrDefault(RemotingProperties.ID, ""), half.bornMillis())
                         && !half.properties().containsKey(RemotingProperties.SENT_BEFORE)
                 ? HALF_SENDER_PREFIX | Integer.toUnsignedLong((group + '\n' + half.topic()).hashCode())
-                : senders.of(ids);
+                : senders.senderIdOf(ids);
     }
 
     private void respond(RemotingRequest request, String topic, int sentQueueId, List<MessageResult> results) {
@@ -159,17 +159,20 @@ final class RemotingSendHandler {
         fields.put("msgId", offsetIds.map(OffsetMessageIds.Id::text).collect(Collectors.joining(",")));
         fields.put("queueId", Integer.toString(queueId));
         fields.put("queueOffset", Long.toString(first.offset()));
-        first.transactionId().flatMap(TransactionCheckSender::halfMessage).ifPresent(half -> {
-            // For a transactional message, put its internal ID into msgId and its topic ID into queueOffset. The client
-            // sends both fields back when it commits or rolls back.
-            fields.put("msgId", ids.ofPending(request, half.ticket()).text());
-            fields.put("queueOffset", Long.toString(half.topicId()));
-        });
+        first.transactionId()
+                .flatMap(TransactionCheckSender::decodeTransactionId)
+                .ifPresent(half -> {
+                    // For a transactional message, put its internal ID into msgId and its topic ID into queueOffset.
+                    // The client
+                    // sends both fields back when it commits or rolls back.
+                    fields.put("msgId", ids.ofPending(request, half.ticket()).text());
+                    fields.put("queueOffset", Long.toString(half.topicId()));
+                });
         fields.put(
                 "transactionId", ByteString.copyFrom(first.messageId().slice()).toStringUtf8());
         first.recallHandle().ifPresent(handle -> fields.put("recallHandle", handle));
         fields.put(RemotingProperties.REGION, "DefaultRegion");
         fields.put(RemotingProperties.TRACE, "false");
-        request.done(fields);
+        request.respondOk(fields);
     }
 }

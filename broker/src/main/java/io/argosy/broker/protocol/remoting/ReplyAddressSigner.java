@@ -26,9 +26,9 @@ import java.util.regex.Pattern;
  */
 final class ReplyAddressSigner {
 
-    private static final String USER = "argosy-user=";
-    private static final Pattern WITH_USER =
-            Pattern.compile(USER + "([^;]*);(?:token=([0-9a-f]+);)?(.*)", Pattern.DOTALL);
+    private static final String USER_PREFIX = "argosy-user=";
+    private static final Pattern USER_PATTERN =
+            Pattern.compile(USER_PREFIX + "([^;]*);(?:token=([0-9a-f]+);)?(.*)", Pattern.DOTALL);
 
     private static final String CORRELATION_ID = "CORRELATION_ID";
     private static final int TOKEN_BYTES = 16;
@@ -53,13 +53,13 @@ final class ReplyAddressSigner {
      */
     void sign(String user, Map<String, String> properties) {
         String client = properties.get(RemotingProperties.REPLY_TO);
-        if (client != null && !user.isEmpty() && !client.startsWith(USER)) {
+        if (client != null && !user.isEmpty() && !client.startsWith(USER_PREFIX)) {
             // Sign with the oldest key, because some brokers do not have the newer one yet while the cluster secret is
             // rotated.
             String token = signingEnabled.getAsBoolean()
                     ? "token=" + token(keys.get().get(0), new RemotingClientIdentity(user, client), properties) + ';'
                     : "";
-            properties.put(RemotingProperties.REPLY_TO, USER + user + ';' + token + client);
+            properties.put(RemotingProperties.REPLY_TO, USER_PREFIX + user + ';' + token + client);
         }
     }
 
@@ -74,7 +74,7 @@ final class ReplyAddressSigner {
             throw RemotingResponseCode.illegal(
                     "the property " + RemotingProperties.REPLY_TO + " does not identify the requesting client");
         }
-        Matcher parts = WITH_USER.matcher(address);
+        Matcher parts = USER_PATTERN.matcher(address);
         if (!parts.matches()) {
             return new RemotingClientIdentity("", address);
         }

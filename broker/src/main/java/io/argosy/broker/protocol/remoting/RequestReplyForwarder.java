@@ -26,10 +26,10 @@ import java.util.Set;
  */
 final class RequestReplyForwarder {
 
-    private static final int PUSH = 326;
+    private static final int PUSH_REPLY_CODE = 326;
 
     /** The request header fields with which a remoting client authenticates. */
-    private static final Set<String> CREDENTIALS = Set.of("AccessKey", "Signature", "SecurityToken");
+    private static final Set<String> CREDENTIAL_FIELDS = Set.of("AccessKey", "Signature", "SecurityToken");
 
     private final RemotingClientRegistry clients;
     private final SendAdmission admission;
@@ -47,7 +47,7 @@ final class RequestReplyForwarder {
         Map<String, String> fields = new HashMap<>(request.fields);
         String properties = fields.getOrDefault("properties", "");
         RemotingClientIdentity to = addresses.verify(RemotingProperties.parse(properties));
-        RemotingConnection asker = Optional.ofNullable(clients.byName.get(to))
+        RemotingConnection asker = Optional.ofNullable(clients.sessionsByClient.get(to))
                 .map(client -> client.connection)
                 .orElseThrow(() -> new RemotingResponseCode.RejectedException(
                         ERROR, "the requesting client " + to.name() + " is not connected to this replica"));
@@ -64,13 +64,14 @@ final class RequestReplyForwarder {
         }
         // Remove the replying client's credentials. Otherwise the requesting client could replay this frame as the
         // replying user.
-        fields.keySet().removeAll(CREDENTIALS);
+        fields.keySet().removeAll(CREDENTIAL_FIELDS);
         fields.put("bornHost", request.address());
         fields.put("storeHost", "0.0.0.0:0");
         fields.put("storeTimestamp", Long.toString(clock.millis()));
-        asker.sendRequest(PUSH, fields, request.frame.body(), response -> {
+        asker.sendRequest(PUSH_REPLY_CODE, fields, request.frame.body(), response -> {
             if (response.code() == RemotingResponseCode.SUCCESS) {
-                request.done(Map.of("msgId", "0", "queueId", fields.getOrDefault("queueId", "0"), "queueOffset", "0"));
+                request.respondOk(
+                        Map.of("msgId", "0", "queueId", fields.getOrDefault("queueId", "0"), "queueOffset", "0"));
             } else {
                 request.respond(ERROR, "the requesting client did not accept the reply: " + response.remark());
             }
@@ -91,7 +92,7 @@ final class RequestReplyForwarder {
         String sent = properties.getOrDefault(RemotingProperties.CLUSTER, "");
         String cluster = sent.startsWith(GROUP_PREFIX)
                 ? sent
-                : GROUP_PREFIX + routes.ownGroups().get(0).name();
+                : GROUP_PREFIX + routes.localGroups().get(0).name();
         ClassicPart.Builder part = RemotingMessageProperties.of(message).toBuilder();
         part.addPropertiesBuilder().setName(RemotingProperties.CLUSTER).setValue(cluster);
         return RemotingMessageProperties.set(message.toBuilder(), part.build()).build();

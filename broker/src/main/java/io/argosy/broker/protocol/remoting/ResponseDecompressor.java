@@ -32,7 +32,7 @@ final class ResponseDecompressor {
      * Decompresses a single message without counting it toward the memory limit for responses. Returns it unchanged if
      * its body is uncompressed, corrupt or too large.
      */
-    static Message inflateOne(Message message) {
+    static Message decompressUnmetered(Message message) {
         return message.toBuilder()
                 .setBody(MessageBodyDecoder.decode(message, MessageBodyDecoder.BYTES_MAX))
                 .build();
@@ -56,7 +56,7 @@ final class ResponseDecompressor {
             return Optional.empty();
         }
         bytes += size;
-        request.charge(size);
+        request.chargeMemory(size);
         return Optional.of(message.toBuilder().setBody(body.get()).build());
     }
 }

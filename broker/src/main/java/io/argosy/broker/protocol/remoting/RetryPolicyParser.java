@@ -21,12 +21,12 @@ final class RetryPolicyParser {
      */
     static Optional<Delays> delays(RemotingJson policy) {
         Delays delays = policy.text("type").filter("EXPONENTIAL"::equals).isPresent()
-                ? exponential(policy.object("exponentialRetryPolicy"))
-                : listed(policy.object("customizedRetryPolicy"));
+                ? exponentialDelays(policy.object("exponentialRetryPolicy"))
+                : customDelays(policy.object("customizedRetryPolicy"));
         return Optional.of(delays).filter(found -> found.getMillisCount() > 0);
     }
 
-    private static Delays listed(RemotingJson policy) {
+    private static Delays customDelays(RemotingJson policy) {
         Delays.Builder delays = Delays.newBuilder();
         if (policy.members().get("next") instanceof List<?> values) {
             for (Object value : values) {
@@ -39,7 +39,7 @@ final class RetryPolicyParser {
         return delays.build();
     }
 
-    private static Delays exponential(RemotingJson policy) {
+    private static Delays exponentialDelays(RemotingJson policy) {
         long initialMillis = policy.number("initial");
         long maxMillis = policy.number("max");
         long multiplier = policy.number("multiplier");

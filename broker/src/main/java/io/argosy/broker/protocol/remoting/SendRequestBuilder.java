@@ -16,8 +16,8 @@ import java.util.List;
 final class SendRequestBuilder {
 
     private final List<String> ids = new ArrayList<>(1);
-    private final List<ByteBuffer> serialized = new ArrayList<>(1);
-    private Message first = Message.getDefaultInstance();
+    private final List<ByteBuffer> encodedMessages = new ArrayList<>(1);
+    private Message firstMessage = Message.getDefaultInstance();
     private long bytes;
 
     /**
@@ -32,14 +32,14 @@ final class SendRequestBuilder {
                     + ClientListenerFactory.REQUEST_BYTES_MAX + " bytes when stored; send smaller batches");
         }
         if (ids.isEmpty()) {
-            first = message;
+            firstMessage = message;
         }
-        serialized.add(ByteBuffer.wrap(message.toByteArray()));
+        encodedMessages.add(ByteBuffer.wrap(message.toByteArray()));
         ids.add(message.getSystemProperties().getMessageId());
     }
 
-    Message first() {
-        return first;
+    Message firstMessage() {
+        return firstMessage;
     }
 
     List<String> ids() {
@@ -52,6 +52,6 @@ final class SendRequestBuilder {
      * @param sender the sender ID under which the leader deduplicates the messages; see {@link DedupSenderIdAllocator}
      */
     SendRequest build(long sender) {
-        return new SendRequest(serialized, sender, QueueSelection.PRODUCER);
+        return new SendRequest(encodedMessages, sender, QueueSelection.PRODUCER);
     }
 }

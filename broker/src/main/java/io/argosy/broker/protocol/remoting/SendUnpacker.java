@@ -38,7 +38,7 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
      * @throws RemotingResponseCode.RejectedException if the body is corrupt or too large, or the sender has exceeded its limit
      */
     ByteString body(RemotingRequest request, int systemFlag) {
-        if ((systemFlag & BodyDecompressor.COMPRESSED) == 0) {
+        if ((systemFlag & BodyDecompressor.COMPRESSED_FLAG) == 0) {
             return request.frame.body();
         }
         int bytesMax = (int) Math.min(ClientListenerFactory.BODY_BYTES_MAX, allowedBytes(request));
@@ -48,16 +48,16 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
         } catch (IOException e) {
             // Charge the maximum body size to the sender's decompression rate limit, because decompression may have
             // failed only at the last byte.
-            charge(request, bytesMax);
+            chargeDecompression(request, bytesMax);
             throw RemotingResponseCode.illegal("the body cannot be decompressed: " + e.getMessage());
         }
-        charge(request, Math.min(body.size(), bytesMax));
+        chargeDecompression(request, Math.min(body.size(), bytesMax));
         if (body.size() > ClientListenerFactory.BODY_BYTES_MAX) {
             throw RemotingResponseCode.illegal(
                     "the uncompressed body is larger than " + ClientListenerFactory.BODY_BYTES_MAX + " bytes");
         }
         if (body.size() > bytesMax) {
-            throw new RejectedException(RemotingResponseCode.BUSY, DecompressionRateLimiter.EXCEEDED);
+            throw new RejectedException(RemotingResponseCode.BUSY, DecompressionRateLimiter.LIMIT_EXCEEDED_TEXT);
         }
         return body;
     }
@@ -73,9 +73,9 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
         int count = count(batch.body().asReadOnlyByteBuffer());
         long costBytes = (long) count * MESSAGE_COST_BYTES;
         if (costBytes > allowedBytes(request)) {
-            throw new RejectedException(RemotingResponseCode.BUSY, DecompressionRateLimiter.EXCEEDED);
+            throw new RejectedException(RemotingResponseCode.BUSY, DecompressionRateLimiter.LIMIT_EXCEEDED_TEXT);
         }
-        charge(request, costBytes);
+        chargeDecompression(request, costBytes);
         ByteBuffer in = batch.body().asReadOnlyByteBuffer();
         for (int i = 0; i < count; i++) {
             skip(in, SKIPPED_BYTES);
@@ -130,7 +130,7 @@ record SendUnpacker(DecompressionRateLimiter decompression) {
                 request.user, request.connection.client(), request.frame.body().size());
     }
 
-    private void charge(RemotingRequest request, long expandedBytes) {
+    private void chargeDecompression(RemotingRequest request, long expandedBytes) {
         decompression.charge(
                 request.user, request.connection.client(), request.frame.body().size(), expandedBytes);
     }

@@ -36,9 +36,9 @@ final class SessionMemoryBudget {
     private static final int ID_COPIES = 4;
 
     /** The bytes that are charged for each session, by its client ID. */
-    private final Map<String, Long> charged = new HashMap<>();
+    private final Map<String, Long> bytesByClientId = new HashMap<>();
 
-    private Optional<ByteBudget> share = Optional.empty();
+    private Optional<ByteBudget> userBudget = Optional.empty();
 
     /**
      * Reserves memory for all producer and consumer groups in a heartbeat, or for none of them.
@@ -50,7 +50,7 @@ final class SessionMemoryBudget {
         Map<String, Long> increases = new HashMap<>();
         byGroup.forEach((group, settings) -> {
             String id = RemotingClientSessions.clientId(client, group);
-            increases.put(id, Math.max(0, sizeBytes(id, settings) - charged.getOrDefault(id, 0L)));
+            increases.put(id, Math.max(0, sizeBytes(id, settings) - bytesByClientId.getOrDefault(id, 0L)));
         });
         long bytes = increases.values().stream().mapToLong(Long::longValue).sum();
         if (bytes > 0 && !from.tryReserve(bytes)) {
@@ -59,8 +59,8 @@ final class SessionMemoryBudget {
                     "the groups and subscriptions of this caller have used up its share of the broker's session"
                             + " memory: close clients, shorten their filters, or give the broker a larger heap");
         }
-        share = Optional.of(from);
-        increases.forEach((id, increase) -> charged.merge(id, increase, Long::sum));
+        userBudget = Optional.of(from);
+        increases.forEach((id, increase) -> bytesByClientId.merge(id, increase, Long::sum));
     }
 
     private static long sizeBytes(String id, Settings settings) {
@@ -71,13 +71,13 @@ final class SessionMemoryBudget {
     }
 
     void release(String id) {
-        Long bytes = charged.remove(id);
+        Long bytes = bytesByClientId.remove(id);
         if (bytes != null) {
-            share.orElseThrow().release(bytes);
+            userBudget.orElseThrow().release(bytes);
         }
     }
 
     void releaseAll() {
-        Map.copyOf(charged).keySet().forEach(this::release);
+        Map.copyOf(bytesByClientId).keySet().forEach(this::release);
     }
 }

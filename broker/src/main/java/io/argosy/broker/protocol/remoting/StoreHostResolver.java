@@ -40,12 +40,12 @@ final class StoreHostResolver {
      * Returns the advertised address of the replica that RocketMQ routes list as master, preferably IPv4. Returns empty
      * while its host name is not resolved to an address that clients can use.
      */
-    Optional<HostAddress> advertised() {
-        List<RouteSource.BrokerGroup> own = routes.ownGroups();
+    Optional<HostAddress> advertisedAddress() {
+        List<RouteSource.BrokerGroup> own = routes.localGroups();
         if (own.isEmpty() || own.get(0).replicas().isEmpty()) {
             return Optional.empty();
         }
-        Replica master = RemotingRouteHandler.first(own.get(0));
+        Replica master = RemotingRouteHandler.masterReplica(own.get(0));
         return addressOf(master.clientHost()).map(known -> HostAddress.of(known, master.clientPort()));
     }
 

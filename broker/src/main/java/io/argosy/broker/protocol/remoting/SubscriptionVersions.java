@@ -68,11 +68,11 @@ final class SubscriptionVersions {
             subscriptionsIn(response).stream()
                     .filter(entry -> entry.text("topic").orElse("").equals(topic))
                     .filter(entry -> RemotingClientSessions.filter(entry).equals(known))
-                    .forEach(entry -> adopt(topic, version(entry)));
+                    .forEach(entry -> updateIfNewer(topic, version(entry)));
         });
     }
 
-    private synchronized void adopt(String topic, long version) {
+    private synchronized void updateIfNewer(String topic, long version) {
         versions.merge(topic, version, Math::max);
     }
 

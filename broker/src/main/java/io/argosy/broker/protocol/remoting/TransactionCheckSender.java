@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
-import static io.argosy.broker.protocol.remoting.ResponseDecompressor.inflateOne;
+import static io.argosy.broker.protocol.remoting.ResponseDecompressor.decompressUnmetered;
 
 import com.google.protobuf.ByteString;
 import io.argosy.broker.api.RecallHandle;
@@ -18,7 +18,7 @@ import java.util.Optional;
 /** Sends transaction status checks to remoting producers. */
 final class TransactionCheckSender {
 
-    private static final int CHECK = 39;
+    private static final int CHECK_REQUEST_CODE = 39;
 
     private TransactionCheckSender() {}
 
@@ -26,7 +26,7 @@ final class TransactionCheckSender {
      * Decodes a transaction ID into the topic ID and the internal ID of the transaction's message. Returns empty if the
      * text is not a transaction ID.
      */
-    static Optional<RecallHandle> halfMessage(String transactionId) {
+    static Optional<RecallHandle> decodeTransactionId(String transactionId) {
         return RecallHandle.decode(transactionId).filter(handle -> handle.dueMillis() == 0);
     }
 
@@ -35,12 +35,12 @@ final class TransactionCheckSender {
         Message message = question.getMessage();
         String topic = message.getTopic().getName();
         ClassicPart own = RemotingMessageProperties.of(message);
-        halfMessage(question.getTransactionId()).ifPresent(half -> {
+        decodeTransactionId(question.getTransactionId()).ifPresent(half -> {
             String id = message.getSystemProperties().getMessageId();
-            OffsetMessageIds.Id offsetId = ids.ofChecked(producer, half.ticket());
+            OffsetMessageIds.Id offsetId = ids.forTransactionCheck(producer, half.ticket());
             Map<String, String> properties =
                     RemotingMessageCodec.properties(message, own, RemotingRouteHandler.CLUSTER);
-            properties.put(RemotingProperties.HALF, "true");
+            properties.put(RemotingProperties.HALF_MESSAGE, "true");
             Map<String, String> fields = new HashMap<>();
             fields.put("topic", topic);
             fields.put("tranStateTableOffset", Long.toString(half.topicId()));
@@ -50,9 +50,14 @@ final class TransactionCheckSender {
             fields.put("offsetMsgId", offsetId.text());
             // Decompress the body for the remoting producer. It is compressed if a gRPC client sent the message under
             // this producer group's name.
-            ByteString body = RemotingMessageCodec.read(
-                    inflateOne(message), topic, properties, RemotingMessageCodec.HALF, own, offsetId);
-            producer.sendOneWay(CHECK, fields, body);
+            ByteString body = RemotingMessageCodec.encode(
+                    decompressUnmetered(message),
+                    topic,
+                    properties,
+                    RemotingMessageCodec.HALF_MESSAGE_FLAG,
+                    own,
+                    offsetId);
+            producer.sendOneWay(CHECK_REQUEST_CODE, fields, body);
         });
     }
 }

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * producer's message goes only to its producer group. Any other check can go to any gRPC producer of the topic.
  */
 record TransactionCheckTargets(
-        TransactionCheckStreams grpc, RemotingClientRegistry remoting, Supplier<Namespaces> namespaces)
+        TransactionCheckStreams grpcStreams, RemotingClientRegistry remoting, Supplier<Namespaces> namespaces)
         implements TransactionCheckStreams {
 
     /**
@@ -43,7 +43,7 @@ record TransactionCheckTargets(
 
     @Override
     public Set<String> topics() {
-        Set<String> topics = new HashSet<>(grpc.topics());
+        Set<String> topics = new HashSet<>(grpcStreams.topics());
         topics.addAll(remoting.topicsOfProducers());
         return topics;
     }
@@ -55,35 +55,35 @@ record TransactionCheckTargets(
      */
     @Override
     public Map<String, Set<String>> usersByTopic() {
-        Map<String, Set<String>> users = new HashMap<>(grpc.usersByTopic());
+        Map<String, Set<String>> users = new HashMap<>(grpcStreams.usersByTopic());
         users.keySet().removeAll(remoting.topicsOfProducers());
         return users;
     }
 
     @Override
-    public boolean isOf(String producer, String user) {
-        return producer.startsWith(GROUP) || grpc.isOf(producer, user);
+    public boolean mayReceiveCheck(String producer, String user) {
+        return producer.startsWith(GROUP) || grpcStreams.mayReceiveCheck(producer, user);
     }
 
     @Override
     public List<String> producersOf(String topic) {
-        List<String> producers = new ArrayList<>(grpc.producersOf(topic));
+        List<String> producers = new ArrayList<>(grpcStreams.producersOf(topic));
         remoting.producersOf(topic).forEach(group -> producers.add(GROUP + group));
         return producers;
     }
 
     @Override
     public OfferResult offer(String producer, String user, TelemetryCommand command, AccessClaim needs) {
-        String topic = needs.writes().get(0);
+        String topic = needs.writeTopics().get(0);
         String group = groupOf(
                 namespaces.get(),
                 topic,
                 command.getRecoverOrphanedTransactionCommand().getMessage());
         if (!producer.startsWith(GROUP)) {
-            return group.isEmpty() ? grpc.offer(producer, user, command, needs) : OfferResult.GONE;
+            return group.isEmpty() ? grpcStreams.offer(producer, user, command, needs) : OfferResult.GONE;
         }
         return producer.equals(GROUP + group)
-                ? remoting.sendCheck(group, topic, user, command.getRecoverOrphanedTransactionCommand())
+                ? remoting.sendTransactionCheck(group, topic, user, command.getRecoverOrphanedTransactionCommand())
                 : OfferResult.GONE;
     }
 }

@@ -72,14 +72,14 @@ public final class BrokerClientServer implements AutoCloseable {
     private final TelemetryStreamHandler telemetry;
     private final TransactionCheckDispatcher statusChecks;
     private final PeerChannels relayChannels;
-    private final Map<ReplicaId, RelayConnection> links = new ConcurrentHashMap<>();
+    private final Map<ReplicaId, RelayConnection> relayConnections = new ConcurrentHashMap<>();
     private final BrokerServices services;
     private final Dependencies dependencies;
 
     /**
      * The settings of the client port, and the handlers and protocols that it serves.
      *
-     * @param listen the address of the client port
+     * @param listenAddress the address of the client port
      * @param leaderCalls the methods by bare name, such as {@code SendMessage}; other methods are rejected as
      *     UNSUPPORTED
      * @param othersMayLead whether the other replicas are enough to elect a leader
@@ -87,7 +87,7 @@ public final class BrokerClientServer implements AutoCloseable {
      * @param protocols the other protocols on the client port
      */
     public record Dependencies(
-            InetSocketAddress listen,
+            InetSocketAddress listenAddress,
             ClientPortTls tls,
             Map<String, LeaderOnlyRpcMethod> leaderCalls,
             RelayLimits limits,
@@ -107,8 +107,8 @@ public final class BrokerClientServer implements AutoCloseable {
         this.relayChannels = services.prover().channels(RELAY_FRAME_BYTES_MAX);
         MonotonicScheduler timers = services.timers();
         DelayedActionScheduler scheduler = (delay, action) -> timers.schedule(delay.toNanos(), action);
-        var rejections =
-                new ClientRejectionCache(new RejectedClientBroadcaster(this::connected, this::link, timers), scheduler);
+        var rejections = new ClientRejectionCache(
+                new RejectedClientBroadcaster(this::connectedReplicas, this::relayConnection, timers), scheduler);
         ClientIdCountLimiter newClients = new ClientIdCountLimiter(services.clients());
         telemetry = new TelemetryStreamHandler(
                 new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT, services.groupSettings()),
@@ -119,8 +119,8 @@ public final class BrokerClientServer implements AutoCloseable {
                 scheduler);
         RouteAndHeartbeatHandler localCalls =
                 new RouteAndHeartbeatHandler(new RouteEncoder(services.routes()), telemetry);
-        router = new ClientCallRouter(services, dependencies, localCalls, newClients, this::link);
-        reports = new ClientLivenessReporter(services, this::link, this::connected);
+        router = new ClientCallRouter(services, dependencies, localCalls, newClients, this::relayConnection);
+        reports = new ClientLivenessReporter(services, this::relayConnection, this::connectedReplicas);
         forwarder = new BrokerGroupForwarder(dependencies.tls(), timers::nanoTime);
         drainedProducers = new DrainForwardedProducers(services.clock());
         ClientGrpcServiceFactory calls =
@@ -147,16 +147,16 @@ public final class BrokerClientServer implements AutoCloseable {
         statusChecks = new TransactionCheckDispatcher(
                 remoting.map(remoting -> remoting.producers(telemetry)).orElse(telemetry), timers);
         relayService = new RelayService(services, dependencies.leaderCalls(), rejections, statusChecks);
-        checkPoller = new TransactionCheckPoller(services.leadership(), statusChecks, this::link, timers);
+        checkPoller = new TransactionCheckPoller(services.leadership(), statusChecks, this::relayConnection, timers);
         listener = new LeaderlessPortCloser(
-                dependencies.listen(),
-                address -> server(address, remoting.map(RemotingHandlerWiring::protocol), List.of(messaging, own)),
+                dependencies.listenAddress(),
+                address -> server(address, remoting.map(RemotingHandlerWiring::dispatcher), List.of(messaging, own)),
                 services.leadership(),
                 dependencies.catchUp(),
                 dependencies.othersMayLead(),
                 dependencies.limits().leaderlessMax(),
                 () -> {
-                    router.portClosed();
+                    router.onPortClosed();
                     telemetry.completeAll();
                     dependencies.protocols().forEach(ClientProtocol::endStreams);
                 },
@@ -179,7 +179,7 @@ public final class BrokerClientServer implements AutoCloseable {
         NettyServerBuilder builder = ClientListenerFactory.builder(
                         address, dependencies.tls(), services.limits(), remoting)
                 .intercept(new ArrivalTimeInterceptor(services.clock()))
-                .intercept(new GroupUuidInterceptor(this::ownUuid))
+                .intercept(new GroupUuidInterceptor(this::localGroupUuid))
                 .addServices(calls)
                 .addService(ClientListenerFactory.withSmallRequests(new DescribeClusterService(services.routes())));
         dependencies
@@ -190,8 +190,8 @@ public final class BrokerClientServer implements AutoCloseable {
     }
 
     /** Returns the UUID of this replica's broker group, if the group has the given name. */
-    private Optional<ByteString> ownUuid(String name) {
-        return services.routes().ownGroups().stream()
+    private Optional<ByteString> localGroupUuid(String name) {
+        return services.routes().localGroups().stream()
                 .filter(group -> group.name().equals(name))
                 .flatMap(group -> group.groupUuid().stream())
                 .map(DescribeClusterService::bytes)
@@ -199,8 +199,8 @@ public final class BrokerClientServer implements AutoCloseable {
     }
 
     /** Returns the replicas that the route table reports as connected and whose peer address is known. */
-    private List<ReplicaId> connected() {
-        return services.routes().ownGroups().stream()
+    private List<ReplicaId> connectedReplicas() {
+        return services.routes().localGroups().stream()
                 .flatMap(group -> group.replicas().stream())
                 .filter(RouteSource.Replica::connected)
                 .map(replica -> new ReplicaId(replica.id()))
@@ -214,14 +214,14 @@ public final class BrokerClientServer implements AutoCloseable {
 
     /** Describes the connected remoting producers, unless a load balancer chooses their replica instead of the routes. */
     public RemotingProducers remotingProducers() {
-        boolean balanced = services.routes().ownGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
+        boolean balanced = services.routes().localGroups().stream().anyMatch(RouteSource.BrokerGroup::hasSharedAddress);
         return remoting.filter(remoting -> !balanced)
                 .map(remoting -> remoting.describeProducers(services.timers().nanoTime()))
                 .orElse(RemotingProducers.getDefaultInstance());
     }
 
-    private RelayConnection link(ReplicaId id) {
-        return links.computeIfAbsent(id, this::connect);
+    private RelayConnection relayConnection(ReplicaId id) {
+        return relayConnections.computeIfAbsent(id, this::connect);
     }
 
     /** Creates the link to a replica. The channel connects lazily, on its first call. */

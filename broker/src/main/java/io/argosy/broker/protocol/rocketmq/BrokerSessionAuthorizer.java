@@ -13,7 +13,8 @@ import io.argosy.wire.protocol.ClientHeaders;
 import java.util.Optional;
 
 /** Checks a client session against the user's permissions, client ID limits and connection quota. */
-record BrokerSessionAuthorizer(ClientAuthorizer authorizer, UserQuotaRegistry quotas, ClientIdCountLimiter newClients)
+record BrokerSessionAuthorizer(
+        ClientAuthorizer authorizer, UserQuotaRegistry quotas, ClientIdCountLimiter clientIdLimiter)
         implements ClientSessionAuthorizer {
 
     @Override
@@ -30,7 +31,7 @@ record BrokerSessionAuthorizer(ClientAuthorizer authorizer, UserQuotaRegistry qu
     public Optional<Status> problem(ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
         return authorizer
                 .problem(headers, connection.address(), claim)
-                .or(() -> newClients.problem(
+                .or(() -> clientIdLimiter.problem(
                         ClientKey.of(identify(headers), headers.clientId()), connection, headers.forwarded()))
                 .map(ErrorStatusMapper::of);
     }
@@ -43,12 +44,12 @@ record BrokerSessionAuthorizer(ClientAuthorizer authorizer, UserQuotaRegistry qu
     @Override
     public Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection) {
         return quotas.of(() -> identify(headers))
-                .filter(quota -> !quota.admits(connection))
+                .filter(quota -> !quota.admitsConnection(connection))
                 .map(quota -> ErrorStatusMapper.of(quota.reject(Quota.CONNECTIONS)));
     }
 
     @Override
-    public boolean ignoresKeys() {
-        return authorizer.ignoresKeys();
+    public boolean isAccessControlOff() {
+        return authorizer.ignoresAccessKeys();
     }
 }

@@ -31,7 +31,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
     private final BrokerServices services;
     private final BrokerClientServer.Dependencies dependencies;
     private final RouteAndHeartbeatHandler localCalls;
-    private final ClientIdCountLimiter newClients;
+    private final ClientIdCountLimiter clientIdLimiter;
     private final Function<ReplicaId, RelayConnection> links;
     private final ByteBudget heldBytes;
     private final ConcurrentHashMap<ClientConnection, LeaderCallDispatcher> dispatchers = new ConcurrentHashMap<>();
@@ -40,12 +40,12 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
             BrokerServices services,
             BrokerClientServer.Dependencies dependencies,
             RouteAndHeartbeatHandler localCalls,
-            ClientIdCountLimiter newClients,
+            ClientIdCountLimiter clientIdLimiter,
             Function<ReplicaId, RelayConnection> links) {
         this.services = services;
         this.dependencies = dependencies;
         this.localCalls = localCalls;
-        this.newClients = newClients;
+        this.clientIdLimiter = clientIdLimiter;
         this.links = links;
         this.heldBytes = new ByteBudget(dependencies.limits().heldBytesMax(), 0);
         leadership()
@@ -70,10 +70,10 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
         // Normally a client is validated only on its first call on a connection. An anonymous client that is denied
         // access is validated on every call. It may share its connection with clients that have passed validation,
         // because a name server forwards the calls of all its clients over one connection.
-        if (identity.isRemoteDenied() || !services.clients().touchAgain(client, connection)) {
+        if (identity.isRemoteDenied() || !services.clients().touchIfConnected(client, connection)) {
             Optional<BrokerError> problem = services.authorizer()
                     .identityError(identity)
-                    .or(() -> newClients.problem(
+                    .or(() -> clientIdLimiter.problem(
                             client, connection, call.headers().forwarded()));
             if (problem.isPresent()) {
                 call.reject(
@@ -81,10 +81,10 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
                         problem.get().text());
                 return;
             }
-            newClients.register(client, connection);
+            clientIdLimiter.register(client, connection);
         }
         Optional<UserQuota> quota = services.quotas().of(() -> identity);
-        if (quota.isPresent() && !quota.get().admits(connection)) {
+        if (quota.isPresent() && !quota.get().admitsConnection(connection)) {
             BrokerError rejection = quota.get().reject(Quota.CONNECTIONS);
             // Delay the rejection, because some clients retry immediately.
             timers().schedule(
@@ -108,7 +108,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
             return;
         }
         if (call.method() == ClientRpcMethod.QUERY_ASSIGNMENT) {
-            dispatcher(call.connection()).closingConsumers().onQueried(client);
+            dispatcher(call.connection()).shutdownDetector().onAssignmentQuery(client);
         } else {
             dispatcher(call.connection()).endReceives(client);
         }
@@ -133,7 +133,7 @@ final class ClientCallRouter implements Consumer<IncomingCall> {
      * Called after the client port has closed and clients were told to connect elsewhere. From then on, calls are
      * rejected immediately if there is no leader, so that clients retry at another replica.
      */
-    void portClosed() {
+    void onPortClosed() {
         dispatchers.values().forEach(LeaderCallDispatcher::startRedirecting);
     }
 

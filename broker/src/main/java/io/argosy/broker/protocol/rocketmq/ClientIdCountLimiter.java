@@ -85,7 +85,7 @@ final class ClientIdCountLimiter {
             }
         }
         String user = ClientKey.user(client);
-        if (!user.isEmpty() && clients.countOf(user) >= PER_USER_MAX && !clients.isKnown(client)) {
+        if (!user.isEmpty() && clients.clientCountOf(user) >= PER_USER_MAX && !clients.isKnown(client)) {
             return Optional.of(new BrokerError(
                     ErrorCode.TOO_MANY_REQUESTS,
                     "user '" + user + "' has reached the limit of " + PER_USER_MAX

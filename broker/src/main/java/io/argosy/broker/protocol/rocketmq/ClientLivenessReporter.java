@@ -37,7 +37,7 @@ final class ClientLivenessReporter {
     private final Supplier<List<ReplicaId>> replicas;
 
     /** The term and leader to which the last report was sent; empty if that report failed. */
-    private volatile Optional<View> reportedTo = Optional.empty();
+    private volatile Optional<View> lastReportView = Optional.empty();
 
     private volatile boolean inFlight;
     private volatile boolean stopped;
@@ -66,14 +66,14 @@ final class ClientLivenessReporter {
         }
         View view = leadership.view();
         clients.expire();
-        if (view.self() && !wasLeader) {
+        if (view.isLeader() && !wasLeader) {
             clients.onBecameLeader();
         }
-        wasLeader = view.self();
-        if (view.self()) {
+        wasLeader = view.isLeader();
+        if (view.isLeader()) {
             for (ReplicaId peer : replicas.get()) {
                 if (!view.leader().equals(Optional.of(peer))) {
-                    links.apply(peer).keepReady();
+                    links.apply(peer).keepAuthenticated();
                 }
             }
         } else if (view.leader().isPresent() && !inFlight) {
@@ -83,7 +83,7 @@ final class ClientLivenessReporter {
     }
 
     private void report(View view, ReplicaId leader) {
-        boolean everything = !reportedTo.equals(Optional.of(view));
+        boolean everything = !lastReportView.equals(Optional.of(view));
         // Ask the leader not to include transaction status checks in its response, because finding them would delay the
         // response. A separate poll fetches the checks.
         ClientReport report =
@@ -103,7 +103,7 @@ final class ClientLivenessReporter {
                                 report.getSeenCount(),
                                 failure);
                     }
-                    reportedTo = arrived ? Optional.of(view) : Optional.empty();
+                    lastReportView = arrived ? Optional.of(view) : Optional.empty();
                     inFlight = false;
                 });
     }

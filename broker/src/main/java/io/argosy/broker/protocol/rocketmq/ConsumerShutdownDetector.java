@@ -18,7 +18,7 @@ final class ConsumerShutdownDetector {
      * A push consumer queries its queue assignment every 5 s. If no query arrives for this long, it is presumed to be
      * shutting down. The extra 50 ms allow for network delay.
      */
-    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(5_050);
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(5_050);
 
     private final MonotonicScheduler timers;
     private final Consumer<String> endReceives;
@@ -36,29 +36,29 @@ final class ConsumerShutdownDetector {
     }
 
     /** Records that the consumer has queried its queue assignment, which shows that it is not shutting down. */
-    void onQueried(String client) {
+    void onAssignmentQuery(String client) {
         synchronized (this) {
             if (lastQueryNanos.put(client, timers.nanoTime()) != null) {
                 return;
             }
         }
-        checkAfter(SILENCE_NANOS, client);
+        scheduleCheck(IDLE_TIMEOUT_NANOS, client);
     }
 
-    private void checkAfter(long nanos, String client) {
+    private void scheduleCheck(long nanos, String client) {
         timers.schedule(nanos, () -> check(client));
     }
 
     private void check(String client) {
         long leftNanos;
         synchronized (this) {
-            leftNanos = lastQueryNanos.getOrDefault(client, 0L) + SILENCE_NANOS - timers.nanoTime();
+            leftNanos = lastQueryNanos.getOrDefault(client, 0L) + IDLE_TIMEOUT_NANOS - timers.nanoTime();
             if (leftNanos <= 0) {
                 lastQueryNanos.remove(client);
             }
         }
         if (leftNanos > 0) {
-            checkAfter(leftNanos, client);
+            scheduleCheck(leftNanos, client);
         } else {
             endReceives.accept(client);
         }

@@ -38,7 +38,7 @@ record CrossGroupCallRouter(
         List<BrokerGroup> others = call.headers().forwarded() ? List.of() : routes.otherGroups();
         Optional<BrokerGroup> group = others.isEmpty()
                 ? Optional.empty()
-                : RequestOwnerGroupResolver.of(call).named(others);
+                : RequestOwnerGroupResolver.of(call).referencedGroup(others);
         if (group.isPresent()) {
             forwarder.forward(call, group.get());
         } else {
@@ -48,13 +48,13 @@ record CrossGroupCallRouter(
 
     private void send(IncomingCall call) {
         Optional<BrokerGroup> group = routes.isDraining() && canForwardSends(call.headers())
-                ? substitute(
+                ? fallbackGroup(
                         routes,
                         RequestOwnerGroupResolver.of(call).topic(),
                         call.headers().clientId())
                 : Optional.empty();
         if (group.isPresent()) {
-            if (call.headers().idProblem().isEmpty()) {
+            if (call.headers().clientIdProblem().isEmpty()) {
                 drainedProducers.onForwarded(call.headers().clientId());
             }
             forwarder.forwardAndWait(call, group.get(), () -> localHandler.accept(call));
@@ -77,13 +77,13 @@ record CrossGroupCallRouter(
      * Returns the broker group that takes over a client's sends while this one is being drained, or empty if the
      * messages must be stored locally. A client always gets the same substitute, so that its retries are deduplicated.
      */
-    static Optional<BrokerGroup> substitute(RouteSource routes, String topic, String clientId) {
+    static Optional<BrokerGroup> fallbackGroup(RouteSource routes, String topic, String clientId) {
         List<TopicQueues> places = routes.placements(topic);
         if (places.stream().anyMatch(place -> place.group().draining() && !place.isReplaceable())) {
             return Optional.empty();
         }
         List<BrokerGroup> groups = places.stream()
-                .filter(TopicQueues::canTakeOver)
+                .filter(TopicQueues::canTakeOverSends)
                 .map(TopicQueues::group)
                 .toList();
         return TopicPlacementPolicy.rankGroups(clientId, groups, BrokerGroup::name).stream()

@@ -15,30 +15,30 @@ import java.util.Map;
 public final class DrainForwardedProducers {
 
     private static final int PRODUCERS_MAX = 100;
-    private static final long LATELY_MILLIS = Duration.ofMinutes(5).toMillis();
+    private static final long WINDOW_MILLIS = Duration.ofMinutes(5).toMillis();
 
     private final InstantSource clock;
 
     /** The time of each producer's last forwarded send, by client ID, oldest first. */
-    private final Map<String, Long> lastMillis = new LinkedHashMap<>();
+    private final Map<String, Long> lastSendMillis = new LinkedHashMap<>();
 
     DrainForwardedProducers(InstantSource clock) {
         this.clock = clock;
     }
 
     synchronized void onForwarded(String clientId) {
-        lastMillis.remove(clientId);
-        lastMillis.put(clientId, clock.millis());
-        if (lastMillis.size() > PRODUCERS_MAX) {
-            lastMillis.remove(lastMillis.keySet().iterator().next());
+        lastSendMillis.remove(clientId);
+        lastSendMillis.put(clientId, clock.millis());
+        if (lastSendMillis.size() > PRODUCERS_MAX) {
+            lastSendMillis.remove(lastSendMillis.keySet().iterator().next());
         }
     }
 
     /** Returns the producers that have sent within the last five minutes and not before the given time. */
-    public synchronized List<PassedProducer> since(long millis) {
+    public synchronized List<PassedProducer> producersSince(long millis) {
         long nowMillis = clock.millis();
-        return lastMillis.entrySet().stream()
-                .filter(last -> last.getValue() >= Math.max(millis, nowMillis - LATELY_MILLIS))
+        return lastSendMillis.entrySet().stream()
+                .filter(last -> last.getValue() >= Math.max(millis, nowMillis - WINDOW_MILLIS))
                 .map(last -> PassedProducer.newBuilder()
                         .setClientId(last.getKey())
                         .setAgeMillis(Math.max(0, nowMillis - last.getValue()))

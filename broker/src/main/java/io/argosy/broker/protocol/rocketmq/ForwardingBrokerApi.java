@@ -104,10 +104,10 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                 context.clientId(),
                 fields,
                 timeout(context),
-                response -> sent(response, completion));
+                response -> onSendResponse(response, completion));
     }
 
-    private static void sent(SendMessageResponse response, Completion<SendResult> completion) {
+    private static void onSendResponse(SendMessageResponse response, Completion<SendResult> completion) {
         List<MessageResult> results = new ArrayList<>(response.getEntriesCount());
         for (SendResultEntry entry : response.getEntriesList()) {
             // The location of a stored message has two values: the queue ID, and the number that stands for the topic
@@ -126,7 +126,8 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                     Optional.of(entry.getRecallHandle()).filter(handle -> !handle.isEmpty())));
         }
         // If the leader rejected the whole request, there are no per-message results, so report the overall status.
-        end(completion, results.isEmpty() ? response.getStatus() : Statuses.OK, new SendResult(results, 0));
+        completeWithStatus(
+                completion, results.isEmpty() ? response.getStatus() : Statuses.OK, new SendResult(results, 0));
     }
 
     @Override
@@ -138,8 +139,8 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                 .setBatchSize(request.messagesMax())
                 .setUnknownFields(remotingMarker(request.mode() == PullMode.REMOTING_CONSUMER));
         pull.getFilterExpressionBuilder()
-                .setType(request.selector().sql() ? FilterType.SQL : FilterType.TAG)
-                .setExpression(request.selector().text());
+                .setType(request.filter().sql() ? FilterType.SQL : FilterType.TAG)
+                .setExpression(request.filter().text());
         pull.setLongPollingTimeout(toProto(request.waitMax()));
         origin.callStreaming(getPullMessageMethod(), context.clientId(), pull.build(), timeout(context), responses -> {
             try {
@@ -165,7 +166,8 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
                 case PullMessageResponse.NEXT_OFFSET_FIELD_NUMBER -> nextOffset = in.readInt64();
                 case PullMessageResponse.MESSAGE_FIELD_NUMBER -> {
                     ByteString message = response.substring(response.size() - in.readUInt32());
-                    messages.add(new DeliveredMessage(message.asReadOnlyByteBuffer(), facts(request.queue(), in)));
+                    messages.add(new DeliveredMessage(
+                            message.asReadOnlyByteBuffer(), deliveryMetadata(request.queue(), in)));
                 }
                 default -> {}
             }
@@ -174,11 +176,11 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
     }
 
     /** Reads the offset and the store time from the system properties of a message, and skips all other fields. */
-    private static DeliveryMetadata facts(QueueName queue, CodedInputStream in) throws IOException {
+    private static DeliveryMetadata deliveryMetadata(QueueName queue, CodedInputStream in) throws IOException {
         long offset = 0;
         Timestamp.Builder stored = Timestamp.newBuilder();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            if (tag != lengthDelimited(Message.SYSTEM_PROPERTIES_FIELD_NUMBER)) {
+            if (tag != lengthDelimitedTag(Message.SYSTEM_PROPERTIES_FIELD_NUMBER)) {
                 in.skipField(tag);
                 continue;
             }
@@ -186,7 +188,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
             for (int inner = in.readTag(); inner != 0; inner = in.readTag()) {
                 if (inner == SystemProperties.QUEUE_OFFSET_FIELD_NUMBER << 3) {
                     offset = in.readInt64();
-                } else if (inner == lengthDelimited(SystemProperties.STORE_TIMESTAMP_FIELD_NUMBER)) {
+                } else if (inner == lengthDelimitedTag(SystemProperties.STORE_TIMESTAMP_FIELD_NUMBER)) {
                     stored.mergeFrom(in.readBytes());
                 } else {
                     in.skipField(inner);
@@ -194,11 +196,11 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
             }
             in.popLimit(outerLimit);
         }
-        return DeliveryMetadata.pulled(
+        return DeliveryMetadata.forPull(
                 "", queue.queueId(), offset, stored.getSeconds() * 1000 + stored.getNanos() / 1_000_000);
     }
 
-    private static int lengthDelimited(int field) {
+    private static int lengthDelimitedTag(int field) {
         return field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
     }
 
@@ -214,7 +216,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
     }
 
     @Override
-    public void committed(CallContext context, GroupQueue queue, Completion<Long> completion) {
+    public void fetchCommitted(CallContext context, GroupQueue queue, Completion<Long> completion) {
         GetOffsetRequest get = GetOffsetRequest.newBuilder()
                 .setGroup(resource(queue.group()))
                 .setMessageQueue(queue(queue.queue()))
@@ -224,7 +226,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
     }
 
     @Override
-    public void find(CallContext context, OffsetQuery query, Completion<Long> completion) {
+    public void findOffset(CallContext context, OffsetQuery query, Completion<Long> completion) {
         QueryOffsetRequest.Builder find = QueryOffsetRequest.newBuilder()
                 .setMessageQueue(queue(query.queue()))
                 .setQueryOffsetPolicy(QueryOffsetPolicy.valueOf(query.position().name()));
@@ -270,7 +272,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
     }
 
     @Override
-    public void ensure(CallContext context, String topic, int queueCount, Completion<EmptyResult> completion) {
+    public void createIfAbsent(CallContext context, String topic, int queueCount, Completion<EmptyResult> completion) {
         EnsureTopicRequest ensure = EnsureTopicRequest.newBuilder()
                 .setTopic(resource(topic))
                 .setQueueCount(queueCount)
@@ -279,11 +281,11 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
     }
 
     @Override
-    public void copy(CallContext context, CopyRequest request, Completion<EmptyResult> completion) {
+    public void copyToDlq(CallContext context, CopyRequest request, Completion<EmptyResult> completion) {
         BuryCopyRequest copy = BuryCopyRequest.newBuilder()
                 .setGroup(resource(request.group()))
                 .setTopic(resource(request.source().topic()))
-                .setNamedOrigin(resource(request.namedOrigin()))
+                .setNamedOrigin(resource(request.claimedOriginTopic()))
                 .setQueueId(request.source().queueId())
                 .setOffset(request.offset())
                 .setMessage(UnsafeByteOperations.unsafeWrap(request.message()))
@@ -306,7 +308,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
             Function<A, R> decoder) {
         origin.call(method, context.clientId(), request, timeout(context), response -> {
             Object status = response.getField(response.getDescriptorForType().findFieldByName("status"));
-            end(completion, (Status) status, decoder.apply(response));
+            completeWithStatus(completion, (Status) status, decoder.apply(response));
         });
     }
 
@@ -314,7 +316,7 @@ public record ForwardingBrokerApi(RemotingRequest origin, LongSupplier nanoClock
         return Duration.ofNanos(Math.max(1, context.deadlineNanos() - nanoClock.getAsLong()));
     }
 
-    private static <R> void end(Completion<R> completion, Status status, R result) {
+    private static <R> void completeWithStatus(Completion<R> completion, Status status, R result) {
         ErrorStatusMapper.error(status).ifPresentOrElse(completion::reject, () -> completion.complete(result));
     }
 

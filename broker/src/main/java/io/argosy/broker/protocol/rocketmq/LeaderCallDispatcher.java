@@ -36,20 +36,20 @@ final class LeaderCallDispatcher {
     private final SerialRunner runner = new SerialRunner(this, this::nextStep);
 
     /** The queue of calls that wait to be dispatched to the leader, keyed by arrival order. */
-    private final TreeMap<Long, RoutedCall> waiting = new TreeMap<>();
+    private final TreeMap<Long, RoutedCall> queuedCalls = new TreeMap<>();
     /**
      * The calls that were just queued, and that do not count toward the memory limit for waiting calls yet. A call that
      * has since left the queue is not removed from this list, but is skipped when the list is processed.
      */
     private final List<RoutedCall> notHeldYet = new ArrayList<>();
     /** The calls that this replica is executing as the leader. */
-    private final Set<RoutedCall> local = new LinkedHashSet<>();
+    private final Set<RoutedCall> localCalls = new LinkedHashSet<>();
     /** All unanswered receive calls, whether waiting or dispatched. */
     private final Set<RoutedCall> receives = new LinkedHashSet<>();
     /** The receive calls whose long poll must end now. */
     private final List<RoutedCall> receivesToEnd = new ArrayList<>();
 
-    private final ConsumerShutdownDetector closingConsumers;
+    private final ConsumerShutdownDetector shutdownDetector;
 
     private @Nullable RelayStream relay;
     private long nextSequence;
@@ -62,18 +62,18 @@ final class LeaderCallDispatcher {
      * The term and leader at the time when a call last had to be retried. Dispatching pauses until the retry backoff
      * ends or the term or leader changes.
      */
-    private View pausedFor = View.NONE;
+    private View backoffView = View.NONE;
 
     private long pauseEndNanos;
-    private long pauseNanos;
+    private long backoffNanos;
 
     LeaderCallDispatcher(ClientCallRouter router) {
         this.router = router;
-        this.closingConsumers = new ConsumerShutdownDetector(router.timers(), this::hurryReceives);
+        this.shutdownDetector = new ConsumerShutdownDetector(router.timers(), this::endLongPollsEarly);
     }
 
-    ConsumerShutdownDetector closingConsumers() {
-        return closingConsumers;
+    ConsumerShutdownDetector shutdownDetector() {
+        return shutdownDetector;
     }
 
     void accept(IncomingCall call, AuthenticationResult identity, LeaderOnlyRpcMethod method) {
@@ -83,7 +83,7 @@ final class LeaderCallDispatcher {
                 return;
             }
             routed = new RoutedCall(call, identity, method, nextSequence++, router.nanoTime());
-            waiting.put(routed.sequence, routed);
+            queuedCalls.put(routed.sequence, routed);
             notHeldYet.add(routed);
             if (routed.isReceive()) {
                 receives.add(routed);
@@ -124,16 +124,16 @@ final class LeaderCallDispatcher {
 
     private Optional<Runnable> nextStep() {
         View view = router.leadership().view();
-        Optional<Runnable> recall = leaveOldLeader(view).or(this::retryHurried);
+        Optional<Runnable> recall = requeueFromOldLeader(view).or(this::retryWithoutLongPoll);
         if (recall.isPresent()) {
             return recall;
         }
-        if (waiting.isEmpty() || closed) {
+        if (queuedCalls.isEmpty() || closed) {
             notHeldYet.clear();
             return Optional.empty();
         }
-        boolean paused = view.equals(pausedFor) && router.nanoTime() - pauseEndNanos < 0;
-        if (!paused && view.self()) {
+        boolean paused = view.equals(backoffView) && router.nanoTime() - pauseEndNanos < 0;
+        if (!paused && view.isLeader()) {
             return Optional.of(dispatchLocally());
         }
         if (!paused && view.leader().isPresent()) {
@@ -146,7 +146,7 @@ final class LeaderCallDispatcher {
                 return Optional.of(dispatchTo(relay));
             }
         }
-        boolean sentAway = redirecting && !view.self() && view.leader().isEmpty();
+        boolean sentAway = redirecting && !view.isLeader() && view.leader().isEmpty();
         return sentAway ? Optional.of(rejectWaiting()) : holdForLeader();
     }
 
@@ -156,7 +156,7 @@ final class LeaderCallDispatcher {
         LocalResponseSink sink = new LocalResponseSink(this, attempt);
         attempt.local = sink;
         routed.attempt = attempt;
-        local.add(routed);
+        localCalls.add(routed);
         return () -> {
             try {
                 routed.method.handler().handle(routed.contextAt(router::nanoTime), routed.request(), sink);
@@ -176,7 +176,7 @@ final class LeaderCallDispatcher {
     private Runnable dispatchTo(RelayStream stream) {
         RoutedCall routed = takeFirst();
         if (routed.isFetch() && routed.call.responseMemory().isFull()) {
-            done(routed);
+            markDone(routed);
             return routed::rejectMemoryFull;
         }
         Attempt attempt = new Attempt(routed);
@@ -189,24 +189,24 @@ final class LeaderCallDispatcher {
      * new leader must get the acknowledgements first, or it would redeliver the acknowledged messages.
      */
     private RoutedCall takeFirst() {
-        RoutedCall routed = waiting.firstEntry().getValue();
-        if (routed.isFetch() && waiting.size() > 1) {
-            routed = waiting.values().stream()
+        RoutedCall routed = queuedCalls.firstEntry().getValue();
+        if (routed.isFetch() && queuedCalls.size() > 1) {
+            routed = queuedCalls.values().stream()
                     .filter(other -> !other.isFetch())
                     .findFirst()
                     .orElse(routed);
         }
-        waiting.remove(routed.sequence);
-        endHold(routed);
+        queuedCalls.remove(routed.sequence);
+        endLeaderWait(routed);
         routed.state = State.DISPATCHED;
         return routed;
     }
 
     /** Rejects all waiting calls, so that the client retries them at another replica. */
     private Runnable rejectWaiting() {
-        List<RoutedCall> rejected = List.copyOf(waiting.values());
-        waiting.clear();
-        rejected.forEach(this::done);
+        List<RoutedCall> rejected = List.copyOf(queuedCalls.values());
+        queuedCalls.clear();
+        rejected.forEach(this::markDone);
         return () -> rejected.forEach(RoutedCall::rejectWithoutLeader);
     }
 
@@ -217,24 +217,24 @@ final class LeaderCallDispatcher {
     private Optional<Runnable> holdForLeader() {
         List<RoutedCall> rejected = new ArrayList<>();
         for (RoutedCall routed : notHeldYet) {
-            if (routed.state != State.WAITING || routed.charged) {
+            if (routed.state != State.WAITING || routed.memoryReserved) {
                 continue;
             }
-            if (!router.heldBytes().of(routed.context.identity().user()).tryReserve(routed.sizeBytes())) {
-                waiting.remove(routed.sequence);
-                done(routed);
+            if (!router.heldBytes().forUser(routed.context.identity().user()).tryReserve(routed.sizeBytes())) {
+                queuedCalls.remove(routed.sequence);
+                markDone(routed);
                 rejected.add(routed);
                 continue;
             }
-            routed.charged = true;
+            routed.memoryReserved = true;
             routed.delayed = true;
             long nowNanos = router.nanoTime();
-            if (!routed.holdStarted) {
-                routed.holdStarted = true;
-                routed.holdUntilNanos = routed.holdEndNanos(nowNanos, router.limits());
+            if (!routed.leaderWaitStarted) {
+                routed.leaderWaitStarted = true;
+                routed.holdUntilNanos = routed.waitDeadlineNanos(nowNanos, router.limits());
             }
-            routed.holdTimer =
-                    router.timers().schedule(Math.max(0, routed.holdUntilNanos - nowNanos), () -> holdExpired(routed));
+            routed.leaderWaitTimer = router.timers()
+                    .schedule(Math.max(0, routed.holdUntilNanos - nowNanos), () -> onLeaderWaitTimeout(routed));
         }
         notHeldYet.clear();
         if (rejected.isEmpty()) {
@@ -242,33 +242,33 @@ final class LeaderCallDispatcher {
         }
         return Optional.of(() -> rejected.forEach(routed -> {
             if (routed.outcomeUnknown) {
-                routed.rejectNoLeader();
+                routed.rejectOnLeaderTimeout();
             } else {
                 routed.rejectOverBudget();
             }
         }));
     }
 
-    private void endHold(RoutedCall routed) {
-        if (routed.charged) {
-            routed.charged = false;
-            router.heldBytes().of(routed.context.identity().user()).release(routed.sizeBytes());
+    private void endLeaderWait(RoutedCall routed) {
+        if (routed.memoryReserved) {
+            routed.memoryReserved = false;
+            router.heldBytes().forUser(routed.context.identity().user()).release(routed.sizeBytes());
         }
-        if (routed.holdTimer != null) {
-            routed.holdTimer.cancel();
-            routed.holdTimer = null;
+        if (routed.leaderWaitTimer != null) {
+            routed.leaderWaitTimer.cancel();
+            routed.leaderWaitTimer = null;
         }
     }
 
-    private void holdExpired(RoutedCall routed) {
+    private void onLeaderWaitTimeout(RoutedCall routed) {
         synchronized (this) {
             if (routed.state != State.WAITING || router.nanoTime() - routed.holdUntilNanos < 0) {
                 return;
             }
-            waiting.remove(routed.sequence);
-            done(routed);
+            queuedCalls.remove(routed.sequence);
+            markDone(routed);
         }
-        routed.rejectNoLeader();
+        routed.rejectOnLeaderTimeout();
     }
 
     /**
@@ -276,18 +276,18 @@ final class LeaderCallDispatcher {
      * new leader is known, or the client has been told to reconnect elsewhere. Before that, the calls could not be
      * retried anywhere, and the former leader may still respond.
      */
-    private Optional<Runnable> leaveOldLeader(View view) {
-        if (!view.self() && view.leader().isEmpty() && !redirecting) {
+    private Optional<Runnable> requeueFromOldLeader(View view) {
+        if (!view.isLeader() && view.leader().isEmpty() && !redirecting) {
             return Optional.empty();
         }
         RelayStream left = relay;
-        if (left != null && (view.self() || !view.leader().equals(Optional.of(left.leader())))) {
+        if (left != null && (view.isLeader() || !view.leader().equals(Optional.of(left.leader())))) {
             relay = null;
             return Optional.of(() -> left.close("another leader"));
         }
-        if (!view.self() && !local.isEmpty()) {
+        if (!view.isLeader() && !localCalls.isEmpty()) {
             List<Attempt> abandoned = new ArrayList<>();
-            for (RoutedCall routed : List.copyOf(local)) {
+            for (RoutedCall routed : List.copyOf(localCalls)) {
                 Attempt attempt = routed.attempt;
                 // A call that is already sending its response has completed at the former leader, so let it finish.
                 if (attempt != null && !routed.responding) {
@@ -310,15 +310,15 @@ final class LeaderCallDispatcher {
         RoutedCall routed = attempt.routed;
         attempt.abandoned = true;
         routed.attempt = null;
-        local.remove(routed);
+        localCalls.remove(routed);
         routed.state = State.WAITING;
         routed.delayed = true;
         if (outcomeUnknown) {
             routed.outcomeUnknown = true;
             // The call had reached a leader, so restart its timeout for waiting until a leader is available.
-            routed.holdStarted = false;
+            routed.leaderWaitStarted = false;
         }
-        waiting.put(routed.sequence, routed);
+        queuedCalls.put(routed.sequence, routed);
         notHeldYet.add(routed);
     }
 
@@ -342,7 +342,7 @@ final class LeaderCallDispatcher {
         if (attempt.routed.attempt != attempt) {
             return false;
         }
-        done(attempt.routed);
+        markDone(attempt.routed);
         return true;
     }
 
@@ -359,7 +359,7 @@ final class LeaderCallDispatcher {
                 throw new IllegalStateException("rejected after a partial response: " + attempt.routed.call.method());
             }
             requeue(attempt, outcomeUnknown);
-            pause();
+            backOff();
         }
         drain();
     }
@@ -368,19 +368,19 @@ final class LeaderCallDispatcher {
      * Handles the end of a stream that forwarded calls to the leader. Unanswered calls are queued for a retry, and
      * calls that have already sent part of their response are completed.
      */
-    void streamEnded(RelayStream stream, Collection<Attempt> unanswered, boolean reachedLeader) {
+    void onStreamEnded(RelayStream stream, Collection<Attempt> unanswered, boolean reachedLeader) {
         List<Attempt> cut = new ArrayList<>();
         synchronized (this) {
             if (relay == stream) {
                 relay = null;
-                pause();
+                backOff();
             }
             for (Attempt attempt : unanswered) {
                 if (attempt.routed.attempt != attempt) {
                     continue;
                 }
                 if (attempt.routed.responding) {
-                    done(attempt.routed);
+                    markDone(attempt.routed);
                     cut.add(attempt);
                 } else {
                     requeue(attempt, reachedLeader);
@@ -396,26 +396,26 @@ final class LeaderCallDispatcher {
      * Pauses dispatching with exponential backoff, to avoid a busy loop while calls to the presumed leader keep failing
      * and being retried. A leadership change ends the pause.
      */
-    private void pause() {
+    private void backOff() {
         View view = router.leadership().view();
-        long minNanos = router.limits().pauseMin().toNanos();
-        long maxNanos = router.limits().pauseMax().toNanos();
+        long minNanos = router.limits().backoffMin().toNanos();
+        long maxNanos = router.limits().backoffMax().toNanos();
         long nowNanos = router.nanoTime();
-        if (!view.equals(pausedFor)) {
-            pausedFor = view;
-            pauseNanos = minNanos;
+        if (!view.equals(backoffView)) {
+            backoffView = view;
+            backoffNanos = minNanos;
         } else if (nowNanos - pauseEndNanos >= 0) {
             boolean quietSince = nowNanos - pauseEndNanos > maxNanos;
-            pauseNanos = quietSince ? minNanos : Math.min(maxNanos, 2 * pauseNanos);
+            backoffNanos = quietSince ? minNanos : Math.min(maxNanos, 2 * backoffNanos);
         } else {
             return;
         }
-        pauseEndNanos = nowNanos + pauseNanos;
-        router.timers().schedule(pauseNanos, this::drain);
+        pauseEndNanos = nowNanos + backoffNanos;
+        router.timers().schedule(backoffNanos, this::drain);
     }
 
     /** Ends the client's long polls early, so that the leader responds with the messages it has now. */
-    private void hurryReceives(String client) {
+    private void endLongPollsEarly(String client) {
         synchronized (this) {
             for (RoutedCall receive : receives) {
                 if (receive.context.client().equals(client) && receive.isRetriable()) {
@@ -433,7 +433,7 @@ final class LeaderCallDispatcher {
      * <p>The leader may respond with messages just as a call is cancelled. Those messages are not lost: the leader
      * recognizes the retry by its attempt ID and sends them again.
      */
-    private Optional<Runnable> retryHurried() {
+    private Optional<Runnable> retryWithoutLongPoll() {
         List<Attempt> left = new ArrayList<>(receivesToEnd.size());
         for (RoutedCall receive : receivesToEnd) {
             Attempt attempt = receive.attempt;
@@ -488,8 +488,8 @@ final class LeaderCallDispatcher {
             }
             attempt = routed.attempt;
             stream = relay;
-            waiting.remove(routed.sequence);
-            done(routed);
+            queuedCalls.remove(routed.sequence);
+            markDone(routed);
         }
         if (attempt != null) {
             attempt.abandoned = true;
@@ -505,12 +505,12 @@ final class LeaderCallDispatcher {
         }
     }
 
-    private void done(RoutedCall routed) {
+    private void markDone(RoutedCall routed) {
         routed.state = State.DONE;
         routed.attempt = null;
-        local.remove(routed);
+        localCalls.remove(routed);
         receives.remove(routed);
-        endHold(routed);
+        endLeaderWait(routed);
     }
 
     private static void notifyAbandoned(Attempt attempt) {

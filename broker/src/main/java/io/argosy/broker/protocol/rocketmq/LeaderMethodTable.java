@@ -64,7 +64,7 @@ public final class LeaderMethodTable {
         row(method, responses, MessageFlow.NONE, NoLeaderResponse.REPEAT);
     }
 
-    void rowOfBytes(
+    void addRawMethod(
             MethodDescriptor<?, ?> method,
             LeaderRpcHandler responses,
             MessageFlow messages,
@@ -82,6 +82,6 @@ public final class LeaderMethodTable {
             NoLeaderResponse withoutLeader) {
         Object request = ((PrototypeMarshaller<Q>) method.getRequestMarshaller()).getMessagePrototype();
         Parser<Q> parser = (Parser<Q>) ((MessageLite) request).getParserForType();
-        rowOfBytes(method, LeaderRpcHandler.parsing(parser, responses), messages, withoutLeader);
+        addRawMethod(method, LeaderRpcHandler.parsing(parser, responses), messages, withoutLeader);
     }
 }

@@ -7,7 +7,7 @@ package io.argosy.broker.protocol.rocketmq;
  * @param messages the direction in which a call carries messages, which selects the user quota that the call is charged
  *     to
  */
-public record LeaderOnlyRpcMethod(LeaderRpcHandler handler, MessageFlow messages, NoLeaderResponse withoutLeader) {
+public record LeaderOnlyRpcMethod(LeaderRpcHandler handler, MessageFlow messages, NoLeaderResponse noLeaderResponse) {
 
     /** The direction in which a call carries messages. */
     public enum MessageFlow {
@@ -34,6 +34,6 @@ public record LeaderOnlyRpcMethod(LeaderRpcHandler handler, MessageFlow messages
 
     /** Returns a copy of this method definition with another handler, usually one that wraps the current handler. */
     public LeaderOnlyRpcMethod withHandler(LeaderRpcHandler before) {
-        return new LeaderOnlyRpcMethod(before, messages, withoutLeader);
+        return new LeaderOnlyRpcMethod(before, messages, noLeaderResponse);
     }
 }

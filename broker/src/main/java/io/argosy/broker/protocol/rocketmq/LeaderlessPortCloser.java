@@ -54,10 +54,10 @@ public final class LeaderlessPortCloser implements AutoCloseable {
 
     // The following fields are guarded by this, because start(), close() and timer actions run on different threads.
     private InetSocketAddress address;
-    private Optional<Server> open = Optional.empty();
-    private final List<Server> closing = new ArrayList<>();
+    private Optional<Server> openServer = Optional.empty();
+    private final List<Server> closingServers = new ArrayList<>();
     private OptionalLong leaderlessSinceNanos = OptionalLong.empty();
-    private OptionalLong ledTerm = OptionalLong.empty();
+    private OptionalLong termAsLeader = OptionalLong.empty();
     private Optional<MonotonicScheduler.Handle> nextCheck = Optional.empty();
     private boolean stopped;
 
@@ -88,7 +88,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     /** @throws IOException if the port cannot be bound */
     public synchronized void start() throws IOException {
         Server server = servers.apply(address).start();
-        open = Optional.of(server);
+        openServer = Optional.of(server);
         // Replace port 0 with the bound port, so that reopening uses the same port.
         address = new InetSocketAddress(address.getAddress(), server.getPort());
         leadership.onChange(() -> timers.schedule(0, this::check));
@@ -101,7 +101,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
 
     /** Returns whether clients can connect now. */
     public synchronized boolean isOpen() {
-        return open.isPresent();
+        return openServer.isPresent();
     }
 
     /** Closes the port permanently and sends GOAWAY on open connections. In-flight calls may finish. */
@@ -115,7 +115,7 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     void awaitDrained(Duration timeout) throws InterruptedException {
         List<Server> draining;
         synchronized (this) {
-            draining = List.copyOf(closing);
+            draining = List.copyOf(closingServers);
         }
         for (Server server : draining) {
             if (!server.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
@@ -127,8 +127,8 @@ public final class LeaderlessPortCloser implements AutoCloseable {
     /** Closes the port like {@link #close}, and cancels the in-flight calls. */
     synchronized void closeNow() {
         close();
-        closing.forEach(Server::shutdownNow);
-        closing.clear();
+        closingServers.forEach(Server::shutdownNow);
+        closingServers.clear();
     }
 
     /**
@@ -140,20 +140,20 @@ public final class LeaderlessPortCloser implements AutoCloseable {
             return;
         }
         View view = leadership.view();
-        if (view.self()) {
-            ledTerm = OptionalLong.of(view.term());
+        if (view.isLeader()) {
+            termAsLeader = OptionalLong.of(view.term());
         }
-        if (view.self() || view.leader().isPresent()) {
+        if (view.isLeader() || view.leader().isPresent()) {
             leaderlessSinceNanos = OptionalLong.empty();
-            boolean lacksMuch = !view.self() && catchUp.isFarBehind();
-            if (lacksMuch && open.isPresent()) {
+            boolean lacksMuch = !view.isLeader() && catchUp.isFarBehind();
+            if (lacksMuch && openServer.isPresent()) {
                 log.info("client port closed until this replica has caught up port={}", address.getPort());
                 closePort();
-            } else if (!lacksMuch && open.isEmpty()) {
+            } else if (!lacksMuch && openServer.isEmpty()) {
                 reopen(view);
             }
             if (!catchUp.isCaughtUp()) {
-                checkIn(CHECK_NANOS);
+                scheduleCheck(CHECK_NANOS);
             }
             return;
         }
@@ -163,12 +163,12 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         }
         // If this replica was the leader of the current term and has stepped down, it cannot reach a majority. Had
         // another replica been elected instead, the term would have changed.
-        boolean lostTheOthers = ledTerm.equals(OptionalLong.of(view.term())) && othersMayLead.getAsBoolean();
+        boolean lostTheOthers = termAsLeader.equals(OptionalLong.of(view.term())) && othersMayLead.getAsBoolean();
         Duration timeout = lostTheOthers ? ISOLATED_LEADER_MAX : leaderlessMax;
         long leftNanos = leaderlessSinceNanos.getAsLong() + timeout.toNanos() - nowNanos;
         if (leftNanos > 0) {
-            checkIn(leftNanos);
-        } else if (open.isPresent()) {
+            scheduleCheck(leftNanos);
+        } else if (openServer.isPresent()) {
             log.warn(
                     "client port closed, no leader since millis={} lostTheOthers={} port={}",
                     timeout.toMillis(),
@@ -178,34 +178,34 @@ public final class LeaderlessPortCloser implements AutoCloseable {
         }
     }
 
-    private void checkIn(long nanos) {
+    private void scheduleCheck(long nanos) {
         nextCheck.ifPresent(MonotonicScheduler.Handle::cancel);
         nextCheck = Optional.of(timers.schedule(nanos, this::check));
     }
 
     private void reopen(View view) {
         try {
-            open = Optional.of(servers.apply(address).start());
+            openServer = Optional.of(servers.apply(address).start());
             log.info("client port open again port={} term={}", address.getPort(), view.term());
         } catch (IOException e) {
             // The previous listening socket may not be released yet.
             log.warn("client port cannot be opened port={} cause={}", address.getPort(), e.toString());
-            checkIn(REOPEN_NANOS);
+            scheduleCheck(REOPEN_NANOS);
         }
     }
 
     private void closePort() {
-        open.ifPresent(server -> {
+        openServer.ifPresent(server -> {
             server.shutdown();
             endStreams.run();
-            closing.add(server);
+            closingServers.add(server);
             timers.schedule(DRAIN_NANOS, () -> onDrained(server));
         });
-        open = Optional.empty();
+        openServer = Optional.empty();
     }
 
     private synchronized void onDrained(Server server) {
         server.shutdownNow();
-        closing.remove(server);
+        closingServers.remove(server);
     }
 }

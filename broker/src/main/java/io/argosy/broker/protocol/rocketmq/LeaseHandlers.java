@@ -41,14 +41,14 @@ import java.util.List;
 public record LeaseHandlers(ReceiveAndAckApi leases, DeliveredMessageEncoder encoder, InstantSource clock) {
 
     /** The user agent of the Node.js client, which sends retry delays in seconds as if they were milliseconds. */
-    private static final String NODE = "grpc-node-js";
+    private static final String NODEJS_USER_AGENT = "grpc-node-js";
 
     private static final ByteString RECEIVE_OK =
             ReceiveMessageResponse.newBuilder().setStatus(Statuses.OK).build().toByteString();
 
     public void receive(CallContext context, ReceiveMessageRequest request, ResponseSink sink) {
         int limit = PushBatchSizePolicy.isRequested(request) ? MESSAGES_MAX : ReceiveAndPullFieldCodec.BATCH_MAX;
-        LeaseMode push = LeaseRenewalTerms.isAnnounced(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
+        LeaseMode push = LeaseRenewalTerms.hasRenewalFlag(request) ? LeaseMode.RENEWABLE : LeaseMode.PUSH;
         ReceiveRequest decoded = new ReceiveRequest(
                 source(request.getGroup(), request.getMessageQueue().getTopic()),
                 ReceiveAndPullFieldCodec.selector(request.getFilterExpression()),
@@ -94,7 +94,7 @@ public record LeaseHandlers(ReceiveAndAckApi leases, DeliveredMessageEncoder enc
                 .setStatus(Statuses.OK)
                 .addAllEnded(ended.stream().boxed().toList())
                 .build());
-        leases.renew(
+        leases.renewLeases(
                 context, source(request.getGroup(), request.getTopic()), request.getReceiptHandlesList(), completion);
     }
 
@@ -104,8 +104,8 @@ public record LeaseHandlers(ReceiveAndAckApi leases, DeliveredMessageEncoder enc
                 source(request.getGroup(), request.getTopic()),
                 request.getReceiptHandle(),
                 ReceiveAndPullFieldCodec.duration(request.getInvisibleDuration()),
-                ConsumerFailureText.in(request),
-                context.userAgent().startsWith(NODE));
+                ConsumerFailureText.readFrom(request),
+                context.userAgent().startsWith(NODEJS_USER_AGENT));
         Completion<String> completion = sink.unary(handle -> ChangeInvisibleDurationResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .setReceiptHandle(handle)

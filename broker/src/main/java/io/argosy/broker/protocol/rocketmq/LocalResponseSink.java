@@ -12,7 +12,7 @@ final class LocalResponseSink implements ResponseSink {
 
     private final LeaderCallDispatcher dispatcher;
     private final Attempt attempt;
-    private final List<Runnable> whenAbandoned = new ArrayList<>(1);
+    private final List<Runnable> cancelCallbacks = new ArrayList<>(1);
 
     LocalResponseSink(LeaderCallDispatcher dispatcher, Attempt attempt) {
         this.dispatcher = dispatcher;
@@ -56,9 +56,9 @@ final class LocalResponseSink implements ResponseSink {
 
     @Override
     public void onCancel(Runnable action) {
-        synchronized (whenAbandoned) {
+        synchronized (cancelCallbacks) {
             if (!attempt.abandoned) {
-                whenAbandoned.add(action);
+                cancelCallbacks.add(action);
                 return;
             }
         }
@@ -71,9 +71,9 @@ final class LocalResponseSink implements ResponseSink {
      */
     void onAbandoned() {
         List<Runnable> actions;
-        synchronized (whenAbandoned) {
-            actions = List.copyOf(whenAbandoned);
-            whenAbandoned.clear();
+        synchronized (cancelCallbacks) {
+            actions = List.copyOf(cancelCallbacks);
+            cancelCallbacks.clear();
         }
         actions.forEach(Runnable::run);
     }

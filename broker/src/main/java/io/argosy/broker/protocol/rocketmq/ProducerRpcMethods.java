@@ -44,7 +44,7 @@ public final class ProducerRpcMethods {
     private ProducerRpcMethods() {}
 
     static void register(LeaderMethodTable calls, MessagingApi api) {
-        calls.rowOfBytes(getSendMessageMethod(), new SendHandler(api.publisher()), MessageFlow.IN, SEND_AGAIN);
+        calls.addRawMethod(getSendMessageMethod(), new SendHandler(api.publisher()), MessageFlow.IN, SEND_AGAIN);
         calls.row(CallsGrpc.getSendTogetherMethod(), sendTogether(api.atomicPublisher()), MessageFlow.IN, REPEAT);
         calls.row(MessagingServiceGrpc.getRecallMessageMethod(), recallMessage(api.delayedMessages()));
         calls.row(MessagingServiceGrpc.getEndTransactionMethod(), endTransaction(api.transactions()));
@@ -138,7 +138,7 @@ public final class ProducerRpcMethods {
     }
 
     /** Encodes a transaction status check as a command on the producer's telemetry stream. */
-    public static ByteBuffer statusCheck(ByteBuffer halfMessage, String transactionId) throws IOException {
+    public static ByteBuffer encodeTransactionCheck(ByteBuffer halfMessage, String transactionId) throws IOException {
         TelemetryCommand.Builder command = TelemetryCommand.newBuilder();
         command.getRecoverOrphanedTransactionCommandBuilder()
                 .setMessage(Message.parseFrom(halfMessage))

@@ -31,7 +31,7 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /** Translates the gRPC methods of consumers that read by offset to {@link PullByOffsetApi} and {@link ConsumerOffsetApi}. */
-public record PullHandlers(PullByOffsetApi reads, ConsumerOffsetApi offsets, DeliveredMessageEncoder encoder) {
+public record PullHandlers(PullByOffsetApi pullApi, ConsumerOffsetApi offsets, DeliveredMessageEncoder encoder) {
 
     /**
      * The number of an extra protobuf field, outside RocketMQ's schema. A replica sets it on the requests that it makes
@@ -50,7 +50,7 @@ public record PullHandlers(PullByOffsetApi reads, ConsumerOffsetApi offsets, Del
                 ReceiveAndPullFieldCodec.batchSize(request.getBatchSize(), context, ReceiveAndPullFieldCodec.BATCH_MAX),
                 ReceiveAndPullFieldCodec.waitMax(request.hasLongPollingTimeout(), request.getLongPollingTimeout()),
                 isRemoting(request) ? PullMode.REMOTING_CONSUMER : mode);
-        reads.pull(context, decoded, sink.streaming(this::responses));
+        pullApi.pull(context, decoded, sink.streaming(this::responses));
     }
 
     private List<ByteString> responses(PullResult result) {
@@ -76,7 +76,7 @@ public record PullHandlers(PullByOffsetApi reads, ConsumerOffsetApi offsets, Del
                 .setStatus(Statuses.OK)
                 .setOffset(offset)
                 .build());
-        offsets.committed(context, queue, completion);
+        offsets.fetchCommitted(context, queue, completion);
     }
 
     public void queryOffset(CallContext context, QueryOffsetRequest request, ResponseSink sink) {
@@ -95,7 +95,7 @@ public record PullHandlers(PullByOffsetApi reads, ConsumerOffsetApi offsets, Del
                 .setStatus(Statuses.OK)
                 .setOffset(offset)
                 .build());
-        offsets.find(context, query, completion);
+        offsets.findOffset(context, query, completion);
     }
 
     /**

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * replica for the reason.
  */
 record RejectedClientBroadcaster(
-        Supplier<List<ReplicaId>> others, Function<ReplicaId, RelayConnection> links, MonotonicScheduler timers)
+        Supplier<List<ReplicaId>> otherReplicas, Function<ReplicaId, RelayConnection> links, MonotonicScheduler timers)
         implements ClientRejectionCache.PeerNotifier {
 
     private static final Logger log = LoggerFactory.getLogger(RejectedClientBroadcaster.class);
@@ -42,7 +42,7 @@ record RejectedClientBroadcaster(
                         .setCode(status.getCodeValue())
                         .setReason(status.getMessage()))
                 .build();
-        CompletableFuture<?>[] responses = others.get().stream()
+        CompletableFuture<?>[] responses = otherReplicas.get().stream()
                 .map(replica -> links.apply(replica).report(report).exceptionally(failure -> {
                     log.debug("could not notify a replica that a client was rejected replica={}", replica, failure);
                     return null;

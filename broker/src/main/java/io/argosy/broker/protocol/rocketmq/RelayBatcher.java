@@ -27,7 +27,7 @@ final class RelayBatcher<F extends MessageLite> {
 
     private final Object lock;
     private final Supplier<Executor> flushers;
-    private final Function<List<ByteString>, F> envelope;
+    private final Function<List<ByteString>, F> batchFactory;
     private final Consumer<F> stream;
 
     private final List<F> pending = new ArrayList<>();
@@ -37,13 +37,14 @@ final class RelayBatcher<F extends MessageLite> {
 
     /**
      * @param flushers returns the executor for a flush that the calling thread schedules
-     * @param envelope creates the frame that carries the serialized frames
+     * @param batchFactory creates the frame that carries the serialized frames
      * @param stream writes a gRPC message; called with the lock held
      */
-    RelayBatcher(Object lock, Supplier<Executor> flushers, Function<List<ByteString>, F> envelope, Consumer<F> stream) {
+    RelayBatcher(
+            Object lock, Supplier<Executor> flushers, Function<List<ByteString>, F> batchFactory, Consumer<F> stream) {
         this.lock = lock;
         this.flushers = flushers;
-        this.envelope = envelope;
+        this.batchFactory = batchFactory;
         this.stream = stream;
     }
 
@@ -84,7 +85,8 @@ final class RelayBatcher<F extends MessageLite> {
         }
         F message = pending.size() == 1
                 ? pending.get(0)
-                : envelope.apply(pending.stream().map(MessageLite::toByteString).toList());
+                : batchFactory.apply(
+                        pending.stream().map(MessageLite::toByteString).toList());
         pending.clear();
         pendingBytes = 0;
         stream.accept(message);

@@ -28,17 +28,18 @@ record RelayConnection(PeerChannels channels, InetSocketAddress address) {
      * The bytes that gRPC buffers per stream before it signals backpressure. The default of 32 KiB would stall after
      * every 32 messages of 1 KiB.
      */
-    private static final int READY_BYTES = 256 << 10;
+    private static final int READY_THRESHOLD_BYTES = 256 << 10;
 
     /** Authenticates the connection before the first stream needs it, and again after a disconnect. */
-    void keepReady() {
-        var unused = channels.authenticated(address);
+    void keepAuthenticated() {
+        var unused = channels.authenticatedChannel(address);
     }
 
     /** Returns a stream that is not started yet, once the connection is authenticated. */
     CompletableFuture<ClientCall<RelayRequest, RelayResponse>> newStream() {
-        return channels.authenticated(address)
-                .thenApply(channel -> channel.newCall(FORWARD, CallOptions.DEFAULT.withOnReadyThreshold(READY_BYTES)));
+        return channels.authenticatedChannel(address)
+                .thenApply(channel ->
+                        channel.newCall(FORWARD, CallOptions.DEFAULT.withOnReadyThreshold(READY_THRESHOLD_BYTES)));
     }
 
     CompletableFuture<ClientReportAck> report(ClientReport report) {

@@ -5,21 +5,21 @@ import java.time.Duration;
 /**
  * The limits for client calls that wait at a replica until a leader is available (D16).
  *
- * @param holdMax how long a call waits for a leader; 2.5 s by default, because RocketMQ gRPC clients time out after 3 s
+ * @param leaderWaitMax how long a call waits for a leader; 2.5 s by default, because RocketMQ gRPC clients time out after 3 s
  * @param deadlineMargin the minimum time before its deadline at which a waiting call is answered; 500 ms by default
  * @param heldBytesMax the maximum total size of all requests that wait for a leader; 32 MiB by default
- * @param pauseMin the initial backoff before a call is retried at the same leader; 10 ms by default, doubled on each
+ * @param backoffMin the initial backoff before a call is retried at the same leader; 10 ms by default, doubled on each
  *     retry
- * @param pauseMax the maximum retry backoff; 40 ms by default
+ * @param backoffMax the maximum retry backoff; 40 ms by default
  * @param leaderlessMax the time without a leader after which the client port closes; 5 s by default, which is far
  *     longer than a normal election
  */
 public record RelayLimits(
-        Duration holdMax,
+        Duration leaderWaitMax,
         Duration deadlineMargin,
         long heldBytesMax,
-        Duration pauseMin,
-        Duration pauseMax,
+        Duration backoffMin,
+        Duration backoffMax,
         Duration leaderlessMax) {
 
     public static final RelayLimits DEFAULT = new RelayLimits(
@@ -31,6 +31,6 @@ public record RelayLimits(
             Duration.ofSeconds(5));
 
     public RelayLimits withHeldBytesMax(long bytes) {
-        return new RelayLimits(holdMax, deadlineMargin, bytes, pauseMin, pauseMax, leaderlessMax);
+        return new RelayLimits(leaderWaitMax, deadlineMargin, bytes, backoffMin, backoffMax, leaderlessMax);
     }
 }

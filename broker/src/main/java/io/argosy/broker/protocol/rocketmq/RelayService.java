@@ -98,7 +98,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
     @Override
     public void reportClients(ClientReport report, StreamObserver<ClientReportAck> response) {
         report.getRefusedList().forEach(this::recordRejection);
-        boolean leading = leadership.view().self();
+        boolean leading = leadership.view().isLeader();
         if (leading) {
             clients.merge(report);
         }
@@ -107,7 +107,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             // Register a no-op cancel handler. Otherwise, responding after the follower has cancelled would throw on
             // the thread that looks up transaction status checks.
             ((ServerCallStreamObserver<ClientReportAck>) response).setOnCancelHandler(() -> {});
-            checkDispatcher.next(report, next -> respond(response, ack.addAllQuestions(next)));
+            checkDispatcher.findDueChecks(report, next -> respond(response, ack.addAllQuestions(next)));
         } else {
             respond(response, ack);
         }
@@ -142,14 +142,14 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private final SerialRunner runner = new SerialRunner(this, this::nextStep);
         // This object's lock guards the following fields and all writes to the stream.
         private final RelayBatcher<RelayResponse> batcher;
-        private final Map<Long, RelaySink> open = new HashMap<>();
+        private final Map<Long, RelaySink> openCalls = new HashMap<>();
         /**
          * The forwarded calls that have not been dispatched yet, in arrival order. They wait for the next
          * {@link #drain}, or for this replica to start serving as the leader.
          */
         private final ArrayDeque<QueuedCall> queuedCalls = new ArrayDeque<>();
         /** The forwarded calls with a large response that the client has not read yet. */
-        private final Map<Long, RelaySink> unread = new HashMap<>();
+        private final Map<Long, RelaySink> unreadResponses = new HashMap<>();
 
         private final Set<String> callers = new HashSet<>(2);
         private boolean timerScheduled;
@@ -159,7 +159,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
          * The last forwarded request that included its client's identity, without the payload. Later requests that omit
          * the identity come from the same client. Only {@link #receive} uses this field.
          */
-        private RelayRequest lastIdentified = RelayRequest.getDefaultInstance();
+        private RelayRequest lastIdentityRequest = RelayRequest.getDefaultInstance();
 
         private record QueuedCall(RelayRequest request, RelayRequest caller, RelaySink sink, long atNanos) {}
 
@@ -194,15 +194,17 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private void receive(RelayRequest request) {
             if (request.getCancel()) {
                 remove(request.getCallId()).ifPresent(RelaySink::abandon);
-                read(request.getCallId()).ifPresent(RelaySink::releaseResponse);
+                removeUnread(request.getCallId()).ifPresent(RelaySink::releaseResponse);
                 return;
             }
             if (!request.getSameCaller()) {
-                lastIdentified = request.toBuilder().clearRequest().build();
+                lastIdentityRequest = request.toBuilder().clearRequest().build();
             }
             int sizeBytes = request.getRequest().size() + OVERHEAD_BYTES;
-            boolean room = limits.requests().of(lastIdentified.getUser()).tryReserve(sizeBytes);
-            RelaySink sink = new RelaySink(this, request, lastIdentified.getUser(), room ? sizeBytes : 0);
+            boolean room = limits.requestBudget()
+                    .forUser(lastIdentityRequest.getUser())
+                    .tryReserve(sizeBytes);
+            RelaySink sink = new RelaySink(this, request, lastIdentityRequest.getUser(), room ? sizeBytes : 0);
             synchronized (this) {
                 if (ended) {
                     sink.releaseRequest();
@@ -211,8 +213,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 if (request.getReadsBatches()) {
                     batcher.enable();
                 }
-                open.put(request.getCallId(), sink);
-                queuedCalls.add(new QueuedCall(request, lastIdentified, sink, timers.nanoTime()));
+                openCalls.put(request.getCallId(), sink);
+                queuedCalls.add(new QueuedCall(request, lastIdentityRequest, sink, timers.nanoTime()));
             }
             drain();
         }
@@ -243,12 +245,12 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             }
             if (!timerScheduled) {
                 timerScheduled = true;
-                timers.schedule(leftNanos, this::timeIsUp);
+                timers.schedule(leftNanos, this::onWaitTimeout);
             }
             return true;
         }
 
-        private void timeIsUp() {
+        private void onWaitTimeout() {
             synchronized (this) {
                 timerScheduled = false;
             }
@@ -271,7 +273,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         private void handle(RelayRequest request, RelayRequest caller, RelaySink sink) {
-            if (!leadership.view().self()) {
+            if (!leadership.view().isLeader()) {
                 sink.notLeader();
                 return;
             }
@@ -283,11 +285,11 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             }
             AuthenticationResult identity = new AuthenticationResult(caller.getUser(), caller.getUserProblem());
             String client = ClientKey.of(identity, caller.getClientId());
-            if (!clients.touchAgain(client, this)) {
+            if (!clients.touchIfConnected(client, this)) {
                 // Check the client's identity again, because followers of older versions forward unauthenticated calls.
                 Optional<BrokerError> nonMember = services.authorizer().identityError(identity);
                 if (nonMember.isPresent()) {
-                    limits.countIfSend(
+                    limits.countRejectedSend(
                             request.getMethod(), nonMember.get().code().name());
                     sink.reject(nonMember.get());
                     return;
@@ -297,7 +299,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 }
             }
             if (sink.requestBytes == 0) {
-                limits.countIfSend(request.getMethod(), Code.TOO_MANY_REQUESTS.name());
+                limits.countRejectedSend(request.getMethod(), Code.TOO_MANY_REQUESTS.name());
                 sink.failWithStatus(
                         Code.TOO_MANY_REQUESTS,
                         "the leader's memory for client requests is exhausted, nothing was done; try again");
@@ -317,7 +319,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 called.handler().handle(context, request.getRequest(), sink);
             } catch (RuntimeException e) {
                 log.error("leader request failed method={} clientId={}", request.getMethod(), caller.getClientId(), e);
-                limits.countIfSend(request.getMethod(), Code.INTERNAL_ERROR.name());
+                limits.countRejectedSend(request.getMethod(), Code.INTERNAL_ERROR.name());
                 sink.failWithStatus(Code.INTERNAL_ERROR, "see the server's log");
             }
         }
@@ -337,11 +339,11 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         }
 
         private synchronized Optional<RelaySink> remove(long callId) {
-            return Optional.ofNullable(open.remove(callId));
+            return Optional.ofNullable(openCalls.remove(callId));
         }
 
-        private synchronized Optional<RelaySink> read(long callId) {
-            return Optional.ofNullable(unread.remove(callId));
+        private synchronized Optional<RelaySink> removeUnread(long callId) {
+            return Optional.ofNullable(unreadResponses.remove(callId));
         }
 
         /**
@@ -351,15 +353,15 @@ final class RelayService extends RelayGrpc.RelayImplBase {
          */
         void write(RelaySink sink, RelayResponse.Builder frame, boolean last) {
             synchronized (this) {
-                if (ended || open.get(sink.callId) != sink) {
+                if (ended || openCalls.get(sink.callId) != sink) {
                     return;
                 }
                 if (last) {
-                    open.remove(sink.callId);
+                    openCalls.remove(sink.callId);
                     if (sink.hasLargeResponse()) {
                         frame.setTellWhenRead(true);
-                        unread.put(sink.callId, sink);
-                        limits.responses().of(sink.user).forceReserve(sink.responseBytes);
+                        unreadResponses.put(sink.callId, sink);
+                        limits.responses().forUser(sink.user).forceReserve(sink.responseBytes);
                     }
                 }
                 batcher.write(frame.setCallId(sink.callId)
@@ -380,12 +382,12 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             synchronized (this) {
                 ended = true;
                 queuedCalls.clear();
-                abandoned = new ArrayList<>(open.values());
-                open.clear();
+                abandoned = new ArrayList<>(openCalls.values());
+                openCalls.clear();
                 gone = List.copyOf(callers);
                 callers.clear();
-                notRead = List.copyOf(unread.values());
-                unread.clear();
+                notRead = List.copyOf(unreadResponses.values());
+                unreadResponses.clear();
             }
             abandoned.forEach(RelaySink::abandon);
             notRead.forEach(RelaySink::releaseResponse);
@@ -399,7 +401,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
      */
     private final class RelaySink implements ResponseSink {
 
-        private final InboundStream incoming;
+        private final InboundStream inboundStream;
         private final RelayRequest request;
         private final String user;
         private final long callId;
@@ -412,13 +414,13 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private final AtomicBoolean requestReleased = new AtomicBoolean();
         private volatile long responseBytes;
         // Guarded by this.
-        private final List<Runnable> whenAbandoned = new ArrayList<>(1);
-        private Optional<ByteString> pending = Optional.empty();
+        private final List<Runnable> cancelCallbacks = new ArrayList<>(1);
+        private Optional<ByteString> pendingResponse = Optional.empty();
         private volatile boolean abandoned;
 
-        RelaySink(InboundStream incoming, RelayRequest request, String user, int requestBytes) {
+        RelaySink(InboundStream inboundStream, RelayRequest request, String user, int requestBytes) {
             this.user = user;
-            this.incoming = incoming;
+            this.inboundStream = inboundStream;
             this.request = request;
             this.callId = request.getCallId();
             this.requestBytes = requestBytes;
@@ -426,12 +428,12 @@ final class RelayService extends RelayGrpc.RelayImplBase {
 
         void releaseRequest() {
             if (requestReleased.compareAndSet(false, true)) {
-                limits.requests().of(user).release(requestBytes);
+                limits.requestBudget().forUser(user).release(requestBytes);
             }
         }
 
         void releaseResponse() {
-            limits.responses().of(user).release(responseBytes);
+            limits.responses().forUser(user).release(responseBytes);
         }
 
         boolean hasLargeResponse() {
@@ -440,27 +442,27 @@ final class RelayService extends RelayGrpc.RelayImplBase {
 
         @Override
         public synchronized void next(ByteString response) {
-            pending.ifPresent(
-                    earlier -> incoming.write(this, RelayResponse.newBuilder().setResponse(earlier), false));
-            pending = Optional.of(response);
+            pendingResponse.ifPresent(earlier ->
+                    inboundStream.write(this, RelayResponse.newBuilder().setResponse(earlier), false));
+            pendingResponse = Optional.of(response);
             responseBytes += response.size();
         }
 
         @Override
         public synchronized void complete() {
             RelayResponse.Builder frame = RelayResponse.newBuilder().setCompleted(true);
-            pending.ifPresent(frame::setResponse);
-            incoming.write(this, frame, true);
+            pendingResponse.ifPresent(frame::setResponse);
+            inboundStream.write(this, frame, true);
         }
 
         @Override
         public void notLeader() {
-            incoming.write(this, RelayResponse.newBuilder().setNotLeader(true), true);
+            inboundStream.write(this, RelayResponse.newBuilder().setNotLeader(true), true);
         }
 
         @Override
         public void outcomeUnknown() {
-            incoming.write(this, RelayResponse.newBuilder().setOutcomeUnknown(true), true);
+            inboundStream.write(this, RelayResponse.newBuilder().setOutcomeUnknown(true), true);
         }
 
         void fail(Status status) {
@@ -469,7 +471,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             if (status.getDescription() != null) {
                 frame.setGrpcMessage(status.getDescription());
             }
-            incoming.write(this, frame, true);
+            inboundStream.write(this, frame, true);
         }
 
         @Override
@@ -487,9 +489,9 @@ final class RelayService extends RelayGrpc.RelayImplBase {
 
         @Override
         public void onCancel(Runnable action) {
-            synchronized (whenAbandoned) {
+            synchronized (cancelCallbacks) {
                 if (!abandoned) {
-                    whenAbandoned.add(action);
+                    cancelCallbacks.add(action);
                     return;
                 }
             }
@@ -499,10 +501,10 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         void abandon() {
             releaseRequest();
             List<Runnable> actions;
-            synchronized (whenAbandoned) {
+            synchronized (cancelCallbacks) {
                 abandoned = true;
-                actions = List.copyOf(whenAbandoned);
-                whenAbandoned.clear();
+                actions = List.copyOf(cancelCallbacks);
+                cancelCallbacks.clear();
             }
             actions.forEach(Runnable::run);
         }

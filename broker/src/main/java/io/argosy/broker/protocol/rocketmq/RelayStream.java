@@ -39,13 +39,13 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
     private final MonotonicScheduler timers;
 
     // This object's lock guards the following fields and every use of the gRPC call.
-    private final Map<Long, Attempt> unanswered = new HashMap<>();
+    private final Map<Long, Attempt> inFlightCalls = new HashMap<>();
     private final RelayBatcher<RelayRequest> requests = new RelayBatcher<>(
             this,
             () -> EventLoops.current().orElse(Runnable::run),
             frames -> RelayRequest.newBuilder().addAllBatch(frames).build(),
             this::write);
-    private long callIds;
+    private long callIdCounter;
     private boolean ended;
     private int deferredCredits;
     private boolean leaderKeepsCaller;
@@ -53,7 +53,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
      * The context, with the client's identity, of the last forwarded call that sent an identity. Consecutive calls of
      * the same client send the identity only once.
      */
-    private @Nullable CallContext lastIdentified;
+    private @Nullable CallContext lastSentIdentity;
 
     private volatile @Nullable ClientCall<RelayRequest, RelayResponse> call;
 
@@ -116,8 +116,8 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 .setRequest(routed.request());
         synchronized (this) {
             if (!ended && call != null && !attempt.abandoned) {
-                long callId = ++callIds;
-                unanswered.put(callId, attempt);
+                long callId = ++callIdCounter;
+                inFlightCalls.put(callId, attempt);
                 requests.write(withCaller(request, context).setCallId(callId).build());
                 return;
             }
@@ -130,10 +130,10 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
      * same identity. Most connections have only one client.
      */
     private synchronized RelayRequest.Builder withCaller(RelayRequest.Builder request, CallContext context) {
-        if (leaderKeepsCaller && lastIdentified != null && lastIdentified.hasCallerOf(context)) {
+        if (leaderKeepsCaller && lastSentIdentity != null && lastSentIdentity.hasSameCaller(context)) {
             return request.setSameCaller(true);
         }
-        lastIdentified = context;
+        lastSentIdentity = context;
         return request.setReadsBatches(true)
                 .setClientId(context.clientId())
                 .setLanguage(context.language())
@@ -146,10 +146,10 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
 
     /** Tells the leader to cancel a forwarded call whose response is no longer needed. */
     synchronized void cancel(Attempt attempt) {
-        for (Map.Entry<Long, Attempt> entry : unanswered.entrySet()) {
+        for (Map.Entry<Long, Attempt> entry : inFlightCalls.entrySet()) {
             if (entry.getValue() == attempt) {
                 long callId = entry.getKey();
-                unanswered.remove(callId);
+                inFlightCalls.remove(callId);
                 sendCancel(callId);
                 break;
             }
@@ -195,7 +195,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
         }
         for (Attempt attempt : unfinished) {
             if (!attempt.routed.call.isReady()) {
-                replenishWhenReady(attempt);
+                grantCreditsWhenReady(attempt);
                 return;
             }
         }
@@ -247,7 +247,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
                 || response.getNotLeader()
                 || response.getOutcomeUnknown()
                 || response.getGrpcStatus() != 0;
-        return last ? unanswered.remove(response.getCallId()) : unanswered.get(response.getCallId());
+        return last ? inFlightCalls.remove(response.getCallId()) : inFlightCalls.get(response.getCallId());
     }
 
     private void forwardResponse(Attempt attempt, RelayResponse response) {
@@ -270,7 +270,7 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
      * Requests more responses from the leader only when the client can take them. A slow client thus stalls only its
      * own stream, and no responses accumulate on this follower.
      */
-    private void replenishWhenReady(Attempt attempt) {
+    private void grantCreditsWhenReady(Attempt attempt) {
         RoutedCall routed = attempt.routed;
         synchronized (this) {
             deferredCredits++;
@@ -303,12 +303,12 @@ final class RelayStream extends ClientCall.Listener<RelayResponse> {
             }
             ended = true;
             // The order of the unanswered calls does not matter, because the dispatcher requeues them in arrival order.
-            left = new ArrayList<>(unanswered.values());
-            unanswered.clear();
+            left = new ArrayList<>(inFlightCalls.values());
+            inFlightCalls.clear();
         }
         if (status.getCode() != Status.Code.CANCELLED) {
             log.debug("relay stream ended leader={} unanswered={} status={}", leader, left.size(), status);
         }
-        dispatcher.streamEnded(this, left, reachedLeader);
+        dispatcher.onStreamEnded(this, left, reachedLeader);
     }
 }

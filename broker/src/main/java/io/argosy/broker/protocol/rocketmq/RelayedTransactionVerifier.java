@@ -15,9 +15,9 @@ import java.util.function.Consumer;
  * carries the producer's signature, which never expires and could be replayed. The signature is therefore accepted only
  * for the transaction and the outcome that the producer signed.
  *
- * @param next receives all calls that are not rejected
+ * @param nextHandler receives all calls that are not rejected
  */
-record RelayedTransactionVerifier(Consumer<IncomingCall> next) implements Consumer<IncomingCall> {
+record RelayedTransactionVerifier(Consumer<IncomingCall> nextHandler) implements Consumer<IncomingCall> {
 
     /**
      * Returns whether the call ends a transaction and is authenticated by a remoting producer's signature. Such a call
@@ -33,7 +33,7 @@ record RelayedTransactionVerifier(Consumer<IncomingCall> next) implements Consum
         if (isRelayed(call.method(), call.headers()) && !isSigned(call)) {
             call.reject(Code.UNAUTHORIZED, "the remoting signature does not cover this transaction and outcome");
         } else {
-            next.accept(call);
+            nextHandler.accept(call);
         }
     }
 
@@ -46,7 +46,7 @@ record RelayedTransactionVerifier(Consumer<IncomingCall> next) implements Consum
         }
         RemotingSignature signature = RemotingSignature.of(call.headers()).orElseThrow();
         return RecallHandle.decode(end.getTransactionId())
-                .filter(id -> signature.coversEnd(id.brokerGroup(), id.ticket(), end.getResolution()))
+                .filter(id -> signature.signsEndTransaction(id.brokerGroup(), id.ticket(), end.getResolution()))
                 .isPresent();
     }
 }

@@ -38,7 +38,7 @@ public final class RemotingRpcMethods {
         calls.row(ClassicGrpc.getWatchMembersMethod(), watchMembers(api.members()));
         calls.row(ClassicGrpc.getLockQueuesMethod(), lockQueues(api.queueLocks()));
         calls.row(ClassicGrpc.getEnsureTopicMethod(), ensureTopic(api.topicCreator()));
-        calls.row(ClassicGrpc.getBuryCopyMethod(), buryCopy(api.deadLetters()), MessageFlow.IN, REPEAT);
+        calls.row(ClassicGrpc.getBuryCopyMethod(), deadLetterCopy(api.deadLetters()), MessageFlow.IN, REPEAT);
     }
 
     /** Returns the handler of the WatchMembers RPC, a long poll for changes to the members of a consumer group. */
@@ -83,15 +83,15 @@ public final class RemotingRpcMethods {
     private static LeaderRpcHandler.OfRequest<EnsureTopicRequest> ensureTopic(TopicCreator topics) {
         EnsureTopicResponse ok =
                 EnsureTopicResponse.newBuilder().setStatus(Statuses.OK).build();
-        return (context, request, sink) ->
-                topics.ensure(context, request.getTopic().getName(), request.getQueueCount(), sink.unary(done -> ok));
+        return (context, request, sink) -> topics.createIfAbsent(
+                context, request.getTopic().getName(), request.getQueueCount(), sink.unary(done -> ok));
     }
 
     /** Returns the handler of the BuryCopy RPC, which stores a copy of a message in a dead-letter queue. */
-    public static LeaderRpcHandler.OfRequest<BuryCopyRequest> buryCopy(DeadLetterWriteApi deadLetters) {
+    public static LeaderRpcHandler.OfRequest<BuryCopyRequest> deadLetterCopy(DeadLetterWriteApi deadLetters) {
         BuryCopyResponse ok =
                 BuryCopyResponse.newBuilder().setStatus(Statuses.OK).build();
-        return (context, request, sink) -> deadLetters.copy(
+        return (context, request, sink) -> deadLetters.copyToDlq(
                 context,
                 new CopyRequest(
                         request.getGroup().getName(),

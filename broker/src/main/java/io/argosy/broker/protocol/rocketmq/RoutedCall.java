@@ -65,7 +65,7 @@ final class RoutedCall {
     boolean responding;
 
     /** Whether the call is charged to the memory limit for calls that wait for a leader. */
-    boolean charged;
+    boolean memoryReserved;
 
     /** Whether the call was retried or had to wait for a leader. */
     boolean delayed;
@@ -76,10 +76,10 @@ final class RoutedCall {
      */
     boolean waitsNoLonger;
 
-    boolean holdStarted;
+    boolean leaderWaitStarted;
     long holdUntilNanos;
 
-    MonotonicScheduler.@Nullable Handle holdTimer;
+    MonotonicScheduler.@Nullable Handle leaderWaitTimer;
 
     RoutedCall(
             IncomingCall call,
@@ -138,7 +138,7 @@ final class RoutedCall {
      * leader, the context includes the time already waited.
      */
     CallContext contextAt(LongSupplier nanoClock) {
-        return delayed ? context.afterWaiting(waitedNanos(nanoClock.getAsLong())) : context;
+        return delayed ? context.withWaitTime(waitedNanos(nanoClock.getAsLong())) : context;
     }
 
     long waitedNanos(long nowNanos) {
@@ -154,8 +154,8 @@ final class RoutedCall {
      * Returns the deadline of a wait for a leader that starts now. The call is rejected if there is still no leader at
      * that time.
      */
-    long holdEndNanos(long nowNanos, RelayLimits limits) {
-        long timeout = nowNanos + limits.holdMax().toNanos();
+    long waitDeadlineNanos(long nowNanos, RelayLimits limits) {
+        long timeout = nowNanos + limits.leaderWaitMax().toNanos();
         long latest = call.deadlineNanos() - limits.deadlineMargin().toNanos();
         if (isReceive()) {
             timeout = arrivalNanos + pollingNanos();
@@ -168,18 +168,18 @@ final class RoutedCall {
      */
     void respond(ByteString response) {
         if (outcomeUnknown && method.messages() == MessageFlow.IN) {
-            call.next(
+            call.sendResponse(
                     isSend()
                             ? RetriedSendResponseRewriter.of(response)
                             : RetriedSendResponseRewriter.ofAtomicSend(response));
         } else {
-            call.next(response);
+            call.sendResponse(response);
         }
     }
 
     /** Rejects a call because no leader became available within the maximum waiting time. */
-    void rejectNoLeader() {
-        switch (method.withoutLeader()) {
+    void rejectOnLeaderTimeout() {
+        switch (method.noLeaderResponse()) {
             case NO_MESSAGE -> call.reject(Code.MESSAGE_NOT_FOUND, "no message while there was no leader");
             case SEND_AGAIN -> {
                 if (outcomeUnknown) {
@@ -220,7 +220,7 @@ final class RoutedCall {
         if (isSend() && !outcomeUnknown) {
             call.reject(Code.HA_NOT_AVAILABLE, "this replica has no leader, nothing was stored, send again elsewhere");
         } else {
-            rejectNoLeader();
+            rejectOnLeaderTimeout();
         }
     }
 
@@ -240,11 +240,11 @@ final class RoutedCall {
     }
 
     boolean isReceive() {
-        return method.withoutLeader() == NoLeaderResponse.NO_MESSAGE;
+        return method.noLeaderResponse() == NoLeaderResponse.NO_MESSAGE;
     }
 
     private boolean isSend() {
-        return method.withoutLeader() == NoLeaderResponse.SEND_AGAIN;
+        return method.noLeaderResponse() == NoLeaderResponse.SEND_AGAIN;
     }
 
     /**

@@ -31,10 +31,10 @@ public final class RpcQuotaThrottler {
      * occurrences of this field. This also works for a request that stores a dead-letter message (BuryCopy): it has
      * exactly one field with this number.
      */
-    private static final int MESSAGES = 1;
+    private static final int MESSAGES_FIELD = 1;
 
     /** The time reserved before the deadline for processing a delayed call and returning its response. */
-    private static final long RESPONSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long DEADLINE_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final UserQuotaRegistry quotas;
     private final MonotonicScheduler timers;
@@ -74,14 +74,14 @@ public final class RpcQuotaThrottler {
         } else if (call.messages() == LeaderOnlyRpcMethod.MessageFlow.IN) {
             throttleSend(quota.get(), call.handler(), context, request, sink);
         } else {
-            fetch(quota.get(), call.handler(), context, request, sink);
+            throttleFetch(quota.get(), call.handler(), context, request, sink);
         }
     }
 
     private void throttleSend(
             UserQuota quota, LeaderRpcHandler call, CallContext context, ByteString request, ResponseSink sink) {
         long nowNanos = timers.nanoTime();
-        Optional<Exhaustion> usedUp = quota.exhausted(TrafficDirection.IN, nowNanos);
+        Optional<Exhaustion> usedUp = quota.exhaustedQuota(TrafficDirection.IN, nowNanos);
         if (usedUp.isPresent()
                 && (usedUp.get().nanos() > delayMaxNanos(context, nowNanos)
                         || !quota.mayWait(request.size(), waitingBytesMax))) {
@@ -102,18 +102,18 @@ public final class RpcQuotaThrottler {
         });
     }
 
-    private void fetch(
+    private void throttleFetch(
             UserQuota quota, LeaderRpcHandler call, CallContext context, ByteString request, ResponseSink sink) {
         long nowNanos = timers.nanoTime();
         ResponseSink counting = new QuotaChargingSink(sink, quota, timers::nanoTime);
-        Optional<Exhaustion> usedUp = quota.exhausted(TrafficDirection.OUT, nowNanos);
+        Optional<Exhaustion> usedUp = quota.exhaustedQuota(TrafficDirection.OUT, nowNanos);
         if (usedUp.isEmpty()) {
             call.handle(context, request, counting);
             return;
         }
         quota.countThrottled(usedUp.get().quota());
         Runnable serve = () -> handle(
-                call, context.afterWaiting(context.waitedNanos() + timers.nanoTime() - nowNanos), request, counting);
+                call, context.withWaitTime(context.waitedNanos() + timers.nanoTime() - nowNanos), request, counting);
         fetchLater(quota, usedUp.get(), nowNanos + delayMaxNanos(context, nowNanos), serve, sink);
     }
 
@@ -129,7 +129,7 @@ public final class RpcQuotaThrottler {
         }
         timers.schedule(Math.min(usedUp.nanos(), leftNanos), () -> {
             if (!sink.cancelled()) {
-                quota.exhausted(TrafficDirection.OUT, timers.nanoTime())
+                quota.exhaustedQuota(TrafficDirection.OUT, timers.nanoTime())
                         .ifPresentOrElse(still -> fetchLater(quota, still, endNanos, serve, sink), serve);
             }
         });
@@ -137,7 +137,7 @@ public final class RpcQuotaThrottler {
 
     /** Returns how long the call can be delayed without missing its deadline. */
     private static long delayMaxNanos(CallContext context, long nowNanos) {
-        return Math.max(0, context.deadlineNanos() - nowNanos - RESPONSE_NANOS);
+        return Math.max(0, context.deadlineNanos() - nowNanos - DEADLINE_MARGIN_NANOS);
     }
 
     private static void handle(LeaderRpcHandler call, CallContext context, ByteString request, ResponseSink sink) {
@@ -154,7 +154,7 @@ public final class RpcQuotaThrottler {
         try {
             CodedInputStream in = request.newCodedInput();
             for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-                messages += tag >>> 3 == MESSAGES ? 1 : 0;
+                messages += tag >>> 3 == MESSAGES_FIELD ? 1 : 0;
                 in.skipField(tag);
             }
         } catch (IOException e) {

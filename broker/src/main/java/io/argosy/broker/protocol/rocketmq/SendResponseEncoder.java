@@ -22,8 +22,8 @@ final class SendResponseEncoder {
     private static final int LENGTH_DELIMITED = 2;
 
     // The field numbers of SendMessageResponse.
-    private static final int STATUS = 1;
-    private static final int ENTRIES = 2;
+    private static final int STATUS_FIELD = 1;
+    private static final int ENTRIES_FIELD = 2;
 
     // The field numbers of SendResultEntry.
     private static final int ENTRY_STATUS = 1;
@@ -49,30 +49,31 @@ final class SendResponseEncoder {
      */
     static ByteString of(SendResult result, boolean tellsQueues) {
         List<MessageResult> messages = result.messages();
-        int groupQueues = result.groupQueues();
+        int groupQueues = result.fifoQueueCount();
         int count = messages.size();
         byte[][] statuses = new byte[count][];
         int[] entryBytes = new int[count];
-        int responseBytes =
-                groupQueues == 0 ? 0 : CodedOutputStream.computeInt32Size(MessageGroupPartitioner.FIELD, groupQueues);
+        int responseBytes = groupQueues == 0
+                ? 0
+                : CodedOutputStream.computeInt32Size(MessageGroupPartitioner.FIELD_NUMBER, groupQueues);
         for (int i = 0; i < count; i++) {
             MessageResult message = messages.get(i);
             statuses[i] = message.error().isPresent()
                     ? ErrorStatusMapper.of(message.error().get()).toByteArray()
                     : OK;
             entryBytes[i] = entryBytes(message, statuses[i]) + (tellsQueues ? locationBytes(message) : 0);
-            responseBytes += lengthDelimited(ENTRIES, entryBytes[i]);
+            responseBytes += fieldBytes(ENTRIES_FIELD, entryBytes[i]);
         }
-        byte[] top = haveOneCode(messages)
+        byte[] top = allHaveSameCode(messages)
                 ? statuses[0]
                 : Statuses.of(Code.MULTIPLE_RESULTS).toByteArray();
-        responseBytes += lengthDelimited(STATUS, top.length);
+        responseBytes += fieldBytes(STATUS_FIELD, top.length);
         byte[] response = new byte[responseBytes];
         CodedOutputStream out = CodedOutputStream.newInstance(response);
         try {
-            out.writeByteArray(STATUS, top);
+            out.writeByteArray(STATUS_FIELD, top);
             for (int i = 0; i < count; i++) {
-                out.writeTag(ENTRIES, LENGTH_DELIMITED);
+                out.writeTag(ENTRIES_FIELD, LENGTH_DELIMITED);
                 out.writeUInt32NoTag(entryBytes[i]);
                 writeEntry(out, messages.get(i), statuses[i]);
                 if (tellsQueues) {
@@ -81,7 +82,7 @@ final class SendResponseEncoder {
                 }
             }
             if (groupQueues != 0) {
-                out.writeInt32(MessageGroupPartitioner.FIELD, groupQueues);
+                out.writeInt32(MessageGroupPartitioner.FIELD_NUMBER, groupQueues);
             }
             out.checkNoSpaceLeft();
         } catch (IOException e) {
@@ -97,12 +98,12 @@ final class SendResponseEncoder {
     }
 
     private static int entryBytes(MessageResult message, byte[] status) {
-        int bytes = lengthDelimited(ENTRY_STATUS, status.length)
-                + lengthDelimited(ENTRY_MESSAGE_ID, message.messageId().remaining());
+        int bytes = fieldBytes(ENTRY_STATUS, status.length)
+                + fieldBytes(ENTRY_MESSAGE_ID, message.messageId().remaining());
         bytes += message.transactionId().isPresent()
                 ? CodedOutputStream.computeStringSize(
                         ENTRY_TRANSACTION_ID, message.transactionId().get())
-                : lengthDelimited(ENTRY_TRANSACTION_ID, message.messageId().remaining());
+                : fieldBytes(ENTRY_TRANSACTION_ID, message.messageId().remaining());
         if (message.error().isEmpty()) {
             bytes += CodedOutputStream.computeInt64Size(ENTRY_OFFSET, message.offset());
         }
@@ -137,11 +138,11 @@ final class SendResponseEncoder {
         out.write(value);
     }
 
-    private static int lengthDelimited(int field, int length) {
+    private static int fieldBytes(int field, int length) {
         return CodedOutputStream.computeTagSize(field) + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
     }
 
-    private static boolean haveOneCode(List<MessageResult> messages) {
+    private static boolean allHaveSameCode(List<MessageResult> messages) {
         for (int i = 1; i < messages.size(); i++) {
             if (code(messages.get(i)) != code(messages.get(0))) {
                 return false;

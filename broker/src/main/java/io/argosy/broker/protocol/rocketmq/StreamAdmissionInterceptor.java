@@ -31,7 +31,7 @@ record StreamAdmissionInterceptor(ClientAuthorizer authorizer) implements Server
             ServerCall<Q, A> call, Metadata metadata, ServerCallHandler<Q, A> next) {
         ClientHeaders headers = ClientHeaders.of(metadata);
         // Reject an invalid client ID but accept a missing one, because admin tools and older clients send none.
-        var problem = headers.idProblem().filter(status -> status.getCode() != Code.CLIENT_ID_REQUIRED);
+        var problem = headers.clientIdProblem().filter(status -> status.getCode() != Code.CLIENT_ID_REQUIRED);
         if (problem.isPresent()) {
             call.close(Status.INVALID_ARGUMENT.withDescription(problem.get().getMessage()), new Metadata());
             return new ServerCall.Listener<>() {};
@@ -39,15 +39,15 @@ record StreamAdmissionInterceptor(ClientAuthorizer authorizer) implements Server
         AuthenticationResult identity = authorizer.identify(headers);
         ClientConnection connection = ClientConnection.of(call);
         if (authorizer.identityError(identity).isPresent()) {
-            connection.keepSmall();
+            connection.restrictStream();
             return next.startCall(call, metadata);
         }
-        connection.chargeTo(identity.user());
+        connection.chargeMemoryTo(identity.user());
         if (call.getMethodDescriptor().getType() != MethodDescriptor.MethodType.BIDI_STREAMING) {
             return next.startCall(
                     call, metadata); // Admin calls must succeed even when the session memory is exhausted.
         }
-        ByteBudget share = connection.shareOf(connection.limits().sessions(), identity.user());
+        ByteBudget share = connection.shareOf(connection.limits().sessionBudget(), identity.user());
         if (!share.tryReserve(STREAM_BYTES)) {
             call.close(
                     Status.RESOURCE_EXHAUSTED.withDescription(

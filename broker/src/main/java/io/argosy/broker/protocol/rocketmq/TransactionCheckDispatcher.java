@@ -36,7 +36,7 @@ public final class TransactionCheckDispatcher {
     private static final Logger log = LoggerFactory.getLogger(TransactionCheckDispatcher.class);
 
     /** The delay before a transaction status check is offered again to a producer whose stream was busy. */
-    private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long BUSY_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /**
      * If producers accept no transaction status check for this long, the undelivered checks are dropped, so that they
@@ -69,8 +69,8 @@ public final class TransactionCheckDispatcher {
      * On the leader, finds the due transaction status checks for the producers that a replica lists in its report, and
      * passes these checks to the callback.
      */
-    public void next(ClientReport report, Consumer<List<ProducerQuestion>> callback) {
-        source.ifPresentOrElse(known -> known.next(report, callback), () -> callback.accept(List.of()));
+    public void findDueChecks(ClientReport report, Consumer<List<ProducerQuestion>> callback) {
+        source.ifPresentOrElse(known -> known.nextChecks(report, callback), () -> callback.accept(List.of()));
     }
 
     /** Returns the topics that have a producer connected to this replica. */
@@ -106,11 +106,11 @@ public final class TransactionCheckDispatcher {
 
         private final Consumer<List<Long>> onDone;
         private final List<Long> sentTickets = new ArrayList<>();
-        private Deque<ProducerQuestion> remaining;
-        private long progressNanos = timers.nanoTime();
+        private Deque<ProducerQuestion> unsentChecks;
+        private long lastProgressNanos = timers.nanoTime();
 
         Round(List<ProducerQuestion> checks, Consumer<List<Long>> onDone) {
-            this.remaining = new ArrayDeque<>(checks);
+            this.unsentChecks = new ArrayDeque<>(checks);
             this.onDone = onDone;
         }
 
@@ -118,7 +118,7 @@ public final class TransactionCheckDispatcher {
             Deque<ProducerQuestion> busy = new ArrayDeque<>();
             Map<String, List<String>> ofTopic = new HashMap<>();
             Set<String> busyProducers = new HashSet<>();
-            for (ProducerQuestion check : remaining) {
+            for (ProducerQuestion check : unsentChecks) {
                 String topic = check.getTopic();
                 String whose = topic + ' ' + check.getUser();
                 OfferResult offered = busyProducers.contains(whose)
@@ -126,17 +126,17 @@ public final class TransactionCheckDispatcher {
                         : offer(check, ofTopic.computeIfAbsent(topic, producers::producersOf));
                 if (offered == OfferResult.SENT) {
                     sentTickets.add(check.getNumber());
-                    progressNanos = timers.nanoTime();
+                    lastProgressNanos = timers.nanoTime();
                 } else if (offered == OfferResult.BUSY) {
                     busy.add(check);
                     busyProducers.add(whose);
                 }
             }
-            remaining = busy;
-            if (remaining.isEmpty() || timers.nanoTime() - progressNanos >= STALL_MAX_NANOS) {
+            unsentChecks = busy;
+            if (unsentChecks.isEmpty() || timers.nanoTime() - lastProgressNanos >= STALL_MAX_NANOS) {
                 onDone.accept(sentTickets);
             } else {
-                timers.schedule(BUSY_NANOS, this::sendChecks);
+                timers.schedule(BUSY_RETRY_NANOS, this::sendChecks);
             }
         }
     }
@@ -148,7 +148,7 @@ public final class TransactionCheckDispatcher {
         List<String> able = user.isEmpty()
                 ? ofTopic
                 : ofTopic.stream()
-                        .filter(producer -> producers.isOf(producer, user))
+                        .filter(producer -> producers.mayReceiveCheck(producer, user))
                         .toList();
         TelemetryCommand command;
         try {
@@ -158,7 +158,7 @@ public final class TransactionCheckDispatcher {
             return OfferResult.GONE;
         }
         // The status check contains the message, so the producer must still have write permission for the topic.
-        AccessClaim needs = AccessClaim.toWrite(check.getTopic());
+        AccessClaim needs = AccessClaim.forPublishing(check.getTopic());
         int first = roundRobin.getAndIncrement() & Integer.MAX_VALUE;
         OfferResult best = OfferResult.GONE;
         for (int i = 0; i < able.size() && best != OfferResult.SENT; i++) {

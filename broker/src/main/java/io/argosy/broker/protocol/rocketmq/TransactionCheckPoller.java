@@ -55,14 +55,14 @@ final class TransactionCheckPoller {
     }
 
     void start() {
-        timers.schedule(PERIOD_NANOS, this::next);
+        timers.schedule(PERIOD_NANOS, this::pollLeader);
     }
 
     void stop() {
         stopped = true;
     }
 
-    private void next() {
+    private void pollLeader() {
         if (stopped) {
             return;
         }
@@ -74,7 +74,7 @@ final class TransactionCheckPoller {
         }
         Set<String> topics = checkDispatcher.topics();
         if (view.leader().isEmpty() || (topics.isEmpty() && sentTickets.isEmpty())) {
-            timers.schedule(PERIOD_NANOS, this::next);
+            timers.schedule(PERIOD_NANOS, this::pollLeader);
             return;
         }
         ClientReport report = ClientReport.newBuilder()
@@ -86,14 +86,15 @@ final class TransactionCheckPoller {
                 .build();
         ReplicaId leader = view.leader().get();
         CompletableFuture<ClientReportAck> unused = CompletableFuture.completedFuture(report)
-                .thenCompose(told ->
-                        view.self() ? pollLocally(told) : links.apply(leader).report(told))
+                .thenCompose(told -> view.isLeader()
+                        ? pollLocally(told)
+                        : links.apply(leader).report(told))
                 .whenComplete((ack, failure) -> timers.schedule(0, () -> onResponse(ack, failure)));
     }
 
     private CompletableFuture<ClientReportAck> pollLocally(ClientReport report) {
         CompletableFuture<ClientReportAck> response = new CompletableFuture<>();
-        checkDispatcher.next(
+        checkDispatcher.findDueChecks(
                 report,
                 next -> response.complete(
                         ClientReportAck.newBuilder().addAllQuestions(next).build()));
@@ -103,19 +104,19 @@ final class TransactionCheckPoller {
     private void onResponse(@Nullable ClientReportAck ack, @Nullable Throwable failure) {
         if (ack == null || ack.getNotLeader()) {
             log.debug("could not fetch transaction status checks leader={}", sourceView.leader(), failure);
-            timers.schedule(PERIOD_NANOS, this::next); // The next poll reports the delivered checks again.
+            timers.schedule(PERIOD_NANOS, this::pollLeader); // The next poll reports the delivered checks again.
             return;
         }
         sentTickets = List.of();
         List<ProducerQuestion> due = ack.getQuestionsList();
         if (due.isEmpty()) {
-            timers.schedule(PERIOD_NANOS, this::next);
+            timers.schedule(PERIOD_NANOS, this::pollLeader);
             return;
         }
         lastCheckNumber = due.get(due.size() - 1).getNumber();
         checkDispatcher.deliver(due, written -> {
             sentTickets = written;
-            timers.schedule(written.isEmpty() ? PERIOD_NANOS : 0, this::next);
+            timers.schedule(written.isEmpty() ? PERIOD_NANOS : 0, this::pollLeader);
         });
     }
 }

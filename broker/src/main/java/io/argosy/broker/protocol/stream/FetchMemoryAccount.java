@@ -19,7 +19,7 @@ final class FetchMemoryAccount {
      */
     private static final int STEP_BYTES = 4 << 10;
 
-    private final ByteBudget sessions;
+    private final ByteBudget sessionBudget;
     private final ByteBudget responses;
     private long pendingBytes;
     private long reservedBytes;
@@ -29,9 +29,9 @@ final class FetchMemoryAccount {
     FetchMemoryAccount(ClientConnection connection, String user) {
         // All anonymous clients share one memory limit, so that opening more connections does not give them more
         // memory.
-        this.sessions = user.isEmpty()
-                ? connection.limits().anonymousSessions()
-                : connection.limits().sessions().of(user);
+        this.sessionBudget = user.isEmpty()
+                ? connection.limits().anonymousSessionBudget()
+                : connection.limits().sessionBudget().forUser(user);
         this.responses = connection.shareOf(connection.limits().responses(), user);
     }
 
@@ -41,7 +41,7 @@ final class FetchMemoryAccount {
      */
     boolean addRequest(FetchRequest request) {
         pendingBytes += sizeBytes(request);
-        if (pendingBytes > reservedBytes && sessions.tryReserve(STEP_BYTES)) {
+        if (pendingBytes > reservedBytes && sessionBudget.tryReserve(STEP_BYTES)) {
             reservedBytes += STEP_BYTES;
         }
         return hasRoomForRequests();
@@ -59,7 +59,7 @@ final class FetchMemoryAccount {
         pendingBytes -= sizeBytes(request);
         if (reservedBytes - pendingBytes >= 2 * STEP_BYTES) {
             reservedBytes -= STEP_BYTES;
-            sessions.release(STEP_BYTES);
+            sessionBudget.release(STEP_BYTES);
         }
     }
 
@@ -100,7 +100,7 @@ final class FetchMemoryAccount {
 
     /** Releases the memory of all pending requests when the stream has ended. */
     void releaseRequests() {
-        sessions.release(reservedBytes);
+        sessionBudget.release(reservedBytes);
         reservedBytes = 0;
     }
 }

@@ -21,7 +21,7 @@ final class FetchService {
      * Limits Fetch streams to a fraction of the broker's memory for responses. One response may use an eighth of the
      * free memory, and one stream may buffer at most an eighth of the total.
      */
-    private static final int FREE_PARTS = 8;
+    private static final int BUDGET_DIVISOR = 8;
 
     private static final int READY_BYTES_MIN = 32 << 10;
     private static final int READY_BYTES_MAX = 1 << 20;
@@ -79,7 +79,7 @@ final class FetchService {
         streams.remove(stream);
     }
 
-    void sent(int bytes, boolean fromDisk) {
+    void recordSentBytes(int bytes, boolean fromDisk) {
         sentBytes.add(bytes);
         diskBytes.add(fromDisk ? bytes : 0);
     }
@@ -89,20 +89,20 @@ final class FetchService {
      * up, so that active readers still make progress.
      */
     int responseBytesMax() {
-        return (int) responseBudget.suggestedBytes(BatchReader.READ_BYTES_MAX, FREE_PARTS);
+        return (int) responseBudget.suggestedBytes(BatchReader.READ_BYTES_MAX, BUDGET_DIVISOR);
     }
 
     /**
      * Returns how many response bytes a new stream may buffer. With n streams open, it gets 1/(8n) of the memory limit
      * for responses. Even many stalled streams then use only part of that memory.
      */
-    int readyBytes() {
-        long part = responseBudget.max() / FREE_PARTS / Math.max(1, streams.size());
+    int streamBufferBytes() {
+        long part = responseBudget.max() / BUDGET_DIVISOR / Math.max(1, streams.size());
         return (int) Math.max(READY_BYTES_MIN, Math.min(READY_BYTES_MAX, part));
     }
 
     /** Adds to the size of the unread responses; a negative value subtracts. */
-    void addUnread(long bytes) {
+    void addUnreadBytes(long bytes) {
         unreadBytes.addAndGet(bytes);
     }
 }

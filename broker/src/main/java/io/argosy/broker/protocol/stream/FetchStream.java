@@ -51,7 +51,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private static final Logger log = LoggerFactory.getLogger(FetchStream.class);
 
     /** The maximum number of requests served before the worker yields to other streams. */
-    private static final int TURNS_MAX = 4;
+    private static final int REQUESTS_PER_RUN_MAX = 4;
 
     private static final int REQUEST_BYTES_MAX = 1 << 10;
     private static final long PAUSE_RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -74,8 +74,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private final MonotonicScheduler timers;
 
     // Guarded by this. gRPC's threads, the applier, timers and workers each hold the lock only briefly.
-    private final Deque<Request> ready = new ArrayDeque<>();
-    private final Set<Request> parked = new LinkedHashSet<>();
+    private final Deque<Request> readyRequests = new ArrayDeque<>();
+    private final Set<Request> parkedRequests = new LinkedHashSet<>();
     private boolean running;
     private boolean ending;
     private boolean ended;
@@ -85,7 +85,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
      * The number of fetch requests that are delayed because their user has exceeded a quota or their consumer group is
      * paused.
      */
-    private int throttled;
+    private int throttledCount;
 
     private final FetchMemoryAccount memory;
 
@@ -132,21 +132,21 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     // The following methods run on gRPC's threads.
 
     void start() {
-        call.setOnReadyThreshold(fetchService.readyBytes());
+        call.setOnReadyThreshold(fetchService.streamBufferBytes());
         call.sendHeaders(new Metadata());
         call.request(1);
     }
 
     @Override
     public void onMessage(FetchRequest message) {
-        Request request = new Request(bounded(message), timers.nanoTime());
+        Request request = new Request(stubIfOversized(message), timers.nanoTime());
         synchronized (this) {
             if (ended) {
                 return;
             }
-            ready.add(request);
-            inboundPaused =
-                    !memory.addRequest(request.fetch) || ready.size() + parked.size() + throttled >= REQUESTS_MAX;
+            readyRequests.add(request);
+            inboundPaused = !memory.addRequest(request.fetch)
+                    || readyRequests.size() + parkedRequests.size() + throttledCount >= REQUESTS_MAX;
             if (!inboundPaused) {
                 call.request(1);
             }
@@ -158,7 +158,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
      * Replaces an oversized fetch request with a stub that has only the correlation ID. The stub is later rejected as
      * invalid. This bounds the memory of unanswered requests.
      */
-    private static FetchRequest bounded(FetchRequest message) {
+    private static FetchRequest stubIfOversized(FetchRequest message) {
         return message.getSerializedSize() <= REQUEST_BYTES_MAX
                 ? message
                 : FetchRequest.newBuilder()
@@ -177,7 +177,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     private void releaseUnread(long bytes) {
-        fetchService.addUnread(-bytes);
+        fetchService.addUnreadBytes(-bytes);
         memory.releaseUnread(bytes);
     }
 
@@ -201,9 +201,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         long held;
         synchronized (this) {
             ended = true;
-            ready.clear();
-            waiting = List.copyOf(parked);
-            parked.clear();
+            readyRequests.clear();
+            waiting = List.copyOf(parkedRequests);
+            parkedRequests.clear();
             held = memory.clearUnread();
             memory.releaseRequests();
             timer.ifPresent(MonotonicScheduler.Handle::cancel);
@@ -226,7 +226,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     void schedule() {
         synchronized (this) {
-            if (running || (ready.isEmpty() && !ending)) {
+            if (running || (readyRequests.isEmpty() && !ending)) {
                 return;
             }
             running = true;
@@ -235,10 +235,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     private synchronized boolean unpark(Request request) {
-        if (!parked.remove(request)) {
+        if (!parkedRequests.remove(request)) {
             return false;
         }
-        ready.add(request);
+        readyRequests.add(request);
         return true;
     }
 
@@ -247,10 +247,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private void run() {
         boolean again = true;
         boolean close = false;
-        for (int turn = 0; turn < TURNS_MAX; turn++) {
+        for (int turn = 0; turn < REQUESTS_PER_RUN_MAX; turn++) {
             Request next;
             synchronized (this) {
-                if (ended || ending || ready.isEmpty() || !call.isReady() || waitsForMemory()) {
+                if (ended || ending || readyRequests.isEmpty() || !call.isReady() || waitsForMemory()) {
                     // Once running is false, another worker may take over the stream. Decide now, under the lock,
                     // whether to close it.
                     running = false;
@@ -259,11 +259,11 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
                     ended |= close;
                     break;
                 }
-                next = ready.removeFirst();
+                next = readyRequests.removeFirst();
             }
             if (!serve(next)) {
                 synchronized (this) {
-                    ready.addFirst(next);
+                    readyRequests.addFirst(next);
                     break;
                 }
             }
@@ -316,7 +316,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             request.quota = fetchService.services().quotas().of(caller);
             long nowNanos = timers.nanoTime();
             Optional<Exhaustion> usedUp = request.quota.flatMap(
-                    quota -> quota.exhausted(TrafficDirection.OUT, caller.connection(), nowNanos));
+                    quota -> quota.exhaustedQuota(TrafficDirection.OUT, caller.connection(), nowNanos));
             if (usedUp.isPresent()) {
                 return throttle(request, request.quota.get(), usedUp.get(), nowNanos);
             }
@@ -384,15 +384,15 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
 
     private boolean serveLater(Request request, long delayNanos) {
         synchronized (this) {
-            throttled++;
+            throttledCount++;
         }
         timers.schedule(delayNanos, () -> {
             synchronized (this) {
-                throttled--;
+                throttledCount--;
                 if (ended) {
                     return;
                 }
-                ready.add(request);
+                readyRequests.add(request);
             }
             schedule();
         });
@@ -419,7 +419,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         int bytes = response.payloadBytes();
         request.quota.ifPresent(
                 quota -> quota.charge(TrafficDirection.OUT, nextOffset - fetch.getOffset(), bytes, timers.nanoTime()));
-        fetchService.sent(bytes, result.fromDisk());
+        fetchService.recordSentBytes(bytes, result.fromDisk());
         return send(request, response.build(fetch.getCorrelation(), nextOffset, result.bounds()));
     }
 
@@ -442,14 +442,14 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             if (ended) {
                 return true;
             }
-            parked.add(request);
+            parkedRequests.add(request);
             armTimer(request.waitUntilNanos, leftNanos);
         }
         Runnable cancelWait = cursor.awaitAppend(request::wake);
         synchronized (this) {
             // Leave the request waiting for new messages. The exceptions are that a message has arrived, or the request
             // has timed out, since the registration above.
-            if (parked.contains(request)) {
+            if (parkedRequests.contains(request)) {
                 request.cancelWait = cancelWait;
                 return true;
             }
@@ -480,7 +480,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             }
             long nowNanos = timers.nanoTime();
             long nextNanos = Long.MAX_VALUE;
-            for (Request request : parked) {
+            for (Request request : parkedRequests) {
                 long leftNanos = request.waitUntilNanos - nowNanos;
                 if (leftNanos <= 0) {
                     late.add(request);
@@ -506,7 +506,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             memory.removeRequest(request.fetch);
             if (!call.isReady()) {
                 memory.addUnread(response.sizeBytes());
-                fetchService.addUnread(response.sizeBytes());
+                fetchService.addUnreadBytes(response.sizeBytes());
             }
             if (inboundPaused && memory.hasRoomForRequests()) {
                 inboundPaused = false;

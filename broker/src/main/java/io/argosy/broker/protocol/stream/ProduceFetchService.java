@@ -55,7 +55,7 @@ public final class ProduceFetchService implements ClientProtocol {
     private final ProduceRelayConnections relays;
     private final RequestMeter meter;
     private final ProduceLimits streamLimits;
-    private final ByteBudget requests;
+    private final ByteBudget requestBudget;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final ProducerIdOwnership owners;
     private final DecompressionRateLimiter decompression;
@@ -72,9 +72,9 @@ public final class ProduceFetchService implements ClientProtocol {
         this.fetchService = new FetchService(services);
         this.relays = lifecycle.add("produce relays", new ProduceRelayConnections(services.peers(), services.prover()));
         this.streamLimits = streamLimits;
-        this.requests = services.limits().requests();
+        this.requestBudget = services.limits().requestBudget();
         ProtocolMetrics metrics = services.metrics();
-        this.meter = metrics.requests("Produce");
+        this.meter = metrics.requestMeter("Produce");
         metrics.gauge(
                 "argosy.produce.bytes",
                 "Bytes of batches from Argosy Java producers that are not acknowledged yet",
@@ -94,7 +94,7 @@ public final class ProduceFetchService implements ClientProtocol {
                 .build();
         return ServerServiceDefinition.builder(descriptor)
                 .addMethod(PRODUCE_SERVER, (call, headers) -> {
-                    ClientConnection.of(call).widenWindow(streamLimits.windowBytes());
+                    ClientConnection.of(call).enlargeFlowWindow(streamLimits.windowBytes());
                     return open(call, fetchService.caller(call, headers), false);
                 })
                 .addMethod(FETCH, fetchService::open)
@@ -131,7 +131,7 @@ public final class ProduceFetchService implements ClientProtocol {
         // the client's signature against that time, instead of the current time.
         headers.put(ClientHeaders.ARRIVAL_MILLIS, caller.headers().arrivalMillis());
         headers.put(CLIENT_ADDRESS, caller.address());
-        forwarder.open(relays.authenticated(forwarder.leader()), headers);
+        forwarder.open(relays.authenticatedChannel(forwarder.leader()), headers);
     }
 
     /** Ends every stream, including any opened later, as soon as it has no request in flight. */
@@ -166,7 +166,7 @@ public final class ProduceFetchService implements ClientProtocol {
     }
 
     private Optional<String> clientAddress(ReplicaId id) {
-        return services.routes().ownGroups().stream()
+        return services.routes().localGroups().stream()
                 .flatMap(group -> group.replicas().stream())
                 .filter(replica -> replica.id() == id.value())
                 .findFirst()
@@ -198,7 +198,7 @@ public final class ProduceFetchService implements ClientProtocol {
      * would be exceeded.
      */
     boolean reserveMemory(String user, int bytes) {
-        if (!requests.of(user).tryReserve(bytes)) {
+        if (!requestBudget.forUser(user).tryReserve(bytes)) {
             return false;
         }
         inFlightBytes.addAndGet(bytes);
@@ -207,6 +207,6 @@ public final class ProduceFetchService implements ClientProtocol {
 
     void release(String user, int bytes) {
         inFlightBytes.addAndGet(-bytes);
-        requests.of(user).release(bytes);
+        requestBudget.forUser(user).release(bytes);
     }
 }

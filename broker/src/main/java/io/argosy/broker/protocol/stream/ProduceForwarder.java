@@ -50,15 +50,15 @@ final class ProduceForwarder {
     }
 
     private final ReplicaId leader;
-    private final SynchronizationContext serial = new SynchronizationContext((thread, failure) -> {
+    private final SynchronizationContext syncContext = new SynchronizationContext((thread, failure) -> {
         log.error("forwarding a produce stream failed", failure);
         close();
     });
     private volatile boolean closed;
 
     // Only tasks of the serial executor use the following fields.
-    private final Map<Long, ForwardedBatch> unanswered = new LinkedHashMap<>();
-    private final List<ByteString> unsent = new ArrayList<>();
+    private final Map<Long, ForwardedBatch> inFlightBatches = new LinkedHashMap<>();
+    private final List<ByteString> unsentRequests = new ArrayList<>();
     private @Nullable ClientCall<ByteString, ProduceResponse> call;
     private long lastCorrelation;
 
@@ -68,7 +68,7 @@ final class ProduceForwarder {
 
     /** Opens the stream to the leader when the channel is ready. The headers identify the client. */
     void open(CompletableFuture<Channel> channel, Metadata headers) {
-        var unused = channel.whenComplete((ready, failure) -> serial.execute(() -> {
+        var unused = channel.whenComplete((ready, failure) -> syncContext.execute(() -> {
             if (failure != null) {
                 log.debug("cannot reach the leader to forward batches leader={} reason={}", leader, failure.toString());
                 end(false);
@@ -83,8 +83,8 @@ final class ProduceForwarder {
         call = started;
         started.start(new LeaderListener(), headers);
         started.request(Integer.MAX_VALUE);
-        unsent.forEach(started::sendMessage);
-        unsent.clear();
+        unsentRequests.forEach(started::sendMessage);
+        unsentRequests.clear();
     }
 
     ReplicaId leader() {
@@ -97,7 +97,7 @@ final class ProduceForwarder {
 
     /** Forwards a request. {@code batches} has one element for each of the request's batches, in the same order. */
     void forward(InboundProduceRequest request, List<? extends ForwardedBatch> batches) {
-        serial.execute(() -> {
+        syncContext.execute(() -> {
             if (closed) {
                 batches.forEach(PendingRequest::notLeader);
                 return;
@@ -109,9 +109,9 @@ final class ProduceForwarder {
                             .setCorrelation(lastCorrelation + 1)
                             .build()
                             .toByteString());
-            batches.forEach(batch -> unanswered.put(++lastCorrelation, batch));
+            batches.forEach(batch -> inFlightBatches.put(++lastCorrelation, batch));
             if (call == null) {
-                unsent.add(renumbered);
+                unsentRequests.add(renumbered);
             } else {
                 call.sendMessage(renumbered);
             }
@@ -120,7 +120,7 @@ final class ProduceForwarder {
 
     /** Cancels the stream, and ends the batches that the leader has not answered. */
     void close() {
-        serial.execute(() -> end(call != null));
+        syncContext.execute(() -> end(call != null));
     }
 
     private void end(boolean mayBeStored) {
@@ -131,9 +131,9 @@ final class ProduceForwarder {
         if (call != null) {
             call.cancel("the forwarding of a produce stream has ended", null);
         }
-        List<ForwardedBatch> batches = List.copyOf(unanswered.values());
-        unanswered.clear();
-        unsent.clear();
+        List<ForwardedBatch> batches = List.copyOf(inFlightBatches.values());
+        inFlightBatches.clear();
+        unsentRequests.clear();
         batches.forEach(mayBeStored ? PendingRequest::outcomeUnknown : PendingRequest::notLeader);
     }
 
@@ -141,9 +141,9 @@ final class ProduceForwarder {
 
         @Override
         public void onMessage(ProduceResponse response) {
-            serial.execute(() -> {
+            syncContext.execute(() -> {
                 for (ProduceOutcome outcome : response.getOutcomesList()) {
-                    ForwardedBatch batch = unanswered.remove(outcome.getCorrelation());
+                    ForwardedBatch batch = inFlightBatches.remove(outcome.getCorrelation());
                     if (batch != null) {
                         batch.onResponse(outcome);
                     }
@@ -154,7 +154,7 @@ final class ProduceForwarder {
         @Override
         public void onClose(Status status, Metadata trailers) {
             // A leader of an older version does not know the method, so it has stored nothing.
-            serial.execute(() -> end(status.getCode() != Status.Code.UNIMPLEMENTED));
+            syncContext.execute(() -> end(status.getCode() != Status.Code.UNIMPLEMENTED));
         }
     }
 }

@@ -28,9 +28,9 @@ public final class ProduceRelayConnections implements AutoCloseable {
     }
 
     /** Returns the channel to a replica, after authenticating with the cluster secret. */
-    CompletableFuture<Channel> authenticated(ReplicaId replica) {
+    CompletableFuture<Channel> authenticatedChannel(ReplicaId replica) {
         return peers.apply(replica)
-                .map(channels::authenticated)
+                .map(channels::authenticatedChannel)
                 .orElseGet(() -> CompletableFuture.failedFuture(Status.UNAVAILABLE
                         .withDescription("no connection to replica " + replica)
                         .asRuntimeException()));

@@ -64,7 +64,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private final SerialRunner runner = new SerialRunner(this, this::nextStep);
 
     // Guarded by this. Network threads, the applier and timers all use the stream, and a gRPC call is not thread-safe.
-    private final Deque<Request> waiting = new ArrayDeque<>();
+    private final Deque<Request> queuedRequests = new ArrayDeque<>();
     private MonotonicScheduler.@Nullable Handle holdTimer;
     private @Nullable ProduceForwarder forwarder;
     private long inFlightBytes;
@@ -96,7 +96,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private record Request(
             InboundProduceRequest in, String topic, long arrivalNanos, ProduceResponse.Builder outcomes) {
 
-        boolean isDecided() {
+        boolean hasAllOutcomes() {
             return outcomes.getOutcomesCount() == in.batches().size();
         }
     }
@@ -143,7 +143,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             }
             inFlightBytes += sizeBytes;
             inFlightRequests++;
-            waiting.add(request);
+            queuedRequests.add(request);
             waitingBytes += sizeBytes;
             if (inFlightBytes < service.streamLimits().streamBytesMax()) {
                 call.request(1);
@@ -175,34 +175,35 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         // then.
         if (old != null
                 && (old.isClosed()
-                        || view.self()
+                        || view.isLeader()
                         || !view.leader().orElse(old.leader()).equals(old.leader()))) {
             forwarder = null;
             return Optional.of(old::close);
         }
-        Request first = waiting.peek();
+        Request first = queuedRequests.peek();
         if (first == null) {
-            stopHolding();
+            cancelHoldTimer();
             return Optional.empty();
         }
         long nowNanos = broker.timers().nanoTime();
-        long holdNanos = first.arrivalNanos + service.streamLimits().holdMax().toNanos() - nowNanos;
-        if (!view.self() && view.leader().isEmpty() && holdNanos > 0) {
+        long holdNanos =
+                first.arrivalNanos + service.streamLimits().leaderWaitMax().toNanos() - nowNanos;
+        if (!view.isLeader() && view.leader().isEmpty() && holdNanos > 0) {
             startHoldTimer(holdNanos);
             return Optional.empty();
         }
-        Optional<UserQuota> quota = view.self() ? broker.quotas().of(caller) : Optional.empty();
+        Optional<UserQuota> quota = view.isLeader() ? broker.quotas().of(caller) : Optional.empty();
         if (quota.isPresent()) {
-            return withinQuota(quota.get(), first, holdNanos, nowNanos);
+            return enforceQuota(quota.get(), first, holdNanos, nowNanos);
         }
         removeFirst();
-        if (!view.self() && !forwarded && view.leader().isPresent()) {
+        if (!view.isLeader() && !forwarded && view.leader().isPresent()) {
             ReplicaId leader = view.leader().get();
             if (old != null || service.sharesAddressWith(leader)) {
                 return Optional.of(forward(first, leader));
             }
         }
-        return Optional.of(() -> dispatch(first, view.self()));
+        return Optional.of(() -> dispatch(first, view.isLeader()));
     }
 
     /**
@@ -218,9 +219,9 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                 service.connect(current, caller);
             }
             Optional<UserQuota> quota = broker.quotas().of(caller);
-            if (quota.isPresent() && !quota.get().admits(caller.connection())) {
+            if (quota.isPresent() && !quota.get().admitsConnection(caller.connection())) {
                 BrokerError error = quota.get().reject(Quota.CONNECTIONS);
-                endAll(request, batch -> batch.reject(error));
+                failAllBatches(request, batch -> batch.reject(error));
                 return;
             }
             current.forward(
@@ -231,19 +232,21 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         };
     }
 
-    private Optional<Runnable> withinQuota(UserQuota quota, Request first, long holdNanos, long nowNanos) {
+    private Optional<Runnable> enforceQuota(UserQuota quota, Request first, long holdNanos, long nowNanos) {
         Optional<Exhaustion> usedUp = forwarded
-                ? quota.exhausted(TrafficDirection.IN, nowNanos)
-                : quota.exhausted(TrafficDirection.IN, caller.connection(), nowNanos);
-        if (usedUp.isPresent() && holdNanos > 0 && isSlowed(quota, usedUp.get().quota())) {
-            stopHolding();
+                ? quota.exhaustedQuota(TrafficDirection.IN, nowNanos)
+                : quota.exhaustedQuota(TrafficDirection.IN, caller.connection(), nowNanos);
+        if (usedUp.isPresent()
+                && holdNanos > 0
+                && tryThrottle(quota, usedUp.get().quota())) {
+            cancelHoldTimer();
             startHoldTimer(Math.min(holdNanos, usedUp.get().nanos()));
             return Optional.empty();
         }
         removeFirst();
         if (usedUp.isPresent()) {
             BrokerError error = quota.reject(usedUp.get().quota());
-            return Optional.of(() -> endAll(first, batch -> batch.reject(error)));
+            return Optional.of(() -> failAllBatches(first, batch -> batch.reject(error)));
         }
         quota.charge(TrafficDirection.IN, messages(first.in), first.in.bytes().length, nowNanos);
         return Optional.of(() -> dispatch(first, true));
@@ -253,7 +256,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
      * Marks the stream as throttled by a rate quota, so that its requests wait. Returns false if the user's throttled
      * requests already hold too many bytes.
      */
-    private boolean isSlowed(UserQuota user, Quota quota) {
+    private boolean tryThrottle(UserQuota user, Quota quota) {
         if (throttling.isEmpty()) {
             if (!user.mayWait(waitingBytes, service.throttledBytesMax())) {
                 return false;
@@ -265,18 +268,18 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     private void removeFirst() {
-        stopSlowing();
-        waitingBytes -= waiting.remove().in.bytes().length;
+        stopThrottling();
+        waitingBytes -= queuedRequests.remove().in.bytes().length;
     }
 
-    private void stopSlowing() {
+    private void stopThrottling() {
         throttling.ifPresent(by -> by.user.onWaitEnded(waitingBytes));
         throttling = Optional.empty();
     }
 
     private static long messages(InboundProduceRequest in) {
         return in.batches().stream()
-                .mapToLong(batch -> CompactBatch.claimedCount(in.bytes(), batch.offset(), batch.sizeBytes()))
+                .mapToLong(batch -> CompactBatch.declaredCount(in.bytes(), batch.offset(), batch.sizeBytes()))
                 .sum();
     }
 
@@ -293,7 +296,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         drain();
     }
 
-    private void stopHolding() {
+    private void cancelHoldTimer() {
         if (holdTimer != null) {
             holdTimer.cancel();
             holdTimer = null;
@@ -302,12 +305,12 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private void dispatch(Request request, boolean isLeader) {
         if (!isLeader) {
-            endAll(request, PendingRequest::notLeader);
+            failAllBatches(request, PendingRequest::notLeader);
             return;
         }
-        Optional<BrokerError> rejection = chargeExpansion(request.in);
+        Optional<BrokerError> rejection = chargeDecompression(request.in);
         if (rejection.isPresent()) {
-            endAll(request, batch -> batch.reject(rejection.get()));
+            failAllBatches(request, batch -> batch.reject(rejection.get()));
             return;
         }
         int count = request.in.batches().size();
@@ -322,10 +325,10 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
      * Charges the request's decompressed size to the client's decompression rate limit, because the leader decompresses
      * each batch to validate it. Returns an error if that size exceeds the rate limit or the maximum size of a request.
      */
-    private Optional<BrokerError> chargeExpansion(InboundProduceRequest in) {
+    private Optional<BrokerError> chargeDecompression(InboundProduceRequest in) {
         long bodiesBytes = 0;
         for (BatchRange batch : in.batches()) {
-            bodiesBytes += CompactBatch.claimedBodiesBytes(in.bytes(), batch.offset(), batch.sizeBytes());
+            bodiesBytes += CompactBatch.declaredBodiesBytes(in.bytes(), batch.offset(), batch.sizeBytes());
         }
         if (in.batches().size() > 1 && bodiesBytes > CompactBatch.BODIES_BYTES_MAX) {
             return Optional.of(new BrokerError(
@@ -335,13 +338,14 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         }
         DecompressionRateLimiter decompression = service.decompression();
         if (bodiesBytes > decompression.allowedBytes(chargedUser, caller.connection(), in.bytes().length)) {
-            return Optional.of(new BrokerError(ErrorCode.TOO_MANY_REQUESTS, DecompressionRateLimiter.EXCEEDED));
+            return Optional.of(
+                    new BrokerError(ErrorCode.TOO_MANY_REQUESTS, DecompressionRateLimiter.LIMIT_EXCEEDED_TEXT));
         }
         decompression.charge(chargedUser, caller.connection(), in.bytes().length, bodiesBytes);
         return Optional.empty();
     }
 
-    private void endAll(Request request, Consumer<PendingRequest> end) {
+    private void failAllBatches(Request request, Consumer<PendingRequest> end) {
         for (int ordinal = 0; ordinal < request.in.batches().size(); ordinal++) {
             end.accept(new BatchCompletion(request, ordinal));
         }
@@ -351,7 +355,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         BatchCompletion completion = new BatchCompletion(request, ordinal);
         BatchRange batch = completion.batch;
         long by = completion.producerId();
-        if (by != 0 && by != producer && service.owners().isOfAnother(by, user())) {
+        if (by != 0 && by != producer && service.owners().isOwnedByOtherUser(by, user())) {
             completion.reject(
                     ErrorCode.FORBIDDEN,
                     "the batch has a producer ID that belongs to another user: close this producer and create a new one");
@@ -379,7 +383,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
      * Records this stream's user as the owner of a producer ID, after a batch with that ID was stored. Does nothing if
      * another user already owns the ID.
      */
-    private void claimProducer(long by) {
+    private void claimProducerId(long by) {
         String user = user();
         synchronized (this) {
             if (ended || producer == by) {
@@ -387,14 +391,14 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             }
             boolean noted = service.owners().claim(by, user);
             if (noted || user.isEmpty()) {
-                forgetProducer();
+                releaseProducerId();
                 producer = by;
                 producerRegistered = noted;
             }
         }
     }
 
-    private void forgetProducer() {
+    private void releaseProducerId() {
         if (producerRegistered) {
             producerRegistered = false;
             service.owners().release(producer);
@@ -402,17 +406,17 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     private void respond(Request request, ProduceOutcome outcome) {
-        meter(request, outcome);
+        recordMetrics(request, outcome);
         respondUnmetered(request, outcome);
     }
 
     private void respondUnmetered(Request request, ProduceOutcome outcome) {
         synchronized (this) {
             request.outcomes.addOutcomes(outcome);
-            if (!request.isDecided()) {
+            if (!request.hasAllOutcomes()) {
                 return;
             }
-            done(request.in);
+            finishRequest(request.in);
             if (ended) {
                 return;
             }
@@ -440,20 +444,20 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
         /** Returns the producer ID in the batch; 0 if it has none. */
         long producerId() {
-            return CompactBatch.claimedProducer(request.in.bytes(), batch.offset(), batch.sizeBytes());
+            return CompactBatch.declaredProducer(request.in.bytes(), batch.offset(), batch.sizeBytes());
         }
 
         @Override
         public void complete(Long baseOffset) {
             long by = producerId();
             if (by != 0 && by != producer) {
-                claimProducer(by);
+                claimProducerId(by);
             }
             Optional<TopicView> topic = broker.topics().topic(request.topic);
             respond(
                     request,
                     ProduceOutcome.newBuilder()
-                            .setCorrelation(request.in.correlation() + ordinal)
+                            .setCorrelation(request.in.correlationId() + ordinal)
                             .setCode(Code.OK_VALUE)
                             .setBaseOffset(baseOffset)
                             .setTopicId(CompactBatch.stampedTopicId(request.in.bytes(), batch.offset()))
@@ -470,7 +474,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             respondUnmetered(
                     request,
                     outcome.toBuilder()
-                            .setCorrelation(request.in.correlation() + ordinal)
+                            .setCorrelation(request.in.correlationId() + ordinal)
                             .build());
         }
 
@@ -510,7 +514,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private static ProduceOutcome errorOutcome(Request request, int ordinal, Code code, String reason, String leader) {
         return ProduceOutcome.newBuilder()
-                .setCorrelation(request.in.correlation() + ordinal)
+                .setCorrelation(request.in.correlationId() + ordinal)
                 .setCode(code.getNumber())
                 .setMessage(reason)
                 .setLeader(leader)
@@ -519,14 +523,14 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private void add(Request request, ProduceOutcome outcome) {
         request.outcomes.addOutcomes(outcome);
-        meter(request, outcome);
+        recordMetrics(request, outcome);
     }
 
-    private void meter(Request request, ProduceOutcome outcome) {
-        service.meter().answered(outcome.getCode(), broker.timers().nanoTime() - request.arrivalNanos);
+    private void recordMetrics(Request request, ProduceOutcome outcome) {
+        service.meter().recordResponse(outcome.getCode(), broker.timers().nanoTime() - request.arrivalNanos);
     }
 
-    private void done(InboundProduceRequest in) {
+    private void finishRequest(InboundProduceRequest in) {
         service.release(chargedUser, in.bytes().length);
         inFlightBytes -= in.bytes().length;
         inFlightRequests--;
@@ -557,16 +561,16 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                 return;
             }
             markEnded();
-            stopSlowing();
-            waiting.forEach(never -> done(never.in));
-            waiting.clear();
+            stopThrottling();
+            queuedRequests.forEach(never -> finishRequest(never.in));
+            queuedRequests.clear();
         }
     }
 
     private void markEnded() {
         ended = true;
-        forgetProducer();
-        stopHolding();
+        releaseProducerId();
+        cancelHoldTimer();
         if (forwarder != null) {
             forwarder.close();
         }

@@ -20,13 +20,13 @@ final class ProducerIdOwnership {
      * The maximum number of producer IDs whose owner is tracked. It equals the number of producers for which the
      * replicated state keeps deduplication data.
      */
-    private static final int MAX = 1_000_000;
+    private static final int PRODUCERS_MAX = 1_000_000;
 
     private static final long CLEANUP_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final class Owner {
         final String user;
-        int streams;
+        int streamCount;
         long releasedNanos;
 
         Owner(String user) {
@@ -44,7 +44,7 @@ final class ProducerIdOwnership {
     }
 
     /** Returns whether the producer ID belongs to another user. Always false for a caller without a user. */
-    synchronized boolean isOfAnother(long producer, String user) {
+    synchronized boolean isOwnedByOtherUser(long producer, String user) {
         Owner owner = owners.get(producer);
         return owner != null && !user.isEmpty() && !owner.user.equals(user);
     }
@@ -58,16 +58,16 @@ final class ProducerIdOwnership {
         long now = nanoClock.getAsLong();
         if (now - lastSweepNanos >= CLEANUP_NANOS) {
             lastSweepNanos = now;
-            owners.values().removeIf(owner -> owner.streams == 0 && isForgotten(now - owner.releasedNanos));
+            owners.values().removeIf(owner -> owner.streamCount == 0 && isExpired(now - owner.releasedNanos));
         }
-        if (user.isEmpty() || (owners.size() >= MAX && !owners.containsKey(producer))) {
+        if (user.isEmpty() || (owners.size() >= PRODUCERS_MAX && !owners.containsKey(producer))) {
             return false;
         }
         Owner owner = owners.computeIfAbsent(producer, first -> new Owner(user));
         if (!owner.user.equals(user)) {
             return false;
         }
-        owner.streams++;
+        owner.streamCount++;
         return true;
     }
 
@@ -75,14 +75,14 @@ final class ProducerIdOwnership {
      * Returns whether a producer that has been idle for the given time has expired from the deduplication state, so
      * that its owner can be forgotten too.
      */
-    private static boolean isForgotten(long nanos) {
+    private static boolean isExpired(long nanos) {
         return nanos >= TimeUnit.MILLISECONDS.toNanos(CompactBatchApplier.WINDOW_MILLIS);
     }
 
     synchronized void release(long producer) {
         Owner owner = owners.get(producer);
         if (owner != null) {
-            owner.streams--;
+            owner.streamCount--;
             owner.releasedNanos = nanoClock.getAsLong();
         }
     }

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  */
 record StreamClientIdentity(
         ClientHeaders headers,
-        Function<ClientHeaders, AuthenticationResult> identities,
+        Function<ClientHeaders, AuthenticationResult> authenticator,
         Supplier<Namespaces> namespaces,
         ClientConnection connection)
         implements Caller {
@@ -26,7 +26,7 @@ record StreamClientIdentity(
 
     @Override
     public String localName(String topic) {
-        return Namespaces.strip(namespaces.get().isolated(headers.namespace()), topic);
+        return Namespaces.stripPrefix(namespaces.get().isolated(headers.namespace()), topic);
     }
 
     @Override
@@ -36,7 +36,7 @@ record StreamClientIdentity(
 
     @Override
     public AuthenticationResult identity() {
-        return identities.apply(headers);
+        return authenticator.apply(headers);
     }
 
     @Override

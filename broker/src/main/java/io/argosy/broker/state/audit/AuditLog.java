@@ -39,8 +39,8 @@ public final class AuditLog implements CommandApplier {
 
     // The possible last bytes of a key in the stored audit log. The byte tells whether the row holds an event or the
     // event's outcome. It also tells whether the event has a bucket, which is a category with its own retention limit.
-    private static final byte EVENT = 0;
-    private static final byte OUTCOME = 1;
+    private static final byte EVENT_PART = 0;
+    private static final byte OUTCOME_PART = 1;
     private static final byte EVENT_IN_BUCKET = 2;
     private static final byte OUTCOME_IN_BUCKET = 3;
 
@@ -61,9 +61,9 @@ public final class AuditLog implements CommandApplier {
      */
     private final Map<String, Deque<Long>> buckets = new HashMap<>();
 
-    private final Set<Long> inBuckets = new HashSet<>();
+    private final Set<Long> bucketedEventNumbers = new HashSet<>();
     private final StateStore store;
-    private long last;
+    private long lastEventNumber;
     /** The number of the newest audit event in the old format, in which events have no bucket (retention category). */
     private long lastUnbucketed;
 
@@ -77,15 +77,15 @@ public final class AuditLog implements CommandApplier {
 
         rows.clear();
         buckets.clear();
-        inBuckets.clear();
-        last = 0;
+        bucketedEventNumbers.clear();
+        lastEventNumber = 0;
         lastUnbucketed = 0;
-        from.scan(Family.META, key(0, EVENT), key(Long.MAX_VALUE, EVENT), (key, value) -> {
-            last = numberOf(key);
-            if (partOf(key) == EVENT) {
-                lastUnbucketed = last;
+        from.scan(Family.META, key(0, EVENT_PART), key(Long.MAX_VALUE, EVENT_PART), (key, value) -> {
+            lastEventNumber = numberOf(key);
+            if (partOf(key) == EVENT_PART) {
+                lastUnbucketed = lastEventNumber;
             } else if (partOf(key) == EVENT_IN_BUCKET) {
-                addToBucket(readBucket(ByteBuffer.wrap(value, Long.BYTES, value.length - Long.BYTES)), last);
+                addToBucket(readBucket(ByteBuffer.wrap(value, Long.BYTES, value.length - Long.BYTES)), lastEventNumber);
             }
             return true;
         });
@@ -98,7 +98,7 @@ public final class AuditLog implements CommandApplier {
     private Deque<Long> addToBucket(String room, long number) {
         Deque<Long> held = buckets.computeIfAbsent(room, name -> new ArrayDeque<>());
         held.add(number);
-        inBuckets.add(number);
+        bucketedEventNumbers.add(number);
         return held;
     }
 
@@ -111,37 +111,38 @@ public final class AuditLog implements CommandApplier {
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         RecordAuditEvent details = RecordAuditEvent.decode(payload);
-        if (details.eventNumber() != RecordAuditEvent.NEW) {
+        if (details.eventNumber() != RecordAuditEvent.NEW_EVENT) {
             // Store the outcome of an action only if its audit event is still retained; the event may have been
             // evicted.
-            long number = details.eventNumber() == RecordAuditEvent.NEWEST ? last : details.eventNumber();
-            if (inBuckets.contains(number)) {
+            long number =
+                    details.eventNumber() == RecordAuditEvent.LATEST_EVENT ? lastEventNumber : details.eventNumber();
+            if (bucketedEventNumbers.contains(number)) {
                 put(number, OUTCOME_IN_BUCKET, entryTimeMillis, NO_BUCKET, details.content());
             } else if (number > lastUnbucketed - EVENTS_MAX && number <= lastUnbucketed) {
-                put(number, OUTCOME, entryTimeMillis, NO_BUCKET, details.content());
+                put(number, OUTCOME_PART, entryTimeMillis, NO_BUCKET, details.content());
             }
             return number;
         }
-        last++;
+        lastEventNumber++;
         if (details.bucket().isEmpty()) {
-            lastUnbucketed = last;
-            put(last, EVENT, entryTimeMillis, NO_BUCKET, details.content());
-            evict(last - EVENTS_MAX, EVENT, OUTCOME);
-            return last;
+            lastUnbucketed = lastEventNumber;
+            put(lastEventNumber, EVENT_PART, entryTimeMillis, NO_BUCKET, details.content());
+            evict(lastEventNumber - EVENTS_MAX, EVENT_PART, OUTCOME_PART);
+            return lastEventNumber;
         }
         byte[] name = details.bucket().getBytes(StandardCharsets.UTF_8);
         byte[] room = ByteBuffer.allocate(Short.BYTES + name.length)
                 .putShort((short) name.length)
                 .put(name)
                 .array();
-        put(last, EVENT_IN_BUCKET, entryTimeMillis, room, details.content());
-        Deque<Long> held = addToBucket(details.bucket(), last);
+        put(lastEventNumber, EVENT_IN_BUCKET, entryTimeMillis, room, details.content());
+        Deque<Long> held = addToBucket(details.bucket(), lastEventNumber);
         while (held.size() > details.capacity()) {
             long oldest = held.remove();
-            inBuckets.remove(oldest);
+            bucketedEventNumbers.remove(oldest);
             evict(oldest, EVENT_IN_BUCKET, OUTCOME_IN_BUCKET);
         }
-        return last;
+        return lastEventNumber;
     }
 
     private void put(long number, byte part, long millis, byte[] room, ByteBuffer content) {
@@ -166,8 +167,8 @@ public final class AuditLog implements CommandApplier {
     }
 
     /** Returns the newest audit events first, without filtering by content. */
-    public List<AuditEvent> newest(long before, long sinceMillis, int max) {
-        return newest(before, sinceMillis, max, details -> true);
+    public List<AuditEvent> newestEvents(long before, long sinceMillis, int max) {
+        return newestEvents(before, sinceMillis, max, details -> true);
     }
 
     /**
@@ -176,15 +177,18 @@ public final class AuditLog implements CommandApplier {
      * @param before the exclusive upper bound of event numbers; 0 for no bound
      * @param wanted the filter on an event's serialized description
      */
-    public List<AuditEvent> newest(long before, long sinceMillis, int max, Predicate<ByteBuffer> wanted) {
+    public List<AuditEvent> newestEvents(long before, long sinceMillis, int max, Predicate<ByteBuffer> wanted) {
         List<AuditEvent> changes = new ArrayList<>();
         ByteBuffer[] outcome = {null};
         store.scanBackwards(
-                Family.META, key(0, EVENT), key(before == 0 ? Long.MAX_VALUE : before, EVENT), (key, value) -> {
+                Family.META,
+                key(0, EVENT_PART),
+                key(before == 0 ? Long.MAX_VALUE : before, EVENT_PART),
+                (key, value) -> {
                     ByteBuffer row = ByteBuffer.wrap(value);
                     long millis = row.getLong();
                     byte part = partOf(key);
-                    if (part == OUTCOME || part == OUTCOME_IN_BUCKET) {
+                    if (part == OUTCOME_PART || part == OUTCOME_IN_BUCKET) {
                         outcome[0] = row.slice().asReadOnlyBuffer();
                         return true;
                     }

@@ -37,7 +37,7 @@ public final class BackupTable implements CommandApplier {
 
     private final FeatureLevel features;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-    private volatile BackupState visible = BackupState.INITIAL;
+    private volatile BackupState visibleState = BackupState.INITIAL;
 
     /**
      * The working copy of the state, which includes entries whose changes are not stored or visible yet. Applier thread
@@ -51,7 +51,7 @@ public final class BackupTable implements CommandApplier {
     }
 
     public BackupState current() {
-        return visible;
+        return visibleState;
     }
 
     /** Registers an action that runs on the applier thread after each change. */
@@ -92,7 +92,7 @@ public final class BackupTable implements CommandApplier {
         }
         return switch (command.action()) {
             case ENABLE -> mode == Mode.OFF ? startAfter(index, altered, nowMillis) : altered;
-            case DISABLE -> mode == Mode.ON ? disabled(nowMillis) : state;
+            case DISABLE -> mode == Mode.ON ? disabledState(nowMillis) : state;
             case ALTER -> mode == Mode.OFF ? state : altered;
             case RESET -> mode == Mode.OFF ? state : startAfter(lastDeletableIndex(), state, nowMillis);
             case HAND_OVER -> mode == Mode.ON ? state.withMode(Mode.HANDING_OVER) : state;
@@ -120,7 +120,7 @@ public final class BackupTable implements CommandApplier {
         return Math.max(state.startIndex(), state.progress().archivedIndex());
     }
 
-    private BackupState disabled(long nowMillis) {
+    private BackupState disabledState(long nowMillis) {
         return withoutTimeline(state, nowMillis).withMode(Mode.OFF).withGaps(List.of(), state.gapsTotal());
     }
 
@@ -213,21 +213,21 @@ public final class BackupTable implements CommandApplier {
         // A restore to an earlier time can bring back a shorter window.
         state = (takenOver.isPresent()
                         ? withGracePeriod(state, entryTimeMillis).withMode(Mode.ON)
-                        : disabled(entryTimeMillis))
+                        : disabledState(entryTimeMillis))
                 .withTimeline(Optional.empty(), takenOver, entryTimeMillis);
     }
 
     @Override
     public void index(StateStore.Batch batch) {
-        if (!state.equals(visible)) {
+        if (!state.equals(visibleState)) {
             batch.put(Family.META, KEY, state.encode());
         }
     }
 
     @Override
     public void publishChanges() {
-        if (!state.equals(visible)) {
-            visible = state;
+        if (!state.equals(visibleState)) {
+            visibleState = state;
             listeners.forEach(Runnable::run);
         }
     }

@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
  * @param restorableFromMillis the earliest time to which the broker group can be restored
  * @param sizeBytes the size of the timeline's objects
  * @param verifiedMillis the time of the last daily verification
- * @param damage the problem that this verification found; empty if it found none
+ * @param corruption the problem that this verification found; empty if it found none
  */
 public record BackupProgress(
         long recordNumber,
@@ -26,7 +26,7 @@ public record BackupProgress(
         long restorableFromMillis,
         long sizeBytes,
         long verifiedMillis,
-        String damage) {
+        String corruption) {
 
     public static final BackupProgress NONE = new BackupProgress(0, 0, 0, 0, 0, 0, 0, 0, "");
 
@@ -46,7 +46,7 @@ public record BackupProgress(
 
     /** Returns the number of bytes that {@link #put} writes. */
     public int encodedBytes() {
-        return 8 * 8 + CommandStringCodec.encode(damage).length;
+        return 8 * 8 + CommandStringCodec.encode(corruption).length;
     }
 
     public ByteBuffer put(ByteBuffer target) {
@@ -58,7 +58,7 @@ public record BackupProgress(
                 .putLong(restorableFromMillis)
                 .putLong(sizeBytes)
                 .putLong(verifiedMillis)
-                .put(CommandStringCodec.encode(damage));
+                .put(CommandStringCodec.encode(corruption));
     }
 
     /** Reads the bytes that {@link #put} wrote. */

@@ -26,7 +26,7 @@ final class CommandCodec {
         return copy ? VERSION_COPY : VERSION;
     }
 
-    static boolean isCopy(ByteBuffer payload) {
+    static boolean isSettingsCopy(ByteBuffer payload) {
         return payload.remaining() >= Command.HEADER_BYTES && Command.versionOf(payload) == VERSION_COPY;
     }
 

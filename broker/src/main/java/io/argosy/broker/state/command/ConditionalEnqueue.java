@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch messages) implements Command {
 
-    private static final short PARTS = 1;
+    private static final short PART_COUNT = 1;
     private static final byte DELIVER = 1;
     private static final byte DEAD_LETTER = 4;
     private static final byte ATOMIC_SEND = 5;
@@ -26,7 +26,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
      * The byte position of the encoded {@link Cause} in the payload. It follows the header, a part count (2 bytes) and
      * the kind of cause (1 byte).
      */
-    private static final int SUBJECT_POSITION = HEADER_BYTES + 3;
+    private static final int CAUSE_POSITION = HEADER_BYTES + 3;
 
     /** The reason for enqueuing the messages, which is also the precondition of the command. */
     public sealed interface Cause {
@@ -42,7 +42,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
             return this instanceof LeasedMessage acked ? Optional.of(acked) : Optional.empty();
         }
 
-        private byte part() {
+        private byte typeCode() {
             if (this instanceof RedriveToGroup) {
                 return REDRIVE_TO_GROUP;
             }
@@ -51,12 +51,12 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
 
         private byte[] encode() {
             if (this instanceof PendingDue due) {
-                return due.subject();
+                return due.encodeCause();
             }
             if (this instanceof RedriveToGroup redrive) {
-                return redrive.subject();
+                return redrive.encodeCause();
             }
-            return this instanceof LeasedMessage acked ? acked.subject() : ((AtomicSend) this).subject();
+            return this instanceof LeasedMessage acked ? acked.encodeCause() : ((AtomicSend) this).encodeCause();
         }
 
         private static Cause decode(byte part, ByteBuffer subject) {
@@ -81,7 +81,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
             tickets = List.copyOf(tickets);
         }
 
-        private byte[] subject() {
+        private byte[] encodeCause() {
             ByteBuffer subject = ByteBuffer.allocate(8 * tickets.size());
             tickets.forEach(subject::putLong);
             return subject.array();
@@ -105,7 +105,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
      */
     public record LeasedMessage(String group, int topicId, int queueId, long offset, long nonce) implements Cause {
 
-        private byte[] subject() {
+        private byte[] encodeCause() {
             byte[] name = CommandStringCodec.encode(group);
             ByteBuffer subject = ByteBuffer.allocate(name.length + 4 + 4 + 8 + 8);
             return subject.put(name)
@@ -136,9 +136,9 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
      */
     public record RedriveToGroup(String targetGroup, LeasedMessage deadLetter) implements Cause {
 
-        private byte[] subject() {
+        private byte[] encodeCause() {
             byte[] name = CommandStringCodec.encode(targetGroup);
-            byte[] source = deadLetter.subject();
+            byte[] source = deadLetter.encodeCause();
             ByteBuffer subject = ByteBuffer.allocate(name.length + source.length);
             return subject.put(name).put(source).array();
         }
@@ -169,8 +169,8 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
             acked = List.copyOf(acked);
         }
 
-        private byte[] subject() {
-            List<byte[]> inputs = acked.stream().map(LeasedMessage::subject).toList();
+        private byte[] encodeCause() {
+            List<byte[]> inputs = acked.stream().map(LeasedMessage::encodeCause).toList();
             int inputBytes = inputs.stream().mapToInt(input -> input.length).sum();
             ByteBuffer subject = ByteBuffer.allocate(2 + TARGET_BYTES * targets.size() + inputBytes);
             subject.putShort((short) targets.size());
@@ -214,7 +214,10 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         byte[] subject = cause.encode();
         ByteBuffer batch = messages.encode();
         ByteBuffer payload = CommandCodec.allocate(this, 3 + 4 + subject.length + 4 + batch.remaining());
-        payload.putShort(PARTS).put(cause.part()).putInt(subject.length).put(subject);
+        payload.putShort(PART_COUNT)
+                .put(cause.typeCode())
+                .putInt(subject.length)
+                .put(subject);
         return payload.putInt(batch.remaining()).put(batch).flip();
     }
 
@@ -223,7 +226,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
         return CommandCodec.decode(payload, Kind.RELEASE, (timestampMillis, rest) -> {
             short parts = rest.getShort();
             byte part = rest.get();
-            if (parts != PARTS) {
+            if (parts != PART_COUNT) {
                 throw new IllegalArgumentException("RELEASE command with unknown parts");
             }
             int subjectBytes = rest.getInt();
@@ -237,7 +240,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
     }
 
     private static ByteBuffer messages(ByteBuffer payload) {
-        long subjectAt = (long) payload.position() + SUBJECT_POSITION;
+        long subjectAt = (long) payload.position() + CAUSE_POSITION;
         long lengthAt = subjectAt + 4 + (subjectAt + 4 <= payload.limit() ? payload.getInt((int) subjectAt) : 0);
         int length = lengthAt >= subjectAt && lengthAt + 4 <= payload.limit() ? payload.getInt((int) lengthAt) : -1;
         if (length < 0 || lengthAt + 4 + length != payload.limit()) {
@@ -252,7 +255,7 @@ public record ConditionalEnqueue(long timestampMillis, Cause cause, PublishBatch
      */
     public static Optional<String> targetGroupOf(ByteBuffer payload) {
         if (Command.kindOf(payload) != Kind.RELEASE
-                || payload.get(payload.position() + SUBJECT_POSITION - 1) != REDRIVE_TO_GROUP) {
+                || payload.get(payload.position() + CAUSE_POSITION - 1) != REDRIVE_TO_GROUP) {
             return Optional.empty();
         }
         return Optional.of(((RedriveToGroup) decode(payload).cause()).targetGroup());

@@ -6,11 +6,11 @@ import java.nio.ByteBuffer;
  * The command that changes a consumer group's settings, creating the group if necessary. The package documentation
  * specifies the layout.
  *
- * @param copy whether these are the complete settings from another broker group, which replace the local ones only if
+ * @param syncedCopy whether these are the complete settings from another broker group, which replace the local ones only if
  *     newer; from feature level 8 on
  */
-public record ConfigureConsumerGroup(long timestampMillis, String name, ConsumerGroupSettings settings, boolean copy)
-        implements Command {
+public record ConfigureConsumerGroup(
+        long timestampMillis, String name, ConsumerGroupSettings settings, boolean syncedCopy) implements Command {
     /** Creates the command for an operator's change, as opposed to a copy from another broker group. */
     public ConfigureConsumerGroup(long timestampMillis, String name, ConsumerGroupSettings settings) {
         this(timestampMillis, name, settings, false);
@@ -25,7 +25,7 @@ public record ConfigureConsumerGroup(long timestampMillis, String name, Consumer
     public ByteBuffer encode() {
         byte[] nameBytes = CommandStringCodec.encode(name);
         byte[] attributes = settings.encode();
-        return CommandCodec.allocate(this, CommandCodec.version(copy), nameBytes.length + 1 + attributes.length)
+        return CommandCodec.allocate(this, CommandCodec.version(syncedCopy), nameBytes.length + 1 + attributes.length)
                 .put(nameBytes)
                 .put((byte) settings.count())
                 .put(attributes)
@@ -34,13 +34,13 @@ public record ConfigureConsumerGroup(long timestampMillis, String name, Consumer
 
     /** @throws IllegalArgumentException if the bytes are not a CONFIGURE_GROUP command of a known version */
     public static ConfigureConsumerGroup decode(ByteBuffer payload) {
-        boolean copy = CommandCodec.isCopy(payload);
+        boolean copy = CommandCodec.isSettingsCopy(payload);
         return CommandCodec.decode(
                 payload, Kind.CONFIGURE_GROUP, CommandCodec.version(copy), (timestampMillis, rest) -> {
                     String name = CommandStringCodec.get(rest);
                     ConsumerGroupSettings settings = ConsumerGroupSettings.NONE;
                     for (int left = rest.get(); left > 0; left--) {
-                        settings = settings.with(rest.get(), rest, rest.getShort());
+                        settings = settings.withAttribute(rest.get(), rest, rest.getShort());
                     }
                     return new ConfigureConsumerGroup(timestampMillis, name, settings, copy);
                 });

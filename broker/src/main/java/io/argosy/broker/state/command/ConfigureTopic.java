@@ -5,12 +5,12 @@ import java.nio.ByteBuffer;
 /**
  * The CONFIGURE command that changes a topic's settings. It has no effect if the topic does not exist.
  *
- * @param copy whether the settings were copied from another broker group, in which case they apply only if they are
+ * @param syncedCopy whether the settings were copied from another broker group, in which case they apply only if they are
  *     newer than the local ones; requires feature level 9
  */
-public record ConfigureTopic(long timestampMillis, String name, TopicSettings settings, boolean copy)
+public record ConfigureTopic(long timestampMillis, String name, TopicSettings settings, boolean syncedCopy)
         implements Command {
-    private static final byte SUBJECT = 1;
+    private static final byte TARGET_TYPE = 1;
 
     /** Creates the command for an operator's change, as opposed to a copy from another broker group. */
     public ConfigureTopic(long timestampMillis, String name, TopicSettings settings) {
@@ -27,16 +27,16 @@ public record ConfigureTopic(long timestampMillis, String name, TopicSettings se
         byte[] nameBytes = CommandStringCodec.encode(name);
         byte[] attributes = settings.encode();
         ByteBuffer payload =
-                CommandCodec.allocate(this, CommandCodec.version(copy), 1 + nameBytes.length + attributes.length);
-        return payload.put(SUBJECT).put(nameBytes).put(attributes).flip();
+                CommandCodec.allocate(this, CommandCodec.version(syncedCopy), 1 + nameBytes.length + attributes.length);
+        return payload.put(TARGET_TYPE).put(nameBytes).put(attributes).flip();
     }
 
     /** @throws IllegalArgumentException if the bytes are not a CONFIGURE command of a topic and of a known version */
     public static ConfigureTopic decode(ByteBuffer payload) {
-        boolean copy = CommandCodec.isCopy(payload);
+        boolean copy = CommandCodec.isSettingsCopy(payload);
         return CommandCodec.decode(payload, Kind.CONFIGURE, CommandCodec.version(copy), (timestampMillis, rest) -> {
             byte subject = rest.get();
-            if (subject != SUBJECT) {
+            if (subject != TARGET_TYPE) {
                 throw new IllegalArgumentException("CONFIGURE command of the unknown subject " + subject);
             }
             return new ConfigureTopic(timestampMillis, CommandStringCodec.get(rest), TopicSettings.decode(rest), copy);

@@ -31,7 +31,7 @@ public record ConsumerGroupSettings(
         Optional<List<Duration>> delays,
         Optional<StartPosition> start,
         Optional<Pause> pause,
-        Optional<Duration> keepFilters,
+        Optional<Duration> filterRetention,
         Optional<AllFailPolicy> ifAllFail,
         Optional<Duration> ackTimeout,
         long changedMillis) {
@@ -71,14 +71,14 @@ public record ConsumerGroupSettings(
      */
     public static final Duration KEEP_FILTERS_MAX = Duration.ofDays(7);
 
-    private static final byte ATTEMPTS = 2;
-    private static final byte DELAYS = 3;
-    private static final byte START = 4;
-    private static final byte PAUSE = 5;
-    private static final byte KEEP_FILTERS = 6;
-    private static final byte CHANGED = 7;
+    private static final byte ATTEMPTS_TAG = 2;
+    private static final byte DELAYS_TAG = 3;
+    private static final byte START_TAG = 4;
+    private static final byte PAUSE_TAG = 5;
+    private static final byte KEEP_FILTERS_TAG = 6;
+    private static final byte CHANGE_TIME_TAG = 7;
     private static final byte IF_ALL_FAIL = 8;
-    private static final byte ACK_TIMEOUT = 10;
+    private static final byte ACK_TIMEOUT_TAG = 10;
 
     /** Returns the maximum number of delivery attempts: the configured value, or the default. */
     public int effectiveAttempts() {
@@ -168,18 +168,19 @@ public record ConsumerGroupSettings(
     }
 
     /** Returns these settings with another retention time for the filters of offline consumers. */
-    public ConsumerGroupSettings keepingFilters(Optional<Duration> time) {
+    public ConsumerGroupSettings withFilterRetention(Optional<Duration> time) {
         return new ConsumerGroupSettings(attempts, delays, start, pause, time, ifAllFail, ackTimeout, changedMillis);
     }
 
     /** Returns a copy of these settings with another policy for when the consumers fail on every message. */
     public ConsumerGroupSettings ifAllFail(Optional<AllFailPolicy> what) {
-        return new ConsumerGroupSettings(attempts, delays, start, pause, keepFilters, what, ackTimeout, changedMillis);
+        return new ConsumerGroupSettings(
+                attempts, delays, start, pause, filterRetention, what, ackTimeout, changedMillis);
     }
 
     public ConsumerGroupSettings ackTimeout(Optional<Duration> timeout) {
         return new ConsumerGroupSettings(
-                attempts, delays, start, pause, keepFilters, ifAllFail, timeout, changedMillis);
+                attempts, delays, start, pause, filterRetention, ifAllFail, timeout, changedMillis);
     }
 
     /**
@@ -190,8 +191,9 @@ public record ConsumerGroupSettings(
     }
 
     /** Returns these settings with another modification time. */
-    public ConsumerGroupSettings changedAt(long millis) {
-        return new ConsumerGroupSettings(attempts, delays, start, pause, keepFilters, ifAllFail, ackTimeout, millis);
+    public ConsumerGroupSettings withChangeTime(long millis) {
+        return new ConsumerGroupSettings(
+                attempts, delays, start, pause, filterRetention, ifAllFail, ackTimeout, millis);
     }
 
     /**
@@ -212,7 +214,7 @@ public record ConsumerGroupSettings(
         return attempts.isPresent()
                 || delays.isPresent()
                 || start.isPresent()
-                || keepFilters.isPresent()
+                || filterRetention.isPresent()
                 || ifAllFail.isPresent()
                 || ackTimeout.isPresent()
                 || pause.filter(until -> until.untilMillis > nowMillis).isPresent();
@@ -225,7 +227,7 @@ public record ConsumerGroupSettings(
                 other.delays.or(() -> delays).filter(list -> !list.isEmpty()),
                 other.start.or(() -> start),
                 other.pause.or(() -> pause).filter(until -> until.untilMillis > 0),
-                other.keepFilters.or(() -> keepFilters).filter(time -> !time.isZero()),
+                other.filterRetention.or(() -> filterRetention).filter(time -> !time.isZero()),
                 other.ifAllFail.or(() -> ifAllFail).filter(what -> what != AllFailPolicy.DEFAULT),
                 other.ackTimeout.or(() -> ackTimeout).filter(time -> !time.isZero()),
                 changedMillis);
@@ -237,7 +239,7 @@ public record ConsumerGroupSettings(
                 + (delays.isPresent() ? 1 : 0)
                 + (start.isPresent() ? 1 : 0)
                 + (pause.isPresent() ? 1 : 0)
-                + (keepFilters.isPresent() ? 1 : 0)
+                + (filterRetention.isPresent() ? 1 : 0)
                 + (ifAllFail.isPresent() ? 1 : 0)
                 + (ackTimeout.isPresent() ? 1 : 0)
                 + (changedMillis != 0 ? 1 : 0);
@@ -248,23 +250,24 @@ public record ConsumerGroupSettings(
         byte[] reason = pause.map(Pause::reason).orElse("").getBytes(StandardCharsets.UTF_8);
         int delayBytes = 8 * delays.map(List::size).orElse(0);
         ByteBuffer bytes = ByteBuffer.allocate(count() * 3 + 4 + delayBytes + 1 + 8 + reason.length + 8 + 8 + 1 + 8);
-        attempts.ifPresent(number -> bytes.put(ATTEMPTS).putShort((short) 4).putInt(number));
+        attempts.ifPresent(number -> bytes.put(ATTEMPTS_TAG).putShort((short) 4).putInt(number));
         delays.ifPresent(list -> {
-            bytes.put(DELAYS).putShort((short) delayBytes);
+            bytes.put(DELAYS_TAG).putShort((short) delayBytes);
             list.forEach(delay -> bytes.putLong(delay.toMillis()));
         });
-        start.ifPresent(value -> bytes.put(START).putShort((short) 1).put(value.code));
-        pause.ifPresent(value -> bytes.put(PAUSE)
+        start.ifPresent(value -> bytes.put(START_TAG).putShort((short) 1).put(value.code));
+        pause.ifPresent(value -> bytes.put(PAUSE_TAG)
                 .putShort((short) (8 + reason.length))
                 .putLong(value.untilMillis)
                 .put(reason));
-        keepFilters.ifPresent(
-                time -> bytes.put(KEEP_FILTERS).putShort((short) 8).putLong(time.toMillis()));
+        filterRetention.ifPresent(
+                time -> bytes.put(KEEP_FILTERS_TAG).putShort((short) 8).putLong(time.toMillis()));
         if (changedMillis != 0) {
-            bytes.put(CHANGED).putShort((short) 8).putLong(changedMillis);
+            bytes.put(CHANGE_TIME_TAG).putShort((short) 8).putLong(changedMillis);
         }
         ifAllFail.ifPresent(what -> bytes.put(IF_ALL_FAIL).putShort((short) 1).put(what.code));
-        ackTimeout.ifPresent(time -> bytes.put(ACK_TIMEOUT).putShort((short) 8).putLong(time.toMillis()));
+        ackTimeout.ifPresent(
+                time -> bytes.put(ACK_TIMEOUT_TAG).putShort((short) 8).putLong(time.toMillis()));
         return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
@@ -273,41 +276,41 @@ public record ConsumerGroupSettings(
      *
      * @throws IllegalArgumentException if the attribute is unknown
      */
-    public ConsumerGroupSettings with(byte id, ByteBuffer source, int length) {
-        if (id == ATTEMPTS && length == 4) {
-            return with(Optional.of(source.getInt()), delays, start, pause);
-        } else if (id == DELAYS && length % 8 == 0) {
+    public ConsumerGroupSettings withAttribute(byte id, ByteBuffer source, int length) {
+        if (id == ATTEMPTS_TAG && length == 4) {
+            return withAttribute(Optional.of(source.getInt()), delays, start, pause);
+        } else if (id == DELAYS_TAG && length % 8 == 0) {
             List<Duration> list = new ArrayList<>();
             for (int left = length / 8; left > 0; left--) {
                 list.add(Duration.ofMillis(source.getLong()));
             }
-            return with(attempts, Optional.of(list), start, pause);
-        } else if (id == START && length == 1) {
-            return with(attempts, delays, Optional.of(StartPosition.ofCode(source.get())), pause);
-        } else if (id == PAUSE && length >= 8) {
+            return withAttribute(attempts, Optional.of(list), start, pause);
+        } else if (id == START_TAG && length == 1) {
+            return withAttribute(attempts, delays, Optional.of(StartPosition.ofCode(source.get())), pause);
+        } else if (id == PAUSE_TAG && length >= 8) {
             long untilMillis = source.getLong();
             byte[] reason = new byte[length - 8];
             source.get(reason);
             Pause decoded = new Pause(untilMillis, new String(reason, StandardCharsets.UTF_8));
-            return with(attempts, delays, start, Optional.of(decoded));
-        } else if (id == KEEP_FILTERS && length == 8) {
-            return keepingFilters(Optional.of(Duration.ofMillis(source.getLong())));
-        } else if (id == CHANGED && length == 8) {
-            return changedAt(source.getLong());
+            return withAttribute(attempts, delays, start, Optional.of(decoded));
+        } else if (id == KEEP_FILTERS_TAG && length == 8) {
+            return withFilterRetention(Optional.of(Duration.ofMillis(source.getLong())));
+        } else if (id == CHANGE_TIME_TAG && length == 8) {
+            return withChangeTime(source.getLong());
         } else if (id == IF_ALL_FAIL && length == 1) {
             return ifAllFail(Optional.of(AllFailPolicy.ofCode(source.get())));
-        } else if (id == ACK_TIMEOUT && length == 8) {
+        } else if (id == ACK_TIMEOUT_TAG && length == 8) {
             return ackTimeout(Optional.of(Duration.ofMillis(source.getLong())));
         }
         throw new IllegalArgumentException("unknown setting " + id + " of a consumer group, " + length + " bytes");
     }
 
-    private ConsumerGroupSettings with(
+    private ConsumerGroupSettings withAttribute(
             Optional<Integer> attempts,
             Optional<List<Duration>> delays,
             Optional<StartPosition> start,
             Optional<Pause> pause) {
         return new ConsumerGroupSettings(
-                attempts, delays, start, pause, keepFilters, ifAllFail, ackTimeout, changedMillis);
+                attempts, delays, start, pause, filterRetention, ifAllFail, ackTimeout, changedMillis);
     }
 }

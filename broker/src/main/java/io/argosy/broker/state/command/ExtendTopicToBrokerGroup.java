@@ -15,7 +15,7 @@ import java.util.List;
  * @param settings the topic's settings, which must include the queue count, retention, full-log policy and permission
  */
 public record ExtendTopicToBrokerGroup(
-        long timestampMillis, String name, TopicSettings settings, List<Subscriber> readers) implements Command {
+        long timestampMillis, String name, TopicSettings settings, List<Subscriber> subscribers) implements Command {
     /**
      * The layout version that distinguishes this command from a plain topic creation. Both have the command kind
      * CREATE_TOPIC.
@@ -23,7 +23,7 @@ public record ExtendTopicToBrokerGroup(
     private static final byte VERSION = 3;
 
     public ExtendTopicToBrokerGroup {
-        readers = List.copyOf(readers);
+        subscribers = List.copyOf(subscribers);
     }
 
     /**
@@ -53,8 +53,8 @@ public record ExtendTopicToBrokerGroup(
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         body.writeBytes(CommandStringCodec.encode(name));
         body.writeBytes(settings.encode());
-        body.writeBytes(ByteBuffer.allocate(4).putInt(readers.size()).array());
-        for (Subscriber reader : readers) {
+        body.writeBytes(ByteBuffer.allocate(4).putInt(subscribers.size()).array());
+        for (Subscriber reader : subscribers) {
             body.writeBytes(CommandStringCodec.encode(reader.group));
             body.write(reader.pulls ? 1 : 0);
             body.writeBytes(StoreConsumerFilters.encode(reader.filters));

@@ -19,7 +19,7 @@ public record MessagePayload(ByteBuffer bytes, int firstOrdinal) {
         if (Command.kindOf(entryPayload) != Command.Kind.PUBLISH_MULTI) {
             return new MessagePayload(entryPayload, 0);
         }
-        PublishMultiQueue.Part part = PublishMultiQueue.partWith(entryPayload, ordinal);
+        PublishMultiQueue.Part part = PublishMultiQueue.partContaining(entryPayload, ordinal);
         return new MessagePayload(part.batch().bytes(), part.firstOrdinal());
     }
 

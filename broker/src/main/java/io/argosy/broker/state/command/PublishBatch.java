@@ -122,7 +122,7 @@ public final class PublishBatch implements Command {
      * Returns a batch with a consecutive range of these messages. The messages are copied unless the range is the whole
      * batch.
      */
-    public PublishBatch part(int first, int partCount) {
+    public PublishBatch slice(int first, int partCount) {
         if (partCount == count) {
             return this;
         }

@@ -61,7 +61,7 @@ public record PublishMultiQueue(long timestampMillis, List<CompactBatch> batches
      *
      * @throws IllegalArgumentException as {@link #decode} does, and if the entry has no message with this index
      */
-    public static Part partWith(ByteBuffer payload, int ordinal) {
+    public static Part partContaining(ByteBuffer payload, int ordinal) {
         return CommandCodec.decode(payload, Kind.PUBLISH_MULTI, (timestampMillis, rest) -> {
             int firstOrdinal = 0;
             for (int left = rest.getChar(); left > 0; left--) {

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
  * The command that records an operator action in the audit log before the action runs, or records its outcome
  * afterwards. The package documentation specifies the layout.
  *
- * @param eventNumber the number of the audit event whose outcome is recorded; {@link #NEW} to record a new event
+ * @param eventNumber the number of the audit event whose outcome is recorded; {@link #NEW_EVENT} to record a new event
  * @param bucket the category of a new event, each of which has its own retention limit; empty in layout version 1
  * @param capacity the number of events that the category retains
  * @param content the serialized event or outcome, from position to limit; opaque to the state machine
@@ -14,17 +14,17 @@ import java.nio.ByteBuffer;
 public record RecordAuditEvent(long timestampMillis, long eventNumber, String bucket, int capacity, ByteBuffer content)
         implements Command {
 
-    public static final long NEW = 0;
+    public static final long NEW_EVENT = 0;
 
     /** The event number that stands for the most recently recorded event, from feature level 15 on. */
-    public static final long NEWEST = -1;
+    public static final long LATEST_EVENT = -1;
 
     private static final byte VERSION = 1;
     private static final byte VERSION_WITH_BUCKET = 2;
 
     public RecordAuditEvent {
         content = content.asReadOnlyBuffer();
-        if (!bucket.isEmpty() && (eventNumber != NEW || capacity < 1)) {
+        if (!bucket.isEmpty() && (eventNumber != NEW_EVENT || capacity < 1)) {
             throw new IllegalArgumentException("change " + eventNumber + " with bucket capacity " + capacity);
         }
     }

@@ -7,14 +7,14 @@ import java.util.UUID;
  * The command that replaces all cluster-wide settings. It has no effect if the broker group has newer settings. The
  * package documentation specifies the layout.
  *
- * @param baseVersion the version that the change is based on, which must still be current; or {@link #COPY} for a copy from
+ * @param baseVersion the version that the change is based on, which must still be current; or {@link #NO_BASE_VERSION} for a copy from
  *     another broker group, which replaces any older version
  * @param content the serialized settings, from position to limit; opaque to the state machine
  */
 public record ReplaceClusterSettings(
         long timestampMillis, long baseVersion, SettingsVersion version, ByteBuffer content) implements Command {
 
-    public static final long COPY = -1;
+    public static final long NO_BASE_VERSION = -1;
 
     public ReplaceClusterSettings {
         content = content.asReadOnlyBuffer();
@@ -27,12 +27,12 @@ public record ReplaceClusterSettings(
 
     @Override
     public ByteBuffer encode() {
-        byte[] home = CommandStringCodec.encode(version.home());
+        byte[] home = CommandStringCodec.encode(version.ownerGroup());
         ByteBuffer payload = CommandCodec.allocate(this, 8 + 16 + 4 + home.length + 8 + 4 + content.remaining());
         payload.putLong(baseVersion)
                 .putLong(version.cluster().getMostSignificantBits())
                 .putLong(version.cluster().getLeastSignificantBits())
-                .putInt(version.era());
+                .putInt(version.epoch());
         payload.put(home);
         return payload.putLong(version.version())
                 .putInt(content.remaining())

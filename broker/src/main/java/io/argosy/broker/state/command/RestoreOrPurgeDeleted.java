@@ -18,7 +18,7 @@ import java.nio.ByteBuffer;
  * @param name the name under which the topic or consumer group is restored
  */
 public record RestoreOrPurgeDeleted(
-        Kind kind, long timestampMillis, int id, Action step, long untilMillis, long stamp, String name)
+        Kind kind, long timestampMillis, int id, Action action, long untilMillis, long stamp, String name)
         implements Command {
 
     public static RestoreOrPurgeDeleted ofTopic(
@@ -54,7 +54,7 @@ public record RestoreOrPurgeDeleted(
         byte[] nameBytes = CommandStringCodec.encode(name);
         return CommandCodec.allocate(this, 4 + 1 + 8 + 8 + nameBytes.length)
                 .putInt(id)
-                .put(step.code())
+                .put(action.code())
                 .putLong(untilMillis)
                 .putLong(stamp)
                 .put(nameBytes)

@@ -11,11 +11,11 @@ import java.nio.ByteBuffer;
  *     stored a message
  */
 public record SetBrokerGroupStage(long timestampMillis, BrokerGroupStage stage, long emptyAtIndex) implements Command {
-    private static final byte SUBJECT = 2;
+    private static final byte TARGET_TYPE = 2;
 
     /** Returns whether a CONFIGURE payload targets the broker group rather than a topic. */
     public static boolean matches(ByteBuffer payload) {
-        return payload.remaining() > HEADER_BYTES && payload.get(payload.position() + HEADER_BYTES) == SUBJECT;
+        return payload.remaining() > HEADER_BYTES && payload.get(payload.position() + HEADER_BYTES) == TARGET_TYPE;
     }
 
     @Override
@@ -26,7 +26,7 @@ public record SetBrokerGroupStage(long timestampMillis, BrokerGroupStage stage, 
     @Override
     public ByteBuffer encode() {
         return CommandCodec.allocate(this, 1 + 1 + 8)
-                .put(SUBJECT)
+                .put(TARGET_TYPE)
                 .put(stage.code())
                 .putLong(emptyAtIndex)
                 .flip();
@@ -39,7 +39,7 @@ public record SetBrokerGroupStage(long timestampMillis, BrokerGroupStage stage, 
     public static SetBrokerGroupStage decode(ByteBuffer payload) {
         return CommandCodec.decode(payload, Kind.CONFIGURE, (timestampMillis, rest) -> {
             byte subject = rest.get();
-            if (subject != SUBJECT) {
+            if (subject != TARGET_TYPE) {
                 throw new IllegalArgumentException("CONFIGURE command of the subject " + subject);
             }
             return new SetBrokerGroupStage(timestampMillis, BrokerGroupStage.ofCode(rest.get()), rest.getLong());

@@ -42,7 +42,8 @@ public record StoreConsumerFilters(long timestampMillis, String group, int topic
                 .sum();
         ByteBuffer list = ByteBuffer.allocate(2 + bytes).putShort((short) filters.size());
         for (int i = 0; i < filters.size(); i++) {
-            list.putLong(filters.get(i).usedMillis()).put((byte) (filters.get(i).sql() ? 1 : 0));
+            list.putLong(filters.get(i).lastUsedMillis())
+                    .put((byte) (filters.get(i).sql() ? 1 : 0));
             list.put(expressions.get(i));
         }
         return list.array();

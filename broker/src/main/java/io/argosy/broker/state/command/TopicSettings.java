@@ -32,29 +32,30 @@ public record TopicSettings(
         Optional<TopicType> type,
         Optional<TopicPermission> permission,
         OptionalInt queueCount,
-        OptionalInt groupQueues,
+        OptionalInt fifoQueues,
         long changedMillis,
         long deletedUntilMillis,
         RetentionGracePeriod oldRetention,
         Optional<TopicReserve> reserve) {
 
-    private static final byte WHEN_FULL = 1;
-    private static final byte RETENTION = 2;
-    private static final byte TYPE = 3;
-    private static final byte PERMISSION = 4;
-    private static final byte QUEUE_COUNT = 5;
-    private static final byte GROUP_QUEUES = 6;
-    private static final byte CHANGED = 7;
-    private static final byte DELETED = 8;
-    private static final byte OLD_RETENTION = 9;
-    private static final byte RESERVE = 10;
+    private static final byte WHEN_FULL_TAG = 1;
+    private static final byte RETENTION_TAG = 2;
+    private static final byte TYPE_TAG = 3;
+    private static final byte PERMISSION_TAG = 4;
+    private static final byte QUEUE_COUNT_TAG = 5;
+    private static final byte FIFO_QUEUES_TAG = 6;
+    private static final byte CHANGE_TIME_TAG = 7;
+    private static final byte DELETED_TAG = 8;
+    private static final byte OLD_RETENTION_TAG = 9;
+    private static final byte RESERVE_TAG = 10;
     private static final int BYTES_MAX = 128;
 
     /**
      * Orders settings by modification time. On a tie, the longer retention wins. The reserve is compared last, so that
      * the order of settings without a reserve is the same as in versions that have no reserves.
      */
-    private static final Comparator<TopicSettings> NEWER = Comparator.comparingLong(TopicSettings::changedMillis)
+    private static final Comparator<TopicSettings> BY_CHANGE_TIME = Comparator.comparingLong(
+                    TopicSettings::changedMillis)
             .thenComparing(settings -> settings.retention.orElse(Duration.ZERO))
             .thenComparing(
                     settings -> settings.withGrace(RetentionGracePeriod.NONE)
@@ -104,7 +105,7 @@ public record TopicSettings(
         return type.isEmpty()
                 && permission.isEmpty()
                 && queueCount.isEmpty()
-                && groupQueues.isEmpty()
+                && fifoQueues.isEmpty()
                 && changedMillis == 0
                 && deletedUntilMillis == 0
                 && reserve.isEmpty()
@@ -112,7 +113,7 @@ public record TopicSettings(
     }
 
     /** Returns these settings with another modification time. */
-    public TopicSettings changedAt(long millis) {
+    public TopicSettings withChangeTime(long millis) {
         return with(millis, oldRetention, reserve);
     }
 
@@ -134,7 +135,7 @@ public record TopicSettings(
                 type,
                 permission,
                 queueCount,
-                groupQueues,
+                fifoQueues,
                 newChangedMillis,
                 deletedUntilMillis,
                 newGrace,
@@ -150,7 +151,7 @@ public record TopicSettings(
      * Returns whether these settings include the retention, the permission, the full-log policy or the reserve. Those
      * four are synchronized between the broker groups that host the topic.
      */
-    public boolean hasShared() {
+    public boolean hasSharedSettings() {
         return whenFull.isPresent() || retention.isPresent() || permission.isPresent() || reserve.isPresent();
     }
 
@@ -159,29 +160,29 @@ public record TopicSettings(
      * must contain exactly the synchronized attributes: retention, permission, full-log policy and, optionally, reserve.
      */
     public boolean isNewerThan(TopicSettings other) {
-        return NEWER.compare(this, other) > 0;
+        return BY_CHANGE_TIME.compare(this, other) > 0;
     }
 
     public byte[] encode() {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX).position(1);
-        whenFull.ifPresent(value -> add(bytes, WHEN_FULL, 1).put(value.code()));
-        retention.ifPresent(value -> add(bytes, RETENTION, 8).putLong(value.toMillis()));
-        type.ifPresent(value -> add(bytes, TYPE, 1).put(value.code()));
-        permission.ifPresent(value -> add(bytes, PERMISSION, 1).put(value.code()));
-        queueCount.ifPresent(value -> add(bytes, QUEUE_COUNT, 4).putInt(value));
-        groupQueues.ifPresent(value -> add(bytes, GROUP_QUEUES, 4).putInt(value));
+        whenFull.ifPresent(value -> add(bytes, WHEN_FULL_TAG, 1).put(value.code()));
+        retention.ifPresent(value -> add(bytes, RETENTION_TAG, 8).putLong(value.toMillis()));
+        type.ifPresent(value -> add(bytes, TYPE_TAG, 1).put(value.code()));
+        permission.ifPresent(value -> add(bytes, PERMISSION_TAG, 1).put(value.code()));
+        queueCount.ifPresent(value -> add(bytes, QUEUE_COUNT_TAG, 4).putInt(value));
+        fifoQueues.ifPresent(value -> add(bytes, FIFO_QUEUES_TAG, 4).putInt(value));
         if (changedMillis != 0) {
-            add(bytes, CHANGED, 8).putLong(changedMillis);
+            add(bytes, CHANGE_TIME_TAG, 8).putLong(changedMillis);
         }
         if (deletedUntilMillis != 0) {
-            add(bytes, DELETED, 8).putLong(deletedUntilMillis);
+            add(bytes, DELETED_TAG, 8).putLong(deletedUntilMillis);
         }
         if (!oldRetention.equals(RetentionGracePeriod.NONE)) {
-            add(bytes, OLD_RETENTION, 16)
+            add(bytes, OLD_RETENTION_TAG, 16)
                     .putLong(oldRetention.untilMillis())
                     .putLong(oldRetention.retention().toMillis());
         }
-        reserve.ifPresent(value -> add(bytes, RESERVE, 24)
+        reserve.ifPresent(value -> add(bytes, RESERVE_TAG, 24)
                 .putLong(value.bytes())
                 .putLong(value.poolBytes())
                 .putLong(value.namespaceBytes()));
@@ -212,25 +213,25 @@ public record TopicSettings(
         for (int left = source.get(); left > 0; left--) {
             byte id = source.get();
             int length = source.getShort();
-            if (id == WHEN_FULL && length == 1) {
+            if (id == WHEN_FULL_TAG && length == 1) {
                 whenFull = Optional.of(FullLogPolicy.ofCode(source.get()));
-            } else if (id == RETENTION && length == 8) {
+            } else if (id == RETENTION_TAG && length == 8) {
                 retention = Optional.of(Duration.ofMillis(source.getLong()));
-            } else if (id == TYPE && length == 1) {
+            } else if (id == TYPE_TAG && length == 1) {
                 type = Optional.of(TopicType.ofCode(source.get()));
-            } else if (id == PERMISSION && length == 1) {
+            } else if (id == PERMISSION_TAG && length == 1) {
                 permission = Optional.of(TopicPermission.ofCode(source.get()));
-            } else if (id == QUEUE_COUNT && length == 4) {
+            } else if (id == QUEUE_COUNT_TAG && length == 4) {
                 queueCount = OptionalInt.of(source.getInt());
-            } else if (id == GROUP_QUEUES && length == 4) {
+            } else if (id == FIFO_QUEUES_TAG && length == 4) {
                 groupQueues = OptionalInt.of(source.getInt());
-            } else if (id == CHANGED && length == 8) {
+            } else if (id == CHANGE_TIME_TAG && length == 8) {
                 changedMillis = source.getLong();
-            } else if (id == DELETED && length == 8) {
+            } else if (id == DELETED_TAG && length == 8) {
                 deletedUntilMillis = source.getLong();
-            } else if (id == OLD_RETENTION && length == 16) {
+            } else if (id == OLD_RETENTION_TAG && length == 16) {
                 old = new RetentionGracePeriod(source.getLong(), Duration.ofMillis(source.getLong()));
-            } else if (id == RESERVE && length == 24) {
+            } else if (id == RESERVE_TAG && length == 24) {
                 reserve = Optional.of(new TopicReserve(source.getLong(), source.getLong(), source.getLong()));
             } else {
                 throw new IllegalArgumentException("unknown setting " + id + " of a topic, " + length + " bytes");

@@ -20,7 +20,7 @@ import java.util.Set;
 public final class FeatureLevel implements CommandApplier {
 
     private volatile int current;
-    private int stored;
+    private int storedLevel;
     private final Map<Feature, Runnable> enableListeners = new EnumMap<>(Feature.class);
 
     public FeatureLevel(StateStore store) {
@@ -29,10 +29,10 @@ public final class FeatureLevel implements CommandApplier {
 
     @Override
     public void reload(StateStore store) {
-        stored = store.get(Family.META, StateLayoutVersion.key())
+        storedLevel = store.get(Family.META, StateLayoutVersion.key())
                 .map(value -> ByteBuffer.wrap(value).getInt())
                 .orElse(Feature.LEVEL_FIRST);
-        current = stored;
+        current = storedLevel;
     }
 
     /** Sets the action that runs as part of the entry which enables the feature. Call it before any entry is applied. */
@@ -91,12 +91,12 @@ public final class FeatureLevel implements CommandApplier {
 
     @Override
     public void index(StateStore.Batch batch) {
-        if (current != stored) {
-            stored = current;
+        if (current != storedLevel) {
+            storedLevel = current;
             batch.put(
                     Family.META,
                     StateLayoutVersion.key(),
-                    ByteBuffer.allocate(4).putInt(stored).array());
+                    ByteBuffer.allocate(4).putInt(storedLevel).array());
         }
     }
 }

@@ -25,7 +25,7 @@ public final class MessageFilter {
 
     private static final String SEPARATOR = " || ";
     private static final String LITERAL_STAR = "* ||";
-    private static final String SQL = "SQL ";
+    private static final String SQL_PREFIX = "SQL ";
 
     private final String text;
     private final Set<String> tags;
@@ -94,7 +94,7 @@ public final class MessageFilter {
         if (stripped.isEmpty() || stripped.equals("*")) {
             return ALL;
         }
-        return new MessageFilter(SQL + stripped, Set.of(), Optional.of(SqlParser.parse(stripped)));
+        return new MessageFilter(SQL_PREFIX + stripped, Set.of(), Optional.of(SqlParser.parse(stripped)));
     }
 
     /**
@@ -108,24 +108,24 @@ public final class MessageFilter {
         return others.isEmpty() ? this : new MessageFilter(text + " or " + others, tags, condition, others);
     }
 
-    public boolean isAll() {
+    public boolean matchesAll() {
         return tags.isEmpty() && condition.isEmpty();
     }
 
-    public boolean isOfSql() {
+    public boolean isSqlFilter() {
         return condition.isPresent();
     }
 
     /** Returns the expression that {@link #ofTags} or {@link #ofSql} parses into an equal filter. */
     public String expression() {
-        return condition.isPresent() ? text.substring(SQL.length()) : text;
+        return condition.isPresent() ? text.substring(SQL_PREFIX.length()) : text;
     }
 
     /**
      * Returns whether this filter selects by tag. Such a filter can skip most non-matching messages by the tag hash in
      * the queue index, without reading them.
      */
-    public boolean isOfTags() {
+    public boolean isTagFilter() {
         return !tags.isEmpty();
     }
 
@@ -146,7 +146,7 @@ public final class MessageFilter {
     }
 
     public boolean matches(ProtoMessageValidator message) {
-        if (isAll()) {
+        if (matchesAll()) {
             return true;
         }
         for (MessageFilter alternative : alternatives) {

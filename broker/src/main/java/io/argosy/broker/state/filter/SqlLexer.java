@@ -40,7 +40,7 @@ final class SqlLexer {
     static List<Token> tokens(String condition) {
         SqlLexer lexer = new SqlLexer(condition);
         while (lexer.skipBlanks()) {
-            lexer.next();
+            lexer.readToken();
         }
         lexer.add(Kind.END, "", lexer.position);
         return lexer.tokens;
@@ -58,7 +58,7 @@ final class SqlLexer {
             } else if (text.startsWith("/*", position)) {
                 int end = text.indexOf("*/", position + 2);
                 if (end < 0) {
-                    throw illegal("unterminated comment: /* has no matching */", position);
+                    throw syntaxError("unterminated comment: /* has no matching */", position);
                 }
                 position = end + 2;
             } else {
@@ -68,20 +68,20 @@ final class SqlLexer {
         return false;
     }
 
-    private void next() {
+    private void readToken() {
         char c = text.charAt(position);
         if (isWordStart(c)) {
-            word();
+            readWord();
         } else if (isDigit(c) || (c == '.' && position + 1 < text.length() && isDigit(text.charAt(position + 1)))) {
             number();
         } else if (c == '\'') {
-            quoted();
+            readString();
         } else {
-            symbol(c);
+            readSymbol(c);
         }
     }
 
-    private void word() {
+    private void readWord() {
         int start = position;
         while (position < text.length() && (isWordStart(text.charAt(position)) || isDigit(text.charAt(position)))) {
             position++;
@@ -98,28 +98,28 @@ final class SqlLexer {
     private void number() {
         int start = position;
         boolean decimal = false;
-        digits();
+        skipDigits();
         if (position < text.length() && text.charAt(position) == '.') {
             decimal = true;
             position++;
-            digits();
+            skipDigits();
         }
         if (exponentFollows()) {
             decimal = true;
             position += 2;
-            digits();
+            skipDigits();
         }
         String number = text.substring(start, position);
         if (!decimal && position < text.length() && (text.charAt(position) == 'l' || text.charAt(position) == 'L')) {
             position++;
         }
         if (position < text.length() && isWordStart(text.charAt(position))) {
-            throw illegal("a number is followed by a letter", position);
+            throw syntaxError("a number is followed by a letter", position);
         }
         add(decimal ? Kind.DECIMAL : Kind.WHOLE, number, start);
     }
 
-    private void digits() {
+    private void skipDigits() {
         while (position < text.length() && isDigit(text.charAt(position))) {
             position++;
         }
@@ -134,7 +134,7 @@ final class SqlLexer {
         return isDigit(next) || (signed && position + 2 < text.length() && isDigit(text.charAt(position + 2)));
     }
 
-    private void quoted() {
+    private void readString() {
         int start = position++;
         StringBuilder value = new StringBuilder();
         while (position < text.length()) {
@@ -149,10 +149,10 @@ final class SqlLexer {
                 return;
             }
         }
-        throw illegal("unterminated string: the closing ' is missing", start);
+        throw syntaxError("unterminated string: the closing ' is missing", start);
     }
 
-    private void symbol(char c) {
+    private void readSymbol(char c) {
         String two = position + 1 < text.length() ? text.substring(position, position + 2) : "";
         if (two.equals("<>") || two.equals(">=") || two.equals("<=")) {
             add(Kind.SYMBOL, two, position);
@@ -161,9 +161,10 @@ final class SqlLexer {
             add(Kind.SYMBOL, String.valueOf(c), position);
             position++;
         } else if (c == '"') {
-            throw illegal("strings must be in single quotes, not double quotes", position);
+            throw syntaxError("strings must be in single quotes, not double quotes", position);
         } else {
-            throw illegal("unexpected character '" + Character.toString(text.codePointAt(position)) + "'", position);
+            throw syntaxError(
+                    "unexpected character '" + Character.toString(text.codePointAt(position)) + "'", position);
         }
     }
 
@@ -171,7 +172,7 @@ final class SqlLexer {
         tokens.add(new Token(kind, value, position + 1));
     }
 
-    private static IllegalFilterException illegal(String what, int position) {
+    private static IllegalFilterException syntaxError(String what, int position) {
         return new IllegalFilterException(what + ", at character " + (position + 1));
     }
 

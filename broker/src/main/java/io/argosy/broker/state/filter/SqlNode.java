@@ -141,7 +141,7 @@ sealed interface SqlNode {
         GREATER,
         GREATER_OR_EQUAL;
 
-        boolean holds(int comparison) {
+        boolean isSatisfiedBy(int comparison) {
             return switch (this) {
                 case LESS -> comparison < 0;
                 case LESS_OR_EQUAL -> comparison <= 0;
@@ -151,7 +151,7 @@ sealed interface SqlNode {
         }
     }
 
-    record Comparison(SqlNode left, ComparisonOperator order, SqlNode right) implements SqlNode {
+    record Comparison(SqlNode left, ComparisonOperator operator, SqlNode right) implements SqlNode {
         @Override
         public Object evaluate(MessagePropertyLookup message) {
             Object first = left.evaluate(message);
@@ -167,7 +167,7 @@ sealed interface SqlNode {
             Optional<Integer> comparison = first instanceof String && second instanceof String
                     ? compareNumbers(first, second)
                     : compare(first, second);
-            return comparison.isPresent() ? (Object) order.holds(comparison.get()) : Unknown.UNKNOWN;
+            return comparison.isPresent() ? (Object) operator.isSatisfiedBy(comparison.get()) : Unknown.UNKNOWN;
         }
     }
 
@@ -184,7 +184,7 @@ sealed interface SqlNode {
         STARTSWITH,
         ENDSWITH;
 
-        boolean holds(String text, String part) {
+        boolean isSatisfiedBy(String text, String part) {
             return switch (this) {
                 case CONTAINS -> text.contains(part);
                 case STARTSWITH -> text.startsWith(part);
@@ -197,12 +197,12 @@ sealed interface SqlNode {
      * A CONTAINS, STARTSWITH or ENDSWITH test. It is never unknown: if the operand is not a string or the pattern is
      * empty, both the test and its negation are false.
      */
-    record SubstringMatch(SqlNode left, SubstringOperator part, String text, boolean negated) implements SqlNode {
+    record SubstringMatch(SqlNode left, SubstringOperator operator, String text, boolean negated) implements SqlNode {
         @Override
         public Object evaluate(MessagePropertyLookup message) {
             return !text.isEmpty()
                     && left.evaluate(message) instanceof String whole
-                    && part.holds(whole, text) != negated;
+                    && operator.isSatisfiedBy(whole, text) != negated;
         }
     }
 

@@ -30,7 +30,7 @@ final class SqlParser {
 
     private final List<Token> tokens;
     private int position;
-    private int nodes;
+    private int nodeCount;
     private int depth;
 
     private SqlParser(List<Token> tokens) {
@@ -43,36 +43,36 @@ final class SqlParser {
                     "the condition has " + condition.length() + " characters, at most " + LENGTH_MAX + " are allowed");
         }
         SqlParser parser = new SqlParser(SqlLexer.tokens(condition));
-        SqlNode root = parser.asBoolean(parser.or());
+        SqlNode root = parser.asBoolean(parser.parseOr());
         if (parser.current().kind() != Kind.END) {
             throw parser.unexpected("AND, OR or the end");
         }
         return root;
     }
 
-    private SqlNode or() {
-        SqlNode left = and();
+    private SqlNode parseOr() {
+        SqlNode left = parseAnd();
         while (accept("OR")) {
-            left = node(new SqlNode.Or(asBoolean(left), asBoolean(and())));
+            left = node(new SqlNode.Or(asBoolean(left), asBoolean(parseAnd())));
         }
         return left;
     }
 
-    private SqlNode and() {
-        SqlNode left = equality();
+    private SqlNode parseAnd() {
+        SqlNode left = parseEquality();
         while (accept("AND")) {
-            left = node(new SqlNode.And(asBoolean(left), asBoolean(equality())));
+            left = node(new SqlNode.And(asBoolean(left), asBoolean(parseEquality())));
         }
         return left;
     }
 
-    private SqlNode equality() {
-        SqlNode left = comparison();
+    private SqlNode parseEquality() {
+        SqlNode left = parseComparison();
         while (true) {
             if (accept("=")) {
-                left = equal(left, comparison());
+                left = equalityNode(left, parseComparison());
             } else if (accept("<>")) {
-                left = node(new SqlNode.Not(equal(left, comparison())));
+                left = node(new SqlNode.Not(equalityNode(left, parseComparison())));
             } else if (accept("IS")) {
                 boolean negated = accept("NOT");
                 expect("NULL");
@@ -84,27 +84,27 @@ final class SqlParser {
         }
     }
 
-    private SqlNode equal(SqlNode left, SqlNode right) {
+    private SqlNode equalityNode(SqlNode left, SqlNode right) {
         for (SqlNode side : List.of(left, right)) {
             if (side instanceof SqlNode.Constant constant && constant.value() == SqlNode.Unknown.UNKNOWN) {
-                throw illegal("NULL cannot be compared: write IS NULL or IS NOT NULL");
+                throw syntaxError("NULL cannot be compared: write IS NULL or IS NOT NULL");
             }
         }
         return node(new SqlNode.Equal(left, right));
     }
 
-    private SqlNode comparison() {
-        SqlNode left = unary();
+    private SqlNode parseComparison() {
+        SqlNode left = parseUnary();
         while (true) {
             Token operator = current();
             if (accept(">")) {
-                left = ordered(left, ComparisonOperator.GREATER, unary());
+                left = comparisonNode(left, ComparisonOperator.GREATER, parseUnary());
             } else if (accept(">=")) {
-                left = ordered(left, ComparisonOperator.GREATER_OR_EQUAL, unary());
+                left = comparisonNode(left, ComparisonOperator.GREATER_OR_EQUAL, parseUnary());
             } else if (accept("<")) {
-                left = ordered(left, ComparisonOperator.LESS, unary());
+                left = comparisonNode(left, ComparisonOperator.LESS, parseUnary());
             } else if (accept("<=")) {
-                left = ordered(left, ComparisonOperator.LESS_OR_EQUAL, unary());
+                left = comparisonNode(left, ComparisonOperator.LESS_OR_EQUAL, parseUnary());
             } else {
                 boolean negated = operator.is("NOT");
                 String word = (negated ? tokens.get(position + 1) : operator).text();
@@ -113,47 +113,48 @@ final class SqlParser {
                 }
                 position += negated ? 2 : 1;
                 left = switch (word) {
-                    case "BETWEEN" -> between(left, negated);
-                    case "IN" -> in(left, negated);
+                    case "BETWEEN" -> parseBetween(left, negated);
+                    case "IN" -> parseIn(left, negated);
                     default -> node(new SqlNode.SubstringMatch(left, SubstringOperator.valueOf(word), text(), negated));
                 };
             }
         }
     }
 
-    private SqlNode ordered(SqlNode left, ComparisonOperator order, SqlNode right) {
+    private SqlNode comparisonNode(SqlNode left, ComparisonOperator order, SqlNode right) {
         for (SqlNode side : List.of(left, right)) {
             if (side.isBoolean() || (side instanceof SqlNode.Constant constant && constant.value() instanceof String)) {
-                throw illegal("only numbers and properties can be compared with <, <=, > or >=");
+                throw syntaxError("only numbers and properties can be compared with <, <=, > or >=");
             }
         }
         return node(new SqlNode.Comparison(left, order, right));
     }
 
-    private SqlNode between(SqlNode value, boolean negated) {
-        SqlNode low = unary();
+    private SqlNode parseBetween(SqlNode value, boolean negated) {
+        SqlNode low = parseUnary();
         expect("AND");
-        SqlNode high = unary();
+        SqlNode high = parseUnary();
         if (negated) {
             return node(new SqlNode.Or(
-                    ordered(value, ComparisonOperator.LESS, low), ordered(value, ComparisonOperator.GREATER, high)));
+                    comparisonNode(value, ComparisonOperator.LESS, low),
+                    comparisonNode(value, ComparisonOperator.GREATER, high)));
         }
         SqlNode range = node(new SqlNode.And(
-                ordered(value, ComparisonOperator.GREATER_OR_EQUAL, low),
-                ordered(value, ComparisonOperator.LESS_OR_EQUAL, high)));
+                comparisonNode(value, ComparisonOperator.GREATER_OR_EQUAL, low),
+                comparisonNode(value, ComparisonOperator.LESS_OR_EQUAL, high)));
         if (low instanceof SqlNode.Constant first
                 && high instanceof SqlNode.Constant second
                 && first.value() instanceof BigDecimal from
                 && second.value() instanceof BigDecimal to
                 && from.compareTo(to) > 0) {
-            throw illegal("there is no value between " + first.value() + " and " + second.value());
+            throw syntaxError("there is no value between " + first.value() + " and " + second.value());
         }
         return range;
     }
 
-    private SqlNode in(SqlNode left, boolean negated) {
+    private SqlNode parseIn(SqlNode left, boolean negated) {
         if (!(left instanceof SqlNode.Property property)) {
-            throw illegal("IN must follow a property name");
+            throw syntaxError("IN must follow a property name");
         }
         Set<String> texts = new LinkedHashSet<>();
         expect("(");
@@ -165,28 +166,28 @@ final class SqlParser {
         return node(new SqlNode.In(property, texts, negated));
     }
 
-    private SqlNode unary() {
+    private SqlNode parseUnary() {
         if (++depth > DEPTH_MAX) {
             throw new IllegalFilterException("the condition is nested deeper than " + DEPTH_MAX);
         }
         SqlNode found;
         if (accept("+")) {
-            found = unary();
+            found = parseUnary();
         } else if (accept("-")) {
-            found = node(new SqlNode.Negative(unary()));
+            found = node(new SqlNode.Negative(parseUnary()));
         } else if (accept("NOT")) {
-            found = node(new SqlNode.Not(asBoolean(unary())));
+            found = node(new SqlNode.Not(asBoolean(parseUnary())));
         } else {
-            found = primary();
+            found = parsePrimary();
         }
         depth--;
         return found;
     }
 
-    private SqlNode primary() {
+    private SqlNode parsePrimary() {
         Token token = current();
         if (accept("(")) {
-            SqlNode inner = or();
+            SqlNode inner = parseOr();
             expect(")");
             return inner;
         }
@@ -230,13 +231,13 @@ final class SqlParser {
             return new SqlNode.Cast(property);
         }
         if (!node.isBoolean()) {
-            throw illegal("expected a condition, found a value");
+            throw syntaxError("expected a condition, found a value");
         }
         return node;
     }
 
     private SqlNode node(SqlNode node) {
-        if (++nodes > NODES_MAX) {
+        if (++nodeCount > NODES_MAX) {
             throw new IllegalFilterException("the condition has more than " + NODES_MAX + " parts");
         }
         return node;
@@ -263,10 +264,10 @@ final class SqlParser {
     private IllegalFilterException unexpected(String expected) {
         Token token = current();
         String found = token.kind() == Kind.END ? "the end" : "'" + token.text() + "'";
-        return illegal("expected " + expected + ", found " + found);
+        return syntaxError("expected " + expected + ", found " + found);
     }
 
-    private IllegalFilterException illegal(String what) {
+    private IllegalFilterException syntaxError(String what) {
         return new IllegalFilterException(what + ", at character " + current().position());
     }
 }

@@ -5,31 +5,31 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The offsets that a consumer group has acknowledged in one queue: all offsets below {@link #base()}, plus an
+ * The offsets that a consumer group has acknowledged in one queue: all offsets below {@link #baseOffset()}, plus an
  * {@link OffsetSet} of out-of-order acknowledgements above it. In-order acknowledgements need no memory.
  *
- * <p>Invariant: {@code base} itself is not acknowledged, and the offset set contains nothing below it.
+ * <p>Invariant: {@code baseOffset} itself is not acknowledged, and the offset set contains nothing below it.
  */
 public final class AckedOffsets {
 
     public static final int CHUNK_OFFSETS = OffsetSet.CHUNK_OFFSETS;
 
     private final OffsetSet aboveBase;
-    private long base;
+    private long baseOffset;
 
-    AckedOffsets(long base) {
+    AckedOffsets(long baseOffset) {
         this.aboveBase = new OffsetSet();
-        this.base = base;
+        this.baseOffset = baseOffset;
     }
 
     AckedOffsets(AckedOffsets source) {
         aboveBase = new OffsetSet(source.aboveBase);
-        base = source.base;
+        baseOffset = source.baseOffset;
     }
 
     /** Returns the lowest unacknowledged offset. */
-    long base() {
-        return base;
+    long baseOffset() {
+        return baseOffset;
     }
 
     /** Returns the estimated heap size of the acknowledgements above the lowest unacknowledged offset. */
@@ -38,7 +38,7 @@ public final class AckedOffsets {
     }
 
     boolean contains(long offset) {
-        return offset < base || aboveBase.contains(offset);
+        return offset < baseOffset || aboveBase.contains(offset);
     }
 
     /**
@@ -46,7 +46,7 @@ public final class AckedOffsets {
      * advances to the next gap.
      */
     void add(long first, long end) {
-        if (first > base) {
+        if (first > baseOffset) {
             aboveBase.add(first, end);
         } else {
             advance(end);
@@ -55,22 +55,22 @@ public final class AckedOffsets {
 
     /** Marks all offsets below the given one as acknowledged. */
     void advance(long offset) {
-        if (offset > base) {
-            base = aboveBase.nextMissing(offset);
-            aboveBase.removeBelow(base);
+        if (offset > baseOffset) {
+            baseOffset = aboveBase.nextMissing(offset);
+            aboveBase.removeBelow(baseOffset);
         }
     }
 
     /** Returns the lowest unacknowledged offset at or above the given one. */
-    long nextMissing(long from) {
-        return aboveBase.nextMissing(Math.max(from, base));
+    long nextUnacked(long from) {
+        return aboveBase.nextMissing(Math.max(from, baseOffset));
     }
 
     /**
      * Returns the lowest acknowledged offset that is at least {@code from}. Only out-of-order acknowledgements count,
      * which are those above the lowest unacknowledged offset.
      */
-    OptionalLong next(long from) {
+    OptionalLong nextAcked(long from) {
         return aboveBase.next(from);
     }
 

@@ -60,7 +60,7 @@ final class AppliedQueue {
 
     void persist(StateStore.Batch batch) {
         long base = progress.base();
-        ConsumerProgressStore.putHead(batch, key, progress);
+        ConsumerProgressStore.putQueueHeader(batch, key, progress);
         long baseChunk = base / AckedOffsets.CHUNK_OFFSETS;
         NavigableSet<Long> passed = storedChunks.headSet(baseChunk, false);
         if (passed.size() > DELETED_ONE_BY_ONE_MAX) {

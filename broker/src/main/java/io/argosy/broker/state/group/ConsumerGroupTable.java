@@ -66,7 +66,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final Map<Integer, Group> softDeleted = new TreeMap<>();
 
     private final IntPredicate topicExists;
-    private final IntPredicate topicShown;
+    private final IntPredicate topicVisible;
     private final QueueOffsetRanges offsetRanges;
     private final DeletionCounts deletionCounts;
     private final BooleanSupplier ackTimeoutsOn;
@@ -80,7 +80,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * The lowest nonce (delivery number) that a newly created consumer group accepts in a receipt handle. Lower nonces
      * may come from a deleted consumer group of the same name.
      */
-    private long handlesFrom;
+    private long minValidNonce;
 
     // The number of changes to consumer group settings since this process started. The count differs between replicas,
     // so the result of applying a log entry must not depend on it.
@@ -102,10 +102,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      */
     private final List<StoredGroup> rowsToDelete = new ArrayList<>();
 
-    private final List<Integer> purged = new ArrayList<>();
+    private final List<Integer> purgedGroupIds = new ArrayList<>();
     private final Set<RemovedTopic> removedTopics = new LinkedHashSet<>();
     private boolean firstAtLevel11Unwritten;
-    private boolean countersUnwritten;
+    private boolean countersDirty;
 
     private record RemovedTopic(int groupId, int topicId) {}
 
@@ -113,7 +113,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * Loads the consumer groups and their progress from the store.
      *
      * @param topicExists whether a topic id exists as of the log entry being applied, including soft-deleted topics
-     * @param topicShown whether a topic id exists and is not soft-deleted; only such topics report lag and failing
+     * @param topicVisible whether a topic id exists and is not soft-deleted; only such topics report lag and failing
      *     messages
      * @param offsetRanges the first and end offsets of each queue, used to report lag to operators
      * @param ackTimeoutsOn whether the acknowledgement timeout feature is enabled, as of the log entry being applied
@@ -121,13 +121,13 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     public ConsumerGroupTable(
             StateStore store,
             IntPredicate topicExists,
-            IntPredicate topicShown,
+            IntPredicate topicVisible,
             QueueOffsetRanges offsetRanges,
             DeletionCounts deletionCounts,
             BooleanSupplier ackTimeoutsOn) {
         this.ackTimeoutsOn = ackTimeoutsOn;
         this.topicExists = topicExists;
-        this.topicShown = topicShown;
+        this.topicVisible = topicVisible;
         this.offsetRanges = offsetRanges;
         this.deletionCounts = deletionCounts;
         load(store);
@@ -143,10 +143,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         deletedTopics.clear();
         softDeleted.clear();
         rowsToDelete.clear();
-        purged.clear();
+        purgedGroupIds.clear();
         removedTopics.clear();
         firstAtLevel11Unwritten = false;
-        countersUnwritten = false;
+        countersDirty = false;
         settingsChanges++;
         load(store);
     }
@@ -154,7 +154,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private void load(StateStore store) {
         ConsumerProgressStore.GroupCounters memory = ConsumerProgressStore.loadCounters(store);
         lastGroupId = memory.lastGroupId();
-        handlesFrom = memory.handlesFrom();
+        minValidNonce = memory.minValidNonce();
         firstAtLevel11 = ConsumerProgressStore.loadFirstAtLevel11(store);
         for (StoredGroup stored : ConsumerProgressStore.loadGroups(store)) {
             Group group = new Group(stored);
@@ -184,7 +184,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * thread only.
      */
     public synchronized void restartDeletionCounts() {
-        deletionCounts.restart();
+        deletionCounts.clearCounts();
         stored().forEach(group -> group.topics.forEach(
                 (topicId, queues) -> deletionCounts.startCounting(group.stored.groupId(), topicId, queues.keySet())));
     }
@@ -223,17 +223,17 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         Group group = Objects.requireNonNull(groups.get(command.name()));
         StoredGroup old = group.stored;
         ConsumerGroupSettings said = command.settings();
-        if (command.copy() && !said.isNewerThan(old.settings())) {
+        if (command.syncedCopy() && !said.isNewerThan(old.settings())) {
             return;
         }
-        ConsumerGroupSettings settings = command.copy()
+        ConsumerGroupSettings settings = command.syncedCopy()
                 ? said
                 : old.settings()
                         .mergedWith(said)
-                        .changedAt(SettingsTimestamp.after(
+                        .withChangeTime(SettingsTimestamp.after(
                                 old.settings().changedMillis(), said.changedMillis(), entryTimeMillis));
-        group.stored = new StoredGroup(old.name(), old.groupId(), old.createdMillis(), old.handlesFrom(), settings);
-        group.onlyCopied = command.copy() && (isNew || group.onlyCopied);
+        group.stored = new StoredGroup(old.name(), old.groupId(), old.createdMillis(), old.minValidNonce(), settings);
+        group.createdBySync = command.syncedCopy() && (isNew || group.createdBySync);
         settingsChanges++;
         dirtyGroups.add(group);
     }
@@ -250,7 +250,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * Returns whether a consumer group's settings from other brokers should replace the local ones. Returns false if
      * the consumer group was just deleted here, because copying its old settings would recreate it.
      */
-    public synchronized boolean shouldCopy(String name, ConsumerGroupSettings theirs, long nowMillis) {
+    public synchronized boolean shouldSyncSettings(String name, ConsumerGroupSettings theirs, long nowMillis) {
         return groups.containsKey(name)
                 ? theirs.isNewerThan(settings(name))
                 : theirs.hasEffect(nowMillis) && theirs.changedMillis() > deletions.getOrDefault(name, -1L);
@@ -261,16 +261,17 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * case an operator's request to create it here must still succeed, because the copy may have overtaken that
      * request.
      */
-    public synchronized boolean isOnlyCopied(String name) {
+    public synchronized boolean existsOnlyBySync(String name) {
         Group group = groups.get(name);
-        return group != null && group.onlyCopied;
+        return group != null && group.createdBySync;
     }
 
     /**
      * Makes the given consumer groups start at offset 0 of a topic that was just added to this broker group. They
      * already read the topic in other broker groups, and must not miss any message here. Applier thread only.
      */
-    public synchronized void topicSpread(int topicId, int queueCount, List<Subscriber> readers, long entryTimeMillis) {
+    public synchronized void onTopicExtended(
+            int topicId, int queueCount, List<Subscriber> readers, long entryTimeMillis) {
         for (Subscriber reader : readers) {
             ProgressChange start = reader.pulls() ? new ProgressChange.PullCommitted(0) : new ProgressChange.Opened(0);
             List<QueueChange> changes = IntStream.range(0, queueCount)
@@ -298,7 +299,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * Returns the sorted ids of the topics that the consumer group reads with per-message acknowledgements. Topics for
      * which it only commits offsets are omitted.
      */
-    public synchronized List<Integer> receivedTopics(String name) {
+    public synchronized List<Integer> ackModeTopicIds(String name) {
         return topicsOf(name).entrySet().stream()
                 .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> queue.progress.opened()))
                 .map(Map.Entry::getKey)
@@ -398,12 +399,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         if (group == null) {
             return;
         }
-        handlesFrom = Math.max(handlesFrom, command.handlesFrom());
+        minValidNonce = Math.max(minValidNonce, command.minValidNonce());
         group.topics.keySet().forEach(topicId -> deletionCounts.removeReader(command.name(), topicId));
         if (command.untilMillis() == 0) {
             purge(group);
         } else {
-            move(group, group.stored.deletedUntil(command.untilMillis()));
+            moveGroupRow(group, group.stored.deletedUntil(command.untilMillis()));
             softDeleted.put(group.stored.groupId(), group);
             if (softDeleted.size() > UndoWindow.DELETED_MAX) {
                 purge(Collections.min(softDeleted.values(), comparingLong(each -> each.stored.deletedUntilMillis())));
@@ -424,14 +425,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         dirtyGroups.remove(group);
         dirtyFilters.remove(group);
         rowsToDelete.add(group.stored);
-        purged.add(group.stored.groupId());
+        purgedGroupIds.add(group.stored.groupId());
     }
 
     /**
      * Moves a consumer group's stored row to another key, when it is soft-deleted or restored. Its progress rows are
      * keyed by its ID and stay in place.
      */
-    private void move(Group group, StoredGroup to) {
+    private void moveGroupRow(Group group, StoredGroup to) {
         rowsToDelete.add(group.stored);
         group.stored = to;
         dirtyGroups.add(group);
@@ -444,25 +445,26 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             return other != null && other.stored.groupId() == command.id() ? Result.DONE : Result.MISSING;
         }
         StoredGroup old = group.stored;
-        if (command.step() == UndoWindow.Action.GONE) {
+        if (command.action() == UndoWindow.Action.GONE) {
             if (old.deletedUntilMillis() != command.untilMillis()) {
                 return Result.MISSING;
             }
             purge(group);
             return Result.DONE;
         }
-        if (other != null && command.step() == UndoWindow.Action.BACK) {
+        if (other != null && command.action() == UndoWindow.Action.BACK) {
             return Result.NAME_TAKEN;
         }
         softDeleted.remove(old.groupId());
         ConsumerGroupSettings settings = old.settings();
-        if (command.step() == UndoWindow.Action.REPLACE) {
-            settings = settings.changedAt(SettingsTimestamp.ofReplacement(
+        if (command.action() == UndoWindow.Action.REPLACE) {
+            settings = settings.withChangeTime(SettingsTimestamp.ofReplacement(
                     settings.changedMillis(), settings(command.name()).changedMillis(), entryTimeMillis));
             delete(new DeleteConsumerGroup(
                     command.timestampMillis(), command.name(), command.stamp(), command.untilMillis()));
         }
-        move(group, new StoredGroup(command.name(), old.groupId(), old.createdMillis(), command.stamp(), settings));
+        moveGroupRow(
+                group, new StoredGroup(command.name(), old.groupId(), old.createdMillis(), command.stamp(), settings));
         groups.put(command.name(), group);
         group.topics.keySet().forEach(topicId -> deletionCounts.addReader(command.name(), topicId));
         group.changes++;
@@ -556,7 +558,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
             queue = new AppliedQueue(new StoredQueue(groupId, ref.topicId(), ref.queueId()), new QueueProgress());
             queues.put(ref.queueId(), queue);
             queue.apply(change);
-            deletionCounts.queueStarted(queue.key, queue.progress.firstUnread());
+            deletionCounts.onQueueStarted(queue.key, queue.progress.firstUnread());
         } else {
             deletionCounts.beforeChange(queue.key, queue.progress, change);
             queue.apply(change);
@@ -570,13 +572,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         // Delete old rows before writing new ones, because a new consumer group may already reuse the name of a deleted
         // one.
         rowsToDelete.forEach(group -> ConsumerProgressStore.deleteRow(batch, group));
-        purged.forEach(groupId -> ConsumerProgressStore.deleteProgress(batch, groupId));
-        if (!rowsToDelete.isEmpty() || countersUnwritten) {
-            countersUnwritten = false;
-            ConsumerProgressStore.putCounters(batch, new ConsumerProgressStore.GroupCounters(lastGroupId, handlesFrom));
+        purgedGroupIds.forEach(groupId -> ConsumerProgressStore.deleteProgress(batch, groupId));
+        if (!rowsToDelete.isEmpty() || countersDirty) {
+            countersDirty = false;
+            ConsumerProgressStore.putCounters(
+                    batch, new ConsumerProgressStore.GroupCounters(lastGroupId, minValidNonce));
         }
         rowsToDelete.clear();
-        purged.clear();
+        purgedGroupIds.clear();
         dirtyGroups.forEach(group -> ConsumerProgressStore.putGroup(batch, group.stored));
         if (firstAtLevel11Unwritten) {
             ConsumerProgressStore.putFirstAtLevel11(batch, firstAtLevel11);
@@ -600,9 +603,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * Removes the progress of all consumer groups in a permanently deleted topic, whose id is never reused. Applier
      * thread only.
      */
-    public synchronized void topicDeleted(int topicId) {
+    public synchronized void onTopicDeleted(int topicId) {
         stored().forEach(group -> deleteTopicProgress(group, topicId));
-        deletionCounts.topicDeleted(topicId);
+        deletionCounts.onTopicDeleted(topicId);
         deletedTopics.add(topicId);
     }
 
@@ -611,7 +614,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * does not count as a delivery attempt. Acknowledgements were rejected while the topic was deleted, so these
      * messages would otherwise stay invisible for hours. Applier thread only.
      */
-    public synchronized void topicRestored(int topicId, long entryTimeMillis) {
+    public synchronized void onTopicRestored(int topicId, long entryTimeMillis) {
         long untilMillis = entryTimeMillis + AFTER_RETURN_MILLIS;
         for (Group group : groups.values()) {
             for (AppliedQueue queue :
@@ -619,7 +622,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                 new TreeMap<>(queue.progress.leases()).forEach((offset, lease) -> {
                     if (lease.autoRenew() && lease.visibleAtMillis() > untilMillis) {
                         Lease shorter =
-                                lease.isStale() ? lease.visibleAt(untilMillis) : lease.released(false, untilMillis);
+                                lease.isStale() ? lease.visibleAt(untilMillis) : lease.asReleased(false, untilMillis);
                         queue.apply(new ProgressChange.Leased(offset, 1, shorter));
                         dirtyQueues.add(queue);
                     }
@@ -634,19 +637,21 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * delivery attempt. Applier thread only.
      */
     public synchronized void invalidateHandles(long belowNonce, long entryTimeMillis) {
-        handlesFrom = Math.max(handlesFrom, belowNonce);
-        countersUnwritten = true;
+        minValidNonce = Math.max(minValidNonce, belowNonce);
+        countersDirty = true;
         stored().forEach(group -> {
             StoredGroup old = group.stored;
             group.stored = new StoredGroup(
                     old.name(),
                     old.groupId(),
                     old.createdMillis(),
-                    handlesFrom,
+                    minValidNonce,
                     old.settings(),
                     old.deletedUntilMillis());
             dirtyGroups.add(group);
-            group.topics.values().forEach(queues -> queues.values().forEach(queue -> release(queue, entryTimeMillis)));
+            group.topics
+                    .values()
+                    .forEach(queues -> queues.values().forEach(queue -> releaseLeases(queue, entryTimeMillis)));
         });
     }
 
@@ -664,11 +669,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         });
     }
 
-    private void release(AppliedQueue queue, long entryTimeMillis) {
+    private void releaseLeases(AppliedQueue queue, long entryTimeMillis) {
         new TreeMap<>(queue.progress.leases()).forEach((offset, lease) -> {
             if (!lease.clientId().isEmpty()) {
                 Lease ended =
-                        lease.isStale() ? lease.visibleAt(entryTimeMillis) : lease.released(false, entryTimeMillis);
+                        lease.isStale() ? lease.visibleAt(entryTimeMillis) : lease.asReleased(false, entryTimeMillis);
                 queue.apply(new ProgressChange.Leased(offset, 1, ended));
                 dirtyQueues.add(queue);
             }
@@ -680,7 +685,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * to a deleted predecessor with the same name.
      */
     public synchronized long handlesFrom(String group) {
-        return findGroup(group).map(known -> known.stored.handlesFrom()).orElse(handlesFrom);
+        return findGroup(group).map(known -> known.stored.minValidNonce()).orElse(minValidNonce);
     }
 
     /** Returns a counter that increases with each change of the consumer group's progress; 0 if it does not exist. */
@@ -692,7 +697,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * Returns whether the consumer group has consumed any message that is still retained. The group would receive such
      * messages again if its progress were deleted.
      */
-    public boolean consumedRetained(String name) {
+    public boolean hasReadRetainedMessages(String name) {
         // Look up the queues' first offsets outside the lock. The lookup may read the store, and holding the lock
         // meanwhile would block the applier thread.
         Map<GroupQueueKey, Long> stored = new HashMap<>();
@@ -752,7 +757,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         Map<GroupQueueKey, Range> readable =
                 new TreeMap<>(comparingInt(GroupQueueKey::topicId).thenComparingInt(GroupQueueKey::queueId));
         unread.forEach((queue, first) -> {
-            if (topicShown.test(queue.topicId())) {
+            if (topicVisible.test(queue.topicId())) {
                 readable.put(queue, readableRange(queue, first));
             }
         });
@@ -825,11 +830,11 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     @Override
-    public synchronized List<FailingMessageView> failing(String name, int maxOfQueue) {
+    public synchronized List<FailingMessageView> failingMessages(String name, int maxOfQueue) {
         List<FailingMessageView> failing = new ArrayList<>();
         topicsOf(name).values().stream()
                 .flatMap(queues -> queues.values().stream())
-                .filter(queue -> topicShown.test(queue.key.topicId()))
+                .filter(queue -> topicVisible.test(queue.key.topicId()))
                 .forEach(queue -> queue.progress.leases().entrySet().stream()
                         .filter(lease -> lease.getValue().attempt() > 1)
                         .limit(maxOfQueue)
@@ -859,10 +864,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /**
      * Returns up to {@code max} messages that the consumer group has negatively acknowledged in the matching topics.
      */
-    public synchronized List<NackedMessage> nacked(String name, IntPredicate ofTopic, int max) {
+    public synchronized List<NackedMessage> nackedMessages(String name, IntPredicate ofTopic, int max) {
         List<NackedMessage> rejected = new ArrayList<>();
         topicsOf(name).entrySet().stream()
-                .filter(topic -> topicShown.test(topic.getKey()) && ofTopic.test(topic.getKey()))
+                .filter(topic -> topicVisible.test(topic.getKey()) && ofTopic.test(topic.getKey()))
                 .flatMap(topic -> topic.getValue().values().stream())
                 .forEach(queue -> queue.progress.leases().values().stream()
                         .filter(lease -> !lease.failure().isEmpty())
@@ -872,7 +877,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     @Override
-    public synchronized List<FirstUnreadOffset> unread(int topicId) {
+    public synchronized List<FirstUnreadOffset> firstUnreadOffsets(int topicId) {
         List<FirstUnreadOffset> unread = new ArrayList<>();
         deletionCounts
                 .readers(topicId)
@@ -895,8 +900,8 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private void create(String name, long createdMillis) {
-        Group group =
-                new Group(new StoredGroup(name, ++lastGroupId, createdMillis, handlesFrom, ConsumerGroupSettings.NONE));
+        Group group = new Group(
+                new StoredGroup(name, ++lastGroupId, createdMillis, minValidNonce, ConsumerGroupSettings.NONE));
         groups.put(name, group);
         dirtyGroups.add(group);
         if (firstAtLevel11 == 0 && ackTimeoutsOn.getAsBoolean()) {
@@ -911,7 +916,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         /** The number of changes to this consumer group's progress since this process started. */
         long changes;
         /** Whether this consumer group was created only by copying its settings from other brokers. Not persisted. */
-        boolean onlyCopied;
+        boolean createdBySync;
 
         final Map<Integer, Map<Integer, AppliedQueue>> topics = new TreeMap<>();
 

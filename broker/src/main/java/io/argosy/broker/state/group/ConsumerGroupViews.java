@@ -56,7 +56,7 @@ public interface ConsumerGroupViews {
      * A snapshot of a consumer group's progress in one queue.
      *
      * @param base the lowest offset that is neither acknowledged nor skipped; later offsets may already be acknowledged
-     * @param ackedAbove the number of acknowledged offsets above {@code base}
+     * @param ackedAboveBase the number of acknowledged offsets above {@code base}
      * @param inFlight the number of messages delivered at least once and not acknowledged
      * @param lag the number of retained messages that the group has not acknowledged
      * @param pullOffset the offset committed by a pull consumer
@@ -67,7 +67,7 @@ public interface ConsumerGroupViews {
             int topicId,
             int queueId,
             long base,
-            long ackedAbove,
+            long ackedAboveBase,
             long inFlight,
             long lag,
             OptionalLong pullOffset,
@@ -83,7 +83,7 @@ public interface ConsumerGroupViews {
      * Returns unacknowledged messages that were delivered to the consumer group more than once, at most
      * {@code maxOfQueue} per queue.
      */
-    List<FailingMessageView> failing(String name, int maxOfQueue);
+    List<FailingMessageView> failingMessages(String name, int maxOfQueue);
 
     /**
      * An unacknowledged message that was delivered more than once.
@@ -96,7 +96,7 @@ public interface ConsumerGroupViews {
      * Returns the first unread offset of each consumer group in each queue of the topic. The message at that offset may
      * be deleted, or may not exist yet.
      */
-    List<FirstUnreadOffset> unread(int topicId);
+    List<FirstUnreadOffset> firstUnreadOffsets(int topicId);
 
     /**
      * The first unread offset of a consumer group in a queue.

@@ -54,7 +54,7 @@ public final class ConsumerMetadataTable implements CommandApplier {
      */
     private final Map<String, Set<UUID>> byOwner = new TreeMap<>();
 
-    private final StoreWriteBuffer unwritten = new StoreWriteBuffer(Family.META);
+    private final StoreWriteBuffer pendingWrites = new StoreWriteBuffer(Family.META);
 
     public ConsumerMetadataTable(StateStore store) {
         reload(store);
@@ -75,7 +75,7 @@ public final class ConsumerMetadataTable implements CommandApplier {
     public synchronized void reload(StateStore store) {
         byDigest.clear();
         byOwner.clear();
-        unwritten.clear();
+        pendingWrites.clear();
         List<Row> rows = new ArrayList<>();
         store.scan(Family.META, PREFIX, PREFIX_END, (key, value) -> {
             ByteBuffer name = ByteBuffer.wrap(key).position(PREFIX.length);
@@ -99,7 +99,7 @@ public final class ConsumerMetadataTable implements CommandApplier {
                 add(change);
                 ByteBuffer value =
                         ByteBuffer.allocate(16).putLong(change.value()).putLong(order);
-                unwritten.put(key(change), value.array());
+                pendingWrites.put(key(change), value.array());
             }
             order++;
             if (byDigest.size() > RECORDS_MAX) {
@@ -126,12 +126,12 @@ public final class ConsumerMetadataTable implements CommandApplier {
         if (owned.isEmpty()) {
             byOwner.remove(record.owner());
         }
-        unwritten.delete(key(record));
+        pendingWrites.delete(key(record));
     }
 
     @Override
     public synchronized void index(StateStore.Batch batch) {
-        unwritten.drainTo(batch);
+        pendingWrites.drainTo(batch);
     }
 
     private static byte[] key(UpdateConsumerMetadata.Change change) {

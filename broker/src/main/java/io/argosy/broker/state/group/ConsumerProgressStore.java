@@ -48,16 +48,16 @@ final class ConsumerProgressStore {
 
     private static final byte VERSION = 1;
     private static final byte VERSION_ATTRIBUTES = 2;
-    private static final byte VERSION_SOUGHT = 2;
+    private static final byte VERSION_OFFSET_RESET = 2;
     private static final byte VERSION_FAILURES = 2;
-    private static final byte HANDLES_FROM = 1;
-    private static final byte DELETED = 9;
+    private static final byte MIN_NONCE_TAG = 1;
+    private static final byte DELETED_TAG = 9;
     private static final byte[] COUNTERS_KEY = "groups".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] FIRST_AT_LEVEL_11_KEY = "groups-11".getBytes(StandardCharsets.US_ASCII);
-    private static final byte HEAD = 0;
-    private static final byte CHUNK = 1;
-    private static final byte LEASES = 2;
-    private static final byte FILTERS = 3;
+    private static final byte HEADER_ROW = 0;
+    private static final byte CHUNK_ROW = 1;
+    private static final byte LEASES_ROW = 2;
+    private static final byte FILTERS_ROW = 3;
     private static final int NO_QUEUE = -1;
     private static final int HEAD_KEY_BYTES = 13;
     private static final long NO_PULL_OFFSET = -1;
@@ -67,7 +67,7 @@ final class ConsumerProgressStore {
     /**
      * The stored row of a consumer group.
      *
-     * @param handlesFrom the lowest nonce (delivery number) of a valid receipt handle. Lower nonces belong to a deleted
+     * @param minValidNonce the lowest nonce (delivery number) of a valid receipt handle. Lower nonces belong to a deleted
      *     consumer group of the same name. 0 if there was none
      * @param deletedUntilMillis the restore deadline if the consumer group is soft-deleted; otherwise 0
      */
@@ -75,7 +75,7 @@ final class ConsumerProgressStore {
             String name,
             int groupId,
             long createdMillis,
-            long handlesFrom,
+            long minValidNonce,
             ConsumerGroupSettings settings,
             long deletedUntilMillis) {
 
@@ -85,12 +85,12 @@ final class ConsumerProgressStore {
         }
 
         StoredGroup deletedUntil(long millis) {
-            return new StoredGroup(name, groupId, createdMillis, handlesFrom, settings, millis);
+            return new StoredGroup(name, groupId, createdMillis, minValidNonce, settings, millis);
         }
     }
 
     /** The counters that outlive deleted consumer groups, so that group ids and receipt handles are never reused. */
-    record GroupCounters(int lastGroupId, long handlesFrom) {
+    record GroupCounters(int lastGroupId, long minValidNonce) {
         static final GroupCounters NONE = new GroupCounters(0, 0);
     }
 
@@ -104,7 +104,7 @@ final class ConsumerProgressStore {
     static void putCounters(StateStore.Batch batch, GroupCounters memory) {
         byte[] counterBytes = ByteBuffer.allocate(12)
                 .putInt(memory.lastGroupId())
-                .putLong(memory.handlesFrom())
+                .putLong(memory.minValidNonce())
                 .array();
         batch.put(Family.META, COUNTERS_KEY, counterBytes);
     }
@@ -146,12 +146,12 @@ final class ConsumerProgressStore {
     static void putGroup(StateStore.Batch batch, StoredGroup group) {
         boolean deleted = group.deletedUntilMillis() != 0;
         byte[] name = group.name().getBytes(StandardCharsets.UTF_8);
-        int count = (group.handlesFrom() == 0 ? 0 : 1)
+        int count = (group.minValidNonce() == 0 ? 0 : 1)
                 + (deleted ? 1 : 0)
                 + group.settings().count();
         byte[] settings = group.settings().encode();
         int attributesBytes =
-                1 + (group.handlesFrom() == 0 ? 0 : 11) + (deleted ? 11 + name.length : 0) + settings.length;
+                1 + (group.minValidNonce() == 0 ? 0 : 11) + (deleted ? 11 + name.length : 0) + settings.length;
         ByteBuffer value = ByteBuffer.allocate(13 + (count == 0 ? 0 : attributesBytes))
                 .put(count == 0 ? VERSION : VERSION_ATTRIBUTES)
                 .putInt(group.groupId())
@@ -159,11 +159,11 @@ final class ConsumerProgressStore {
         if (count > 0) {
             value.put((byte) count);
         }
-        if (group.handlesFrom() > 0) {
-            value.put(HANDLES_FROM).putShort((short) 8).putLong(group.handlesFrom());
+        if (group.minValidNonce() > 0) {
+            value.put(MIN_NONCE_TAG).putShort((short) 8).putLong(group.minValidNonce());
         }
         if (deleted) {
-            value.put(DELETED)
+            value.put(DELETED_TAG)
                     .putShort((short) (8 + name.length))
                     .putLong(group.deletedUntilMillis())
                     .put(name);
@@ -201,15 +201,15 @@ final class ConsumerProgressStore {
         for (int left = fields.get(); left > 0; left--) {
             byte id = fields.get();
             int length = fields.getShort();
-            if (id == HANDLES_FROM && length == 8) {
+            if (id == MIN_NONCE_TAG && length == 8) {
                 handlesFrom = fields.getLong();
-            } else if (id == DELETED && length >= 8) {
+            } else if (id == DELETED_TAG && length >= 8) {
                 deletedUntilMillis = fields.getLong();
                 byte[] bytes = new byte[length - 8];
                 fields.get(bytes);
                 name = new String(bytes, StandardCharsets.UTF_8);
             } else {
-                settings = settings.with(id, fields, length);
+                settings = settings.withAttribute(id, fields, length);
             }
         }
         return new StoredGroup(name, groupId, createdMillis, handlesFrom, settings, deletedUntilMillis);
@@ -229,18 +229,18 @@ final class ConsumerProgressStore {
             ByteBuffer fields = ByteBuffer.wrap(key);
             StoredQueue queue = new StoredQueue(fields.getInt(), fields.getInt(), fields.getInt());
             byte part = fields.get();
-            if (part == FILTERS) {
+            if (part == FILTERS_ROW) {
                 filters.accept(queue.topicId(), StoreConsumerFilters.decodeList(ByteBuffer.wrap(value)));
                 return true;
             }
             QueueProgress progress = loaded.computeIfAbsent(queue, absent -> new QueueProgress());
-            if (part == HEAD) {
-                restoreHead(progress, ByteBuffer.wrap(value));
-            } else if (part == CHUNK) {
+            if (part == HEADER_ROW) {
+                restoreQueueHeader(progress, ByteBuffer.wrap(value));
+            } else if (part == CHUNK_ROW) {
                 long[] words = new long[value.length / Long.BYTES];
                 ByteBuffer.wrap(value).asLongBuffer().get(words);
                 progress.acked().restoreChunk(fields.getLong(), words);
-            } else if (part == LEASES) {
+            } else if (part == LEASES_ROW) {
                 decodeLeases(value, progress);
             } else {
                 throw new IllegalStateException("progress key with part " + part + " of " + queue);
@@ -253,43 +253,44 @@ final class ConsumerProgressStore {
         });
     }
 
-    static void putHead(StateStore.Batch batch, StoredQueue queue, QueueProgress progress) {
-        boolean sought = progress.handlesFrom() > 0;
+    static void putQueueHeader(StateStore.Batch batch, StoredQueue queue, QueueProgress progress) {
+        boolean sought = progress.minValidNonce() > 0;
         ByteBuffer value = ByteBuffer.allocate(sought ? 26 : 18)
-                .put(sought ? VERSION_SOUGHT : VERSION)
+                .put(sought ? VERSION_OFFSET_RESET : VERSION)
                 .put((byte) (progress.opened() ? 1 : 0))
                 .putLong(progress.base())
                 .putLong(progress.pullOffset().orElse(NO_PULL_OFFSET));
         if (sought) {
-            value.putLong(progress.handlesFrom());
+            value.putLong(progress.minValidNonce());
         }
-        batch.put(Family.PROGRESS, key(queue, HEAD).array(), value.array());
+        batch.put(Family.PROGRESS, key(queue, HEADER_ROW).array(), value.array());
     }
 
     static void putChunk(StateStore.Batch batch, StoredQueue queue, long number, long[] words) {
         ByteBuffer value = ByteBuffer.allocate(words.length * Long.BYTES);
         value.asLongBuffer().put(words);
-        batch.put(Family.PROGRESS, key(queue, CHUNK, number), value.array());
+        batch.put(Family.PROGRESS, key(queue, CHUNK_ROW, number), value.array());
     }
 
     static void deleteChunk(StateStore.Batch batch, StoredQueue queue, long number) {
-        batch.delete(Family.PROGRESS, key(queue, CHUNK, number));
+        batch.delete(Family.PROGRESS, key(queue, CHUNK_ROW, number));
     }
 
     static void deleteChunksBelow(StateStore.Batch batch, StoredQueue queue, long number) {
-        batch.deleteRange(Family.PROGRESS, key(queue, CHUNK, 0), key(queue, CHUNK, number));
+        batch.deleteRange(Family.PROGRESS, key(queue, CHUNK_ROW, 0), key(queue, CHUNK_ROW, number));
     }
 
     static void putLeases(StateStore.Batch batch, StoredQueue queue, long block, NavigableMap<Long, Lease> leases) {
-        batch.put(Family.PROGRESS, key(queue, LEASES, block), encodeLeases(leases));
+        batch.put(Family.PROGRESS, key(queue, LEASES_ROW, block), encodeLeases(leases));
     }
 
     static void deleteLeases(StateStore.Batch batch, StoredQueue queue, long block) {
-        batch.delete(Family.PROGRESS, key(queue, LEASES, block));
+        batch.delete(Family.PROGRESS, key(queue, LEASES_ROW, block));
     }
 
     static void putFilters(StateStore.Batch batch, int groupId, int topicId, List<RetainedFilter> filters) {
-        byte[] key = key(new StoredQueue(groupId, topicId, NO_QUEUE), FILTERS).array();
+        byte[] key =
+                key(new StoredQueue(groupId, topicId, NO_QUEUE), FILTERS_ROW).array();
         if (filters.isEmpty()) {
             batch.delete(Family.PROGRESS, key);
         } else {
@@ -303,9 +304,9 @@ final class ConsumerProgressStore {
         batch.deleteRange(Family.PROGRESS, from, to);
     }
 
-    private static void restoreHead(QueueProgress progress, ByteBuffer value) {
+    private static void restoreQueueHeader(QueueProgress progress, ByteBuffer value) {
         byte version = value.get();
-        if (version != VERSION_SOUGHT) {
+        if (version != VERSION_OFFSET_RESET) {
             requireVersion(version);
         }
         boolean opened = value.get() != 0;
@@ -315,7 +316,7 @@ final class ConsumerProgressStore {
                 base,
                 opened,
                 pull == NO_PULL_OFFSET ? OptionalLong.empty() : OptionalLong.of(pull),
-                version == VERSION_SOUGHT ? value.getLong() : 0);
+                version == VERSION_OFFSET_RESET ? value.getLong() : 0);
     }
 
     /**
@@ -358,14 +359,14 @@ final class ConsumerProgressStore {
                     continue;
                 }
                 if (current != null) {
-                    writeRun(out, first, count, current, texts, failures);
+                    writeLeaseRange(out, first, count, current, texts, failures);
                 }
                 first = entry.getKey();
                 count = 1;
                 current = entry.getValue();
             }
             if (current != null) {
-                writeRun(out, first, count, current, texts, failures);
+                writeLeaseRange(out, first, count, current, texts, failures);
             }
             out.flush();
         } catch (IOException e) {
@@ -374,7 +375,7 @@ final class ConsumerProgressStore {
         return bytes.toByteArray();
     }
 
-    private static void writeRun(
+    private static void writeLeaseRange(
             CodedOutputStream out, long first, int count, Lease lease, Map<String, Integer> texts, boolean failures)
             throws IOException {
         out.writeUInt64NoTag(first);

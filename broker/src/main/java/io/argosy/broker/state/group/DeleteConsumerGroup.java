@@ -17,7 +17,7 @@ import java.nio.ByteBuffer;
  *
  * @param untilMillis the deadline for restoring the group; 0 deletes it permanently
  */
-public record DeleteConsumerGroup(long timestampMillis, String name, long handlesFrom, long untilMillis)
+public record DeleteConsumerGroup(long timestampMillis, String name, long minValidNonce, long untilMillis)
         implements Command {
 
     private static final byte VERSION = 1;
@@ -33,7 +33,7 @@ public record DeleteConsumerGroup(long timestampMillis, String name, long handle
         byte[] bytes = name.getBytes(UTF_8);
         ByteBuffer payload = ByteBuffer.allocate(HEADER_BYTES + (untilMillis == 0 ? 8 : 16) + bytes.length);
         Command.putHeader(payload, Kind.DELETE_GROUP, untilMillis == 0 ? VERSION : VERSION_SOFT, timestampMillis);
-        payload.putLong(handlesFrom);
+        payload.putLong(minValidNonce);
         if (untilMillis != 0) {
             payload.putLong(untilMillis);
         }

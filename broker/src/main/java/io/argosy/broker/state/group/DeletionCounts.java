@@ -52,7 +52,7 @@ public final class DeletionCounts {
     private final Map<GroupTopic, Map<Integer, Count>> counts = new HashMap<>();
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.META);
 
-    private final Map<Integer, Set<String>> readers = new HashMap<>();
+    private final Map<Integer, Set<String>> groupsByTopicId = new HashMap<>();
 
     /** @param replicated whether the feature level allows the counts to be stored, as of the entry being applied */
     public DeletionCounts(TopicTable topics, QueueOffsetRanges offsets, BooleanSupplier replicated) {
@@ -67,13 +67,13 @@ public final class DeletionCounts {
 
     /** Returns the number of a topic's queues; 0 if it does not exist. Needs no lock. */
     int queueCount(int topicId) {
-        return topics.stored(topicId).map(TopicView::queueCount).orElse(0);
+        return topics.topicOrDeleted(topicId).map(TopicView::queueCount).orElse(0);
     }
 
     /** Returns a consumer group's count in a queue whose messages below {@code minOffset} are deleted. */
     long of(StoredQueue queue, QueueProgress progress, long minOffset) {
         Count count = get(queue);
-        return count.messages + progress.unread(count.belowOffset, minOffset);
+        return count.messages + progress.countUnread(count.belowOffset, minOffset);
     }
 
     /** Returns a topic's own count, given the minimum offsets of its queues. */
@@ -87,13 +87,13 @@ public final class DeletionCounts {
 
     /** Returns the sorted names of the consumer groups that have progress in the topic and are not deleted. */
     Set<String> readers(int topicId) {
-        return readers.getOrDefault(topicId, Set.of());
+        return groupsByTopicId.getOrDefault(topicId, Set.of());
     }
 
     /** Returns whether the topic's deletions are counted for a consumer group instead of the topic. */
     private boolean hasReader(int topicId) {
         Set<String> groups = readers(topicId);
-        return topics.stored(topicId)
+        return topics.topicOrDeleted(topicId)
                 .flatMap(TopicView::redriveGroup)
                 .map(groups::contains)
                 .orElse(!groups.isEmpty());
@@ -104,7 +104,7 @@ public final class DeletionCounts {
     /** Loads the counts. Afterwards, call {@link #loadReader} for each consumer group and topic. */
     void load(StateStore store) {
         counts.clear();
-        readers.clear();
+        groupsByTopicId.clear();
         writes.clear();
         store.scan(Family.META, key(0, 0, 0), key(Integer.MAX_VALUE, 0, 0), (key, value) -> {
             ByteBuffer ids = ByteBuffer.wrap(key).position(PREFIX.length);
@@ -116,11 +116,11 @@ public final class DeletionCounts {
     }
 
     void loadReader(String group, int topicId) {
-        readers.computeIfAbsent(topicId, absent -> new TreeSet<>()).add(group);
+        groupsByTopicId.computeIfAbsent(topicId, absent -> new TreeSet<>()).add(group);
     }
 
     /** Discards the counts in memory. Afterwards, call {@link #startCounting} for each consumer group and topic. */
-    void restart() {
+    void clearCounts() {
         counts.clear();
         Stream.concat(topics.all().stream(), topics.deleted())
                 .filter(topic -> !hasReader(topic.topicId()))
@@ -144,14 +144,15 @@ public final class DeletionCounts {
 
     void removeReader(String group, int topicId) {
         boolean hadReader = hasReader(topicId);
-        readers.computeIfPresent(topicId, (id, groups) -> groups.remove(group) && groups.isEmpty() ? null : groups);
+        groupsByTopicId.computeIfPresent(
+                topicId, (id, groups) -> groups.remove(group) && groups.isEmpty() ? null : groups);
         if (hadReader && !hasReader(topicId)) {
             startCounting(NO_GROUP, topicId, Set.of());
         }
     }
 
     /** Records the offset at which a consumer group starts a queue. */
-    void queueStarted(StoredQueue queue, long startOffset) {
+    void onQueueStarted(StoredQueue queue, long startOffset) {
         if (startOffset <= get(queue).belowOffset) {
             put(queue, Count.NONE); // The progress now covers everything that must be counted.
         } else {
@@ -180,8 +181,8 @@ public final class DeletionCounts {
         }
     }
 
-    void topicDeleted(int topicId) {
-        readers.remove(topicId);
+    void onTopicDeleted(int topicId) {
+        groupsByTopicId.remove(topicId);
         remove(NO_GROUP, topicId);
     }
 

@@ -10,7 +10,7 @@ package io.argosy.broker.state.group;
  *     the Raft term. It is negated when an offset reset invalidates the lease
  * @param clientId the client that holds the message; empty while the message awaits redelivery
  * @param attemptKey a hash of the client and its receive request's attempt_id, which identifies a retry of that
- *     request; 0 once the lease is {@link #confirmed}
+ *     request; 0 once the lease is {@link #asConfirmed}
  * @param failure the reason given with a negative acknowledgement, kept until the next delivery; otherwise empty
  */
 public record Lease(
@@ -65,7 +65,7 @@ public record Lease(
      *
      * @param counts whether the delivery counts toward the limit on delivery attempts
      */
-    public Lease released(boolean counts, long millis) {
+    public Lease asReleased(boolean counts, long millis) {
         return new Lease(counts ? attempt : attempt - 1, millis, nonce, "", 0, Kind.TIMED, failure);
     }
 
@@ -86,7 +86,7 @@ public record Lease(
      * Returns a copy of this lease that records that the consumer has certainly received the message. A lost connection
      * or a failover then no longer causes an early redelivery.
      */
-    public Lease confirmed() {
+    public Lease asConfirmed() {
         return new Lease(attempt, visibleAtMillis, nonce, clientId, 0, kind, failure);
     }
 
@@ -103,7 +103,7 @@ public record Lease(
      *
      * @param redeliver whether the message is redelivered when the stale lease ends; otherwise it is skipped
      */
-    public Lease stale(boolean redeliver) {
+    public Lease asStale(boolean redeliver) {
         return new Lease(redeliver ? 1 : 0, visibleAtMillis, -handleNonce(), clientId, attemptKey, kind, "");
     }
 
@@ -135,7 +135,7 @@ public record Lease(
      * Returns the lease for a message that never reached its client: the message is visible immediately, and the
      * attempt is not counted.
      */
-    public Lease undelivered() {
+    public Lease asUndelivered() {
         return new Lease(attempt - 1, 0, 0, "", 0, false);
     }
 }

@@ -22,10 +22,10 @@ public final class OffsetSet {
      * An all-ones array that is shared by every bitmap chunk whose offsets are all in the set. It must never be
      * modified.
      */
-    private static final long[] COMPLETE = new long[CHUNK_WORDS];
+    private static final long[] FULL_CHUNK = new long[CHUNK_WORDS];
 
     static {
-        Arrays.fill(COMPLETE, -1);
+        Arrays.fill(FULL_CHUNK, -1);
     }
 
     /** The estimated heap size of the map entry for one bitmap chunk, excluding the chunk's array. */
@@ -40,7 +40,7 @@ public final class OffsetSet {
     public OffsetSet() {}
 
     OffsetSet(OffsetSet source) {
-        source.chunks.forEach((number, words) -> chunks.put(number, words == COMPLETE ? words : words.clone()));
+        source.chunks.forEach((number, words) -> chunks.put(number, words == FULL_CHUNK ? words : words.clone()));
         size = source.size;
         bytes = source.bytes;
     }
@@ -70,9 +70,9 @@ public final class OffsetSet {
                 words = new long[CHUNK_WORDS];
                 put(number, words);
             }
-            if (words != COMPLETE) {
+            if (words != FULL_CHUNK) {
                 add(words, from, to);
-                shareIfComplete(number, words);
+                internIfFull(number, words);
             }
             from = to;
         }
@@ -91,9 +91,9 @@ public final class OffsetSet {
         bytes += ENTRY_BYTES + ARRAY_BYTES;
     }
 
-    private void shareIfComplete(long number, long[] words) {
-        if (words[CHUNK_WORDS - 1] == -1 && Arrays.equals(words, COMPLETE)) {
-            chunks.put(number, COMPLETE);
+    private void internIfFull(long number, long[] words) {
+        if (words[CHUNK_WORDS - 1] == -1 && Arrays.equals(words, FULL_CHUNK)) {
+            chunks.put(number, FULL_CHUNK);
             bytes -= ARRAY_BYTES;
         }
     }
@@ -103,15 +103,15 @@ public final class OffsetSet {
         while (!chunks.isEmpty() && chunks.firstKey() < number) {
             long[] words = chunks.pollFirstEntry().getValue();
             size -= count(words, 0, CHUNK_OFFSETS);
-            bytes -= ENTRY_BYTES + (words == COMPLETE ? 0 : ARRAY_BYTES);
+            bytes -= ENTRY_BYTES + (words == FULL_CHUNK ? 0 : ARRAY_BYTES);
         }
         long[] words = chunks.get(number);
         long start = number * CHUNK_OFFSETS;
         if (words == null || offset == start) {
             return;
         }
-        if (words == COMPLETE) {
-            words = COMPLETE.clone();
+        if (words == FULL_CHUNK) {
+            words = FULL_CHUNK.clone();
             chunks.put(number, words);
             bytes += ARRAY_BYTES;
         }
@@ -134,7 +134,7 @@ public final class OffsetSet {
             if (words == null) {
                 return offset;
             }
-            if (words == COMPLETE) {
+            if (words == FULL_CHUNK) {
                 offset = (offset / CHUNK_OFFSETS + 1) * CHUNK_OFFSETS;
                 continue;
             }
@@ -177,7 +177,7 @@ public final class OffsetSet {
     }
 
     private static long count(long[] words, int first, int end) {
-        if (words == COMPLETE) {
+        if (words == FULL_CHUNK) {
             return (long) end - first;
         }
         long count = 0;
@@ -190,7 +190,7 @@ public final class OffsetSet {
     /** Returns a copy of a chunk's bitmap words; empty if no bit is set. */
     Optional<long[]> chunk(long number) {
         return Optional.ofNullable(chunks.get(number))
-                .filter(words -> words == COMPLETE || count(words, 0, CHUNK_OFFSETS) > 0)
+                .filter(words -> words == FULL_CHUNK || count(words, 0, CHUNK_OFFSETS) > 0)
                 .map(long[]::clone);
     }
 
@@ -208,7 +208,7 @@ public final class OffsetSet {
         }
         put(number, words.clone());
         size += count(words, 0, CHUNK_OFFSETS);
-        shareIfComplete(number, words);
+        internIfFull(number, words);
     }
 
     private static int wordOf(long offset) {

@@ -65,13 +65,13 @@ public sealed interface ProgressChange {
     /**
      * Resets the consumer group to an earlier or later offset, discarding its acknowledgements and leases in the queue.
      *
-     * @param handlesFrom the lowest nonce (delivery number) that a receipt handle must have after the reset, so that
+     * @param minValidNonce the lowest nonce (delivery number) that a receipt handle must have after the reset, so that
      *     handles of earlier deliveries become invalid
      */
-    record OffsetReset(long base, long handlesFrom) implements ProgressChange {
+    record OffsetReset(long base, long minValidNonce) implements ProgressChange {
         @Override
         public void applyTo(QueueProgress progress) {
-            progress.seek(base, handlesFrom);
+            progress.seek(base, minValidNonce);
         }
     }
 

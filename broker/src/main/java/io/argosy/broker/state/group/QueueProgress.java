@@ -15,41 +15,41 @@ import java.util.TreeMap;
  * base = min offset not acknowledged
  * next = min offset neither acknowledged nor leased;  base <= next
  * </pre>
- * Offsets above {@code next} can be acknowledged or leased, because a new leader accepts acknowledgements for
+ * Offsets above {@code nextOffset} can be acknowledged or leased, because a new leader accepts acknowledgements for
  * deliveries that the previous leader never logged (D20).
  */
 public final class QueueProgress {
 
-    private static final long UNOPENED = -1;
+    private static final long NO_OFFSET = -1;
 
     private AckedOffsets acked;
     private final NavigableMap<Long, Lease> leases;
-    private long next;
+    private long nextOffset;
     private long pullOffset;
     private boolean opened;
-    private long handlesFrom;
+    private long minValidNonce;
 
     public QueueProgress() {
         acked = new AckedOffsets(0);
         leases = new TreeMap<>();
-        pullOffset = UNOPENED;
+        pullOffset = NO_OFFSET;
     }
 
     public QueueProgress(QueueProgress source) {
         acked = new AckedOffsets(source.acked);
         leases = new TreeMap<>(source.leases);
-        next = source.next;
+        nextOffset = source.nextOffset;
         pullOffset = source.pullOffset;
         opened = source.opened;
-        handlesFrom = source.handlesFrom;
+        minValidNonce = source.minValidNonce;
     }
 
     /**
      * Returns the lowest nonce (the number that identifies a delivery) that a receipt handle must have to be valid. An
      * offset reset raises it to invalidate older handles; it is 0 if there was no reset.
      */
-    public long handlesFrom() {
-        return handlesFrom;
+    public long minValidNonce() {
+        return minValidNonce;
     }
 
     /** Returns whether the consumer group's starting offset in this queue has been set. */
@@ -58,11 +58,11 @@ public final class QueueProgress {
     }
 
     public long base() {
-        return acked.base();
+        return acked.baseOffset();
     }
 
-    public long next() {
-        return next;
+    public long nextOffset() {
+        return nextOffset;
     }
 
     /** Returns the estimated heap size of the acknowledgements above the lowest unacknowledged offset. */
@@ -80,7 +80,7 @@ public final class QueueProgress {
 
     /** Returns the lowest unacknowledged offset at or above the given one. */
     public long nextUnacked(long from) {
-        return acked.nextMissing(from);
+        return acked.nextUnacked(from);
     }
 
     public Optional<Lease> lease(long offset) {
@@ -97,7 +97,7 @@ public final class QueueProgress {
     }
 
     public OptionalLong pullOffset() {
-        return pullOffset == UNOPENED ? OptionalLong.empty() : OptionalLong.of(pullOffset);
+        return pullOffset == NO_OFFSET ? OptionalLong.empty() : OptionalLong.of(pullOffset);
     }
 
     /**
@@ -105,7 +105,7 @@ public final class QueueProgress {
      * is later. Returns empty if the consumer group has never read this queue.
      */
     public OptionalLong resumeOffset() {
-        return opened || pullOffset != UNOPENED
+        return opened || pullOffset != NO_OFFSET
                 ? OptionalLong.of(Math.max(firstUnread(), pullOffset))
                 : OptionalLong.empty();
     }
@@ -118,13 +118,13 @@ public final class QueueProgress {
      * the second, the committed offset is ahead of the acknowledgements and no message is in flight. The
      * acknowledgements are then only left over from an offset reset or from former push consumers.
      */
-    public boolean followsCommits() {
+    public boolean usesCommittedOffset() {
         return !opened || (leases.isEmpty() && pullOffset > base());
     }
 
     /** Returns the offset below which every message is acknowledged, skipped, or committed by a pull consumer. */
     long firstUnread() {
-        if (followsCommits()) {
+        if (usesCommittedOffset()) {
             return Math.max(base(), pullOffset);
         }
         long first = base();
@@ -145,7 +145,7 @@ public final class QueueProgress {
      * Returns how many messages in the offset range [from, end) are not acknowledged, skipped or committed. Messages in
      * flight are unread.
      */
-    long unread(long from, long end) {
+    long countUnread(long from, long end) {
         long first = Math.max(from, firstUnread());
         if (first >= end) {
             return 0;
@@ -156,10 +156,10 @@ public final class QueueProgress {
     }
 
     /** Returns the lowest offset at or above the given one that is neither acknowledged nor leased. */
-    public long nextUntouched(long from) {
-        long offset = Math.max(from, next);
+    public long nextUndelivered(long from) {
+        long offset = Math.max(from, nextOffset);
         while (true) {
-            long candidate = acked.nextMissing(offset);
+            long candidate = acked.nextUnacked(offset);
             if (!leases.containsKey(candidate)) {
                 return candidate;
             }
@@ -180,7 +180,7 @@ public final class QueueProgress {
                 leases.put(offset, lease);
             }
         }
-        moveNext(first);
+        advanceNextOffset(first);
     }
 
     void ack(long first, long end) {
@@ -188,30 +188,30 @@ public final class QueueProgress {
             leases.subMap(first, true, end, false).clear();
         }
         acked.add(first, end);
-        moveNext(first);
+        advanceNextOffset(first);
     }
 
     void advance(long offset) {
-        if (offset > acked.base()) {
+        if (offset > acked.baseOffset()) {
             leases.headMap(offset, false).clear();
             acked.advance(offset);
-            next = nextUntouched(acked.base());
+            nextOffset = nextUndelivered(acked.baseOffset());
         }
     }
 
     void seek(long base, long newHandlesFrom) {
         acked = new AckedOffsets(base);
         leases.clear();
-        next = base;
-        opened = opened || pullOffset == UNOPENED;
-        handlesFrom = Math.max(handlesFrom, newHandlesFrom);
-        pullOffset = pullOffset == UNOPENED ? UNOPENED : base;
+        nextOffset = base;
+        opened = opened || pullOffset == NO_OFFSET;
+        minValidNonce = Math.max(minValidNonce, newHandlesFrom);
+        pullOffset = pullOffset == NO_OFFSET ? NO_OFFSET : base;
     }
 
     void skip(long offset) {
-        opened = opened || pullOffset == UNOPENED;
+        opened = opened || pullOffset == NO_OFFSET;
         advance(offset);
-        pullOffset = pullOffset == UNOPENED ? UNOPENED : Math.max(pullOffset, offset);
+        pullOffset = pullOffset == NO_OFFSET ? NO_OFFSET : Math.max(pullOffset, offset);
     }
 
     void commitPull(long offset) {
@@ -219,11 +219,11 @@ public final class QueueProgress {
     }
 
     void restore(long base, boolean wasOpened, OptionalLong pull, long oldHandlesFrom) {
-        handlesFrom = oldHandlesFrom;
+        minValidNonce = oldHandlesFrom;
         acked = new AckedOffsets(base);
         opened = wasOpened;
-        pullOffset = pull.orElse(UNOPENED);
-        next = base;
+        pullOffset = pull.orElse(NO_OFFSET);
+        nextOffset = base;
     }
 
     void restoreLease(long offset, Lease lease) {
@@ -235,12 +235,12 @@ public final class QueueProgress {
      * leases have been loaded from the store.
      */
     void onRestored() {
-        next = nextUntouched(acked.base());
+        nextOffset = nextUndelivered(acked.baseOffset());
     }
 
-    private void moveNext(long touchedFrom) {
-        if (touchedFrom <= next) {
-            next = nextUntouched(next);
+    private void advanceNextOffset(long touchedFrom) {
+        if (touchedFrom <= nextOffset) {
+            nextOffset = nextUndelivered(nextOffset);
         }
     }
 
@@ -260,13 +260,13 @@ public final class QueueProgress {
     }
 
     private String describe() {
-        StringBuilder text = new StringBuilder("opened=" + opened + " handles=" + handlesFrom + " base=" + base()
-                + " next=" + next + " pull=" + pullOffset + " acked=");
-        OptionalLong first = acked.next(0);
+        StringBuilder text = new StringBuilder("opened=" + opened + " handles=" + minValidNonce + " base=" + base()
+                + " next=" + nextOffset + " pull=" + pullOffset + " acked=");
+        OptionalLong first = acked.nextAcked(0);
         while (first.isPresent()) {
-            long end = acked.nextMissing(first.getAsLong());
+            long end = acked.nextUnacked(first.getAsLong());
             text.append(first.getAsLong()).append('-').append(end - 1).append(',');
-            first = acked.next(end);
+            first = acked.nextAcked(end);
         }
         return text.append(" leases=").append(leases).toString();
     }

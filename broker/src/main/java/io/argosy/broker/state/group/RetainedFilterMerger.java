@@ -20,7 +20,7 @@ final class RetainedFilterMerger {
     static final int CHARACTERS_MAX = 65_536;
 
     private static final Comparator<RetainedFilter> LEAST_RECENT =
-            Comparator.comparingLong(RetainedFilter::usedMillis).thenComparing(RetainedFilter.BY_EXPRESSION);
+            Comparator.comparingLong(RetainedFilter::lastUsedMillis).thenComparing(RetainedFilter.BY_EXPRESSION);
 
     private RetainedFilterMerger() {}
 
@@ -33,7 +33,7 @@ final class RetainedFilterMerger {
         filters.addAll(before);
         for (RetainedFilter change : changes) {
             filters.remove(change);
-            if (change.usedMillis() > 0) {
+            if (change.lastUsedMillis() > 0) {
                 filters.add(change);
             }
         }

@@ -13,12 +13,12 @@ import java.util.stream.Collectors;
  * @param lag the number of retained messages that the group has not acknowledged
  * @param oldestMillis the store time of the oldest such message; empty if there is none
  * @param inFlight the number of messages delivered and not acknowledged
- * @param done the number of messages acknowledged, skipped or deleted unread; {@code done + lag} is the total ever
+ * @param completedCount the number of messages acknowledged, skipped or deleted unread; {@code done + lag} is the total ever
  *     written
  * @param deletedUnread the number of messages deleted before the group read them; see {@link QueueView}
  */
 public record TopicProgress(
-        int topicId, long lag, OptionalLong oldestMillis, long inFlight, long done, long deletedUnread) {
+        int topicId, long lag, OptionalLong oldestMillis, long inFlight, long completedCount, long deletedUnread) {
 
     /** Looks up the time at which a message was stored. */
     @FunctionalInterface

@@ -43,15 +43,15 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
 
     private static final byte VERSION = 1;
 
-    private static final int SELECT = 0;
-    private static final int OPENED = 1;
-    private static final int LEASED = 2;
-    private static final int ACKED = 3;
-    private static final int ADVANCED = 4;
-    private static final int PULL_COMMITTED = 5;
-    private static final int RESET = 7;
-    private static final int SKIPPED = 8;
-    private static final int NACKED = 9;
+    private static final int OP_SELECT_QUEUE = 0;
+    private static final int OP_OPEN = 1;
+    private static final int OP_LEASE = 2;
+    private static final int OP_ACK = 3;
+    private static final int OP_ADVANCE = 4;
+    private static final int OP_PULL_COMMIT = 5;
+    private static final int OP_RESET = 7;
+    private static final int OP_SKIP = 8;
+    private static final int OP_NACK = 9;
 
     public UpdateConsumerProgress {
         groups = List.copyOf(groups);
@@ -99,7 +99,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
 
         private final CodedOutputStream out;
         private final Map<String, Integer> groups = new LinkedHashMap<>();
-        private final Map<String, Integer> texts = new LinkedHashMap<>();
+        private final Map<String, Integer> stringTable = new LinkedHashMap<>();
 
         Encoder(CodedOutputStream out) {
             this.out = out;
@@ -110,14 +110,14 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
             for (QueueChange change : command.changes) {
                 indexOf(change.queue().group(), groups);
                 if (change.change() instanceof ProgressChange.Leased leased) {
-                    indexOf(leased.lease().clientId(), texts);
+                    indexOf(leased.lease().clientId(), stringTable);
                     if (!leased.lease().failure().isEmpty()) {
-                        indexOf(leased.lease().failure(), texts);
+                        indexOf(leased.lease().failure(), stringTable);
                     }
                 }
             }
             writeNames(groups);
-            writeNames(texts);
+            writeNames(stringTable);
             writeChanges(command.changes);
             out.flush();
         }
@@ -135,7 +135,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
             for (QueueChange change : changes) {
                 GroupQueueKey queue = change.queue();
                 if (selected.isEmpty() || !selected.get().equals(queue)) {
-                    out.write((byte) SELECT);
+                    out.write((byte) OP_SELECT_QUEUE);
                     out.writeUInt32NoTag(indexOf(queue.group(), groups));
                     out.writeUInt32NoTag(queue.topicId());
                     out.writeUInt32NoTag(queue.queueId());
@@ -147,38 +147,38 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
 
         private void write(ProgressChange change) throws IOException {
             if (change instanceof ProgressChange.Acked acked) {
-                out.write((byte) ACKED);
+                out.write((byte) OP_ACK);
                 out.writeUInt64NoTag(acked.first());
                 out.writeUInt32NoTag(acked.count());
             } else if (change instanceof ProgressChange.Leased leased) {
                 Lease lease = leased.lease();
-                out.write((byte) (lease.failure().isEmpty() ? LEASED : NACKED));
+                out.write((byte) (lease.failure().isEmpty() ? OP_LEASE : OP_NACK));
                 out.writeUInt64NoTag(leased.first());
                 out.writeUInt32NoTag(leased.count());
                 out.writeUInt32NoTag(lease.attempt());
                 out.writeUInt64NoTag(lease.visibleAtMillis());
                 out.writeFixed64NoTag(lease.nonce());
-                out.writeUInt32NoTag(indexOf(lease.clientId(), texts));
+                out.writeUInt32NoTag(indexOf(lease.clientId(), stringTable));
                 out.writeFixed64NoTag(lease.attemptKey());
                 out.writeUInt32NoTag(lease.kind().code);
                 if (!lease.failure().isEmpty()) {
-                    out.writeUInt32NoTag(indexOf(lease.failure(), texts));
+                    out.writeUInt32NoTag(indexOf(lease.failure(), stringTable));
                 }
             } else if (change instanceof ProgressChange.Opened opened) {
-                out.write((byte) OPENED);
+                out.write((byte) OP_OPEN);
                 out.writeUInt64NoTag(opened.base());
             } else if (change instanceof ProgressChange.Advanced advanced) {
-                out.write((byte) ADVANCED);
+                out.write((byte) OP_ADVANCE);
                 out.writeUInt64NoTag(advanced.offset());
             } else if (change instanceof ProgressChange.PullCommitted committed) {
-                out.write((byte) PULL_COMMITTED);
+                out.write((byte) OP_PULL_COMMIT);
                 out.writeUInt64NoTag(committed.offset());
             } else if (change instanceof ProgressChange.OffsetReset reset) {
-                out.write((byte) RESET);
+                out.write((byte) OP_RESET);
                 out.writeUInt64NoTag(reset.base());
-                out.writeFixed64NoTag(reset.handlesFrom());
+                out.writeFixed64NoTag(reset.minValidNonce());
             } else if (change instanceof ProgressChange.Skipped skipped) {
-                out.write((byte) SKIPPED);
+                out.write((byte) OP_SKIP);
                 out.writeUInt64NoTag(skipped.offset());
             } else {
                 throw new AssertionError(change);
@@ -201,7 +201,7 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
             GroupQueueKey queue = new GroupQueueKey("", 0, 0);
             while (changes.size() < count) {
                 int type = in.readRawByte();
-                if (type == SELECT) {
+                if (type == OP_SELECT_QUEUE) {
                     queue = new GroupQueueKey(readName(groups), in.readUInt32(), in.readUInt32());
                 } else {
                     changes.add(new QueueChange(queue, change(type, texts)));
@@ -229,14 +229,14 @@ public record UpdateConsumerProgress(long timestampMillis, List<String> groups, 
 
         private ProgressChange change(int type, List<String> texts) throws IOException {
             return switch (type) {
-                case OPENED -> new ProgressChange.Opened(in.readUInt64());
-                case LEASED, NACKED ->
-                    new ProgressChange.Leased(in.readUInt64(), in.readUInt32(), lease(texts, type == NACKED));
-                case ACKED -> new ProgressChange.Acked(in.readUInt64(), in.readUInt32());
-                case ADVANCED -> new ProgressChange.Advanced(in.readUInt64());
-                case PULL_COMMITTED -> new ProgressChange.PullCommitted(in.readUInt64());
-                case RESET -> new ProgressChange.OffsetReset(in.readUInt64(), in.readFixed64());
-                case SKIPPED -> new ProgressChange.Skipped(in.readUInt64());
+                case OP_OPEN -> new ProgressChange.Opened(in.readUInt64());
+                case OP_LEASE, OP_NACK ->
+                    new ProgressChange.Leased(in.readUInt64(), in.readUInt32(), lease(texts, type == OP_NACK));
+                case OP_ACK -> new ProgressChange.Acked(in.readUInt64(), in.readUInt32());
+                case OP_ADVANCE -> new ProgressChange.Advanced(in.readUInt64());
+                case OP_PULL_COMMIT -> new ProgressChange.PullCommitted(in.readUInt64());
+                case OP_RESET -> new ProgressChange.OffsetReset(in.readUInt64(), in.readFixed64());
+                case OP_SKIP -> new ProgressChange.Skipped(in.readUInt64());
                 default -> throw new IllegalArgumentException("unknown change of progress " + type);
             };
         }

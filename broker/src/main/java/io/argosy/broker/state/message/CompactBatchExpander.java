@@ -43,7 +43,7 @@ public final class CompactBatchExpander {
      * The protobuf framing bytes (field tags and lengths) of one message, for its topic, topic name, system properties,
      * id and body.
      */
-    private static final int TAGS_BYTES = 10;
+    private static final int FRAMING_BYTES = 10;
 
     private static final int TIME_BYTES = 12;
 
@@ -55,22 +55,22 @@ public final class CompactBatchExpander {
     private final boolean delayed;
 
     /** The encoded system properties that all messages of the batch share. */
-    private final byte[] common;
+    private final byte[] sharedProperties;
 
     /**
      * Prepares to convert the messages of one batch.
      *
-     * @param bodies the batch's uncompressed message bodies, from {@link CompactBatch#openBodies}
+     * @param bodies the batch's uncompressed message bodies, from {@link CompactBatch#decompressBodies}
      */
     public CompactBatchExpander(CompactBatch batch, ByteBuffer bodies, String topic) {
         this.batch = batch;
         this.bytes = batch.bytes();
         this.bodies = bodies;
         this.cursor = batch.cursor();
-        this.delayed = batch.isPending() && batch.dueMillis(0) != CompactBatch.HALF;
+        this.delayed = batch.isPending() && batch.dueMillis(0) != CompactBatch.HALF_MESSAGE;
         this.topic = topic.getBytes(StandardCharsets.UTF_8);
         try {
-            this.common = common();
+            this.sharedProperties = sharedProperties();
         } catch (IOException e) {
             throw new UncheckedIOException(e); // unreachable: the array is large enough
         }
@@ -87,15 +87,15 @@ public final class CompactBatchExpander {
      * message.
      */
     public long sizeBytes() {
-        long each = (long) TAGS_BYTES
+        long each = (long) FRAMING_BYTES
                 + topic.length
                 + MessageIdFormatter.LENGTH
-                + common.length
+                + sharedProperties.length
                 + (delayed ? TIME_BYTES : 0);
         return batch.metaBytes() + batch.bodiesBytes() + each * batch.count();
     }
 
-    private byte[] common() throws IOException {
+    private byte[] sharedProperties() throws IOException {
         byte[] host = batch.bornHost().getBytes(StandardCharsets.UTF_8);
         byte[] written = new byte[64 + host.length];
         CodedOutputStream out = CodedOutputStream.newInstance(written);
@@ -111,7 +111,7 @@ public final class CompactBatchExpander {
         if (batch.isPending()) {
             return delayed ? ProtoMessageValidator.TYPE_DELAY : ProtoMessageValidator.TYPE_TRANSACTION;
         }
-        return batch.hasGroups() ? ProtoMessageValidator.TYPE_FIFO : ProtoMessageValidator.TYPE_NORMAL;
+        return batch.hasMessageGroups() ? ProtoMessageValidator.TYPE_FIFO : ProtoMessageValidator.TYPE_NORMAL;
     }
 
     /**
@@ -134,7 +134,7 @@ public final class CompactBatchExpander {
                 + CodedOutputStream.computeTagSize(MESSAGE_ID)
                 + 1
                 + MessageIdFormatter.LENGTH
-                + common.length
+                + sharedProperties.length
                 + (delayed
                         ? ProtoFieldWriter.size(
                                 DELIVERY_TIMESTAMP, ProtoFieldWriter.timeBytes(batch.dueMillis(ordinal)))
@@ -154,7 +154,7 @@ public final class CompactBatchExpander {
             byte[] id = new byte[MessageIdFormatter.LENGTH];
             batch.writeMessageId(ordinal, id, 0);
             out.writeByteArray(MESSAGE_ID, id);
-            out.writeRawBytes(common);
+            out.writeRawBytes(sharedProperties);
             if (delayed) {
                 ProtoFieldWriter.writeTime(out, DELIVERY_TIMESTAMP, batch.dueMillis(ordinal));
             }

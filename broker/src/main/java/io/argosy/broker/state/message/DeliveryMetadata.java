@@ -25,7 +25,7 @@ public record DeliveryMetadata(
         Optional<Duration> invisibleDuration) {
 
     /** Returns the delivery fields of a message that is pulled by offset. */
-    public static DeliveryMetadata pulled(String topic, int queueId, long queueOffset, long storeTimestampMillis) {
+    public static DeliveryMetadata forPull(String topic, int queueId, long queueOffset, long storeTimestampMillis) {
         return new DeliveryMetadata(
                 topic, queueId, queueOffset, storeTimestampMillis, Optional.empty(), 1, Optional.empty());
     }

@@ -112,7 +112,7 @@ public final class ProtoMessageValidator {
         queueId = ABSENT;
         systemFieldsSeen = 0;
         while (problem == null && cursor < limit) {
-            messageField();
+            scanMessageField();
         }
         return problem == null;
     }
@@ -132,7 +132,7 @@ public final class ProtoMessageValidator {
             if (problem == null && tag != (USER_PROPERTIES << 3 | LENGTH)) {
                 fail("field " + (tag >>> 3) + " among user properties");
             } else {
-                userProperty();
+                scanUserProperty();
             }
         }
         if (problem == null) {
@@ -145,37 +145,37 @@ public final class ProtoMessageValidator {
             if (field != (TAG << 3 | LENGTH) && field != (KEYS << 3 | LENGTH) && !isGroup) {
                 fail("field " + (field >>> 3) + " in addition to tag and keys");
             } else {
-                systemField();
+                scanSystemField();
             }
         }
         return problem == null;
     }
 
-    private void messageField() {
+    private void scanMessageField() {
         int fieldPosition = cursor;
         int tag = fieldTag();
         switch (tag >>> 3) {
             case 1 -> {
                 if (expect(tag, LENGTH, "topic")) {
-                    requireFirst(topicPosition, "topic");
+                    rejectDuplicateField(topicPosition, "topic");
                     resource();
                 }
             }
             case 2 -> {
                 if (expect(tag, LENGTH, "user_properties")) {
-                    userProperty();
+                    scanUserProperty();
                 }
             }
             case 3 -> {
                 if (expect(tag, LENGTH, "system_properties")) {
-                    requireFirst(systemPosition, "system_properties");
+                    rejectDuplicateField(systemPosition, "system_properties");
                     systemFieldPosition = fieldPosition;
                     systemProperties();
                 }
             }
             case 4 -> {
                 if (expect(tag, LENGTH, "body")) {
-                    requireFirst(bodyPosition, "body");
+                    rejectDuplicateField(bodyPosition, "body");
                     bodyLength = length();
                     bodyPosition = cursor;
                     cursor += bodyLength;
@@ -193,11 +193,11 @@ public final class ProtoMessageValidator {
             int tag = fieldTag();
             switch (tag >>> 3) {
                 case 1 -> {
-                    namespaceLength = string(tag, "topic.resource_namespace");
+                    namespaceLength = scanString(tag, "topic.resource_namespace");
                     namespacePosition = cursor - namespaceLength;
                 }
                 case 2 -> {
-                    topicLength = string(tag, "topic.name");
+                    topicLength = scanString(tag, "topic.name");
                     topicPosition = cursor - topicLength;
                 }
                 default -> skip(tag);
@@ -206,15 +206,15 @@ public final class ProtoMessageValidator {
         limit = outer;
     }
 
-    private void userProperty() {
+    private void scanUserProperty() {
         int outer = enterField();
         int keyLength = 0;
         int valueLength = 0;
         while (problem == null && cursor < limit) {
             int tag = fieldTag();
             switch (tag >>> 3) {
-                case 1 -> keyLength = string(tag, "user_properties.key");
-                case 2 -> valueLength = string(tag, "user_properties.value");
+                case 1 -> keyLength = scanString(tag, "user_properties.key");
+                case 2 -> valueLength = scanString(tag, "user_properties.value");
                 default -> skip(tag);
             }
         }
@@ -228,43 +228,43 @@ public final class ProtoMessageValidator {
         systemPosition = cursor;
         systemEnd = limit;
         while (problem == null && cursor < limit) {
-            systemField();
+            scanSystemField();
         }
         limit = outer;
     }
 
-    private void systemField() {
+    private void scanSystemField() {
         int tag = fieldTag();
         int field = tag >>> 3;
         switch (field) {
             case 1 -> {
-                tagLength = string(tag, "tag");
+                tagLength = scanString(tag, "tag");
                 tagPosition = cursor - tagLength;
             }
             case 2 -> {
-                keyBytes += string(tag, "keys");
+                keyBytes += scanString(tag, "keys");
                 keyCount++;
             }
             case 3 -> {
-                messageIdLength = string(tag, "message_id");
+                messageIdLength = scanString(tag, "message_id");
                 messageIdPosition = cursor - messageIdLength;
             }
             case 17 -> {
-                groupLength = string(tag, "message_group");
+                groupLength = scanString(tag, "message_group");
                 groupPosition = cursor - groupLength;
             }
             case 21 -> {
-                liteTopicLength = string(tag, "lite_topic");
+                liteTopicLength = scanString(tag, "lite_topic");
                 liteTopicPosition = cursor - liteTopicLength;
             }
             case 8, 10, 12, 18 -> {
                 if (expect(tag, LENGTH, "a text in system_properties")) {
-                    string("system_properties");
+                    scanString("system_properties");
                 }
             }
-            case 4 -> subMessage(tag, 1);
-            case 7, 9, 11, 15, 19 -> subMessage(tag, 2);
-            case 20 -> deadLetterQueue(tag);
+            case 4 -> scanNestedMessage(tag, 1);
+            case 7, 9, 11, 15, 19 -> scanNestedMessage(tag, 2);
+            case 20 -> scanDeadLetterQueue(tag);
             case 5 -> bodyEncoding = (int) number(tag);
             case 6 -> messageType = (int) number(tag);
             case 13 -> queueId = (int) number(tag);
@@ -281,7 +281,7 @@ public final class ProtoMessageValidator {
      *
      * @param varints how many of the fields, counted from the first, are numbers; a remaining field is a string
      */
-    private void subMessage(int outerTag, int varints) {
+    private void scanNestedMessage(int outerTag, int varints) {
         requireFirstSystemField(outerTag);
         if (!expect(outerTag, LENGTH, "a message in system_properties")) {
             return;
@@ -295,13 +295,13 @@ public final class ProtoMessageValidator {
             } else if (field <= varints) {
                 number(tag);
             } else {
-                string(tag, "digest");
+                scanString(tag, "digest");
             }
         }
         limit = outer;
     }
 
-    private void deadLetterQueue(int outerTag) {
+    private void scanDeadLetterQueue(int outerTag) {
         requireFirstSystemField(outerTag);
         if (!expect(outerTag, LENGTH, "dead_letter_queue")) {
             return;
@@ -312,7 +312,7 @@ public final class ProtoMessageValidator {
             if (tag >>> 3 > 2) {
                 skip(tag);
             } else {
-                string(tag, "dead_letter_queue");
+                scanString(tag, "dead_letter_queue");
             }
         }
         limit = outer;
@@ -327,7 +327,7 @@ public final class ProtoMessageValidator {
         cursor = limit;
     }
 
-    private void requireFirst(int seen, String field) {
+    private void rejectDuplicateField(int seen, String field) {
         if (seen != ABSENT) {
             fail("a second field " + field);
         }
@@ -361,7 +361,7 @@ public final class ProtoMessageValidator {
     }
 
     private int fieldTag() {
-        long tag = varint();
+        long tag = readVarint();
         if (tag >>> 3 == 0 || tag >>> 32 != 0) {
             fail("field number " + (tag >>> 3));
             return LENGTH | (1 << 30);
@@ -376,10 +376,10 @@ public final class ProtoMessageValidator {
             fail("wire type " + (tag & 7) + " for field " + (tag >>> 3));
             return 0;
         }
-        return varint();
+        return readVarint();
     }
 
-    private long varint() {
+    private long readVarint() {
         long value = 0;
         for (int shift = 0; shift < 64; shift += 7) {
             if (cursor >= limit) {
@@ -397,7 +397,7 @@ public final class ProtoMessageValidator {
     }
 
     private int length() {
-        long length = varint();
+        long length = readVarint();
         if (length < 0 || length > limit - cursor) {
             fail("length " + length + " beyond the end");
             return 0;
@@ -406,7 +406,7 @@ public final class ProtoMessageValidator {
     }
 
     /** Validates and skips a string field, and returns its length. */
-    private int string(String field) {
+    private int scanString(String field) {
         int length = length();
         if (!Utf8Validator.valid(in, cursor, length)) {
             fail(field + " is not UTF-8");
@@ -416,14 +416,14 @@ public final class ProtoMessageValidator {
         return length;
     }
 
-    /** Checks that the field is length-delimited, then reads it like {@link #string(String)}. */
-    private int string(int tag, String field) {
-        return expect(tag, LENGTH, field) ? string(field) : 0;
+    /** Checks that the field is length-delimited, then reads it like {@link #scanString(String)}. */
+    private int scanString(int tag, String field) {
+        return expect(tag, LENGTH, field) ? scanString(field) : 0;
     }
 
     private void skip(int tag) {
         switch (tag & 7) {
-            case VARINT -> varint();
+            case VARINT -> readVarint();
             case FIXED64 -> skipBytes(8);
             case LENGTH -> skipBytes(length());
             case FIXED32 -> skipBytes(4);

@@ -13,54 +13,54 @@ final class ProtobufFieldCursor {
     static final int FIXED32 = 5;
 
     private final ByteBuffer in;
-    private int next;
-    private final int end;
+    private int nextPosition;
+    private final int endPosition;
     int field;
     int valuePosition;
     int valueEnd;
     /** The value of the current field, if it is a varint. */
     long number;
 
-    ProtobufFieldCursor(ByteBuffer in, int position, int end) {
+    ProtobufFieldCursor(ByteBuffer in, int position, int endPosition) {
         this.in = in;
-        this.next = position;
-        this.end = end;
+        this.nextPosition = position;
+        this.endPosition = endPosition;
     }
 
     boolean next() {
-        if (next >= end) {
+        if (nextPosition >= endPosition) {
             return false;
         }
         int tag = (int) readVarint();
         field = tag >>> 3;
         switch (tag & 7) {
             case VARINT -> {
-                valuePosition = next;
+                valuePosition = nextPosition;
                 number = readVarint();
-                valueEnd = next;
+                valueEnd = nextPosition;
             }
-            case FIXED64 -> fixed(8);
+            case FIXED64 -> advanceOverValue(8);
             case LENGTH -> {
                 int length = (int) readVarint();
-                fixed(length);
+                advanceOverValue(length);
             }
-            case FIXED32 -> fixed(4);
+            case FIXED32 -> advanceOverValue(4);
             default -> throw new IllegalStateException("wire type " + (tag & 7) + " in a scanned message");
         }
         return true;
     }
 
-    private void fixed(int length) {
-        valuePosition = next;
-        next += length;
-        valueEnd = next;
+    private void advanceOverValue(int length) {
+        valuePosition = nextPosition;
+        nextPosition += length;
+        valueEnd = nextPosition;
     }
 
     private long readVarint() {
         long value = 0;
         int shift = 0;
         while (true) {
-            byte b = in.get(next++);
+            byte b = in.get(nextPosition++);
             value |= (long) (b & 0x7f) << shift;
             if (b >= 0) {
                 return value;

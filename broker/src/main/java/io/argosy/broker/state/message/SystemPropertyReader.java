@@ -25,7 +25,7 @@ public final class SystemPropertyReader {
     private SystemPropertyReader() {}
 
     /** Returns a cursor over the message's system properties, which is empty if there are none. */
-    private static ProtobufFieldCursor system(ByteBuffer message, int position, int length) {
+    private static ProtobufFieldCursor systemPropertyCursor(ByteBuffer message, int position, int length) {
         ProtobufFieldCursor cursor = new ProtobufFieldCursor(message, position, position + length);
         while (cursor.next()) {
             if (cursor.field == SYSTEM_PROPERTIES) {
@@ -37,7 +37,7 @@ public final class SystemPropertyReader {
 
     /** Returns the position and length of message_id, packed as {@code position << 32 | length}, or {@link #ABSENT}. */
     public static long messageIdOf(ByteBuffer message, int position, int length) {
-        ProtobufFieldCursor system = system(message, position, length);
+        ProtobufFieldCursor system = systemPropertyCursor(message, position, length);
         long found = ABSENT;
         while (system.next()) {
             if (system.field == MESSAGE_ID) {
@@ -48,19 +48,19 @@ public final class SystemPropertyReader {
     }
 
     /** Visits each message key in the system properties in order, until the visitor returns false. */
-    public static void texts(ByteBuffer message, int position, int length, RangeVisitor visitor) {
-        texts(system(message, position, length), message, visitor);
+    public static void visitKeys(ByteBuffer message, int position, int length, RangeVisitor visitor) {
+        visitKeys(systemPropertyCursor(message, position, length), message, visitor);
     }
 
     /**
-     * Visits each message key like {@link #texts}, but the byte range holds only a message's system properties instead
+     * Visits each message key like {@link #visitKeys}, but the byte range holds only a message's system properties instead
      * of the whole message. The Argosy client's batches store them that way.
      */
-    public static void textsOf(ByteBuffer system, int position, int length, RangeVisitor visitor) {
-        texts(new ProtobufFieldCursor(system, position, position + length), system, visitor);
+    public static void visitKeysIn(ByteBuffer system, int position, int length, RangeVisitor visitor) {
+        visitKeys(new ProtobufFieldCursor(system, position, position + length), system, visitor);
     }
 
-    private static void texts(ProtobufFieldCursor system, ByteBuffer bytes, RangeVisitor visitor) {
+    private static void visitKeys(ProtobufFieldCursor system, ByteBuffer bytes, RangeVisitor visitor) {
         while (system.next()) {
             if (system.field == KEYS
                     && !visitor.visit(bytes, system.valuePosition, system.valueEnd - system.valuePosition)) {
@@ -74,7 +74,7 @@ public final class SystemPropertyReader {
      * if it has none.
      */
     public static int groupHashOf(ByteBuffer message, int position, int length) {
-        ProtobufFieldCursor system = system(message, position, length);
+        ProtobufFieldCursor system = systemPropertyCursor(message, position, length);
         int hash = 0;
         while (system.next()) {
             if (system.field == MESSAGE_GROUP) {
@@ -86,7 +86,7 @@ public final class SystemPropertyReader {
 
     /** Returns the delivery time in epoch milliseconds, or 0 if there is none. An out-of-range time is clamped. */
     public static long deliveryMillisOf(ByteBuffer message, int position, int length) {
-        ProtobufFieldCursor system = system(message, position, length);
+        ProtobufFieldCursor system = systemPropertyCursor(message, position, length);
         while (system.next()) {
             if (system.field == DELIVERY_TIMESTAMP) {
                 return millis(new ProtobufFieldCursor(message, system.valuePosition, system.valueEnd));

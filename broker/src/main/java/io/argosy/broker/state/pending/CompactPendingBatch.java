@@ -19,14 +19,14 @@ final class CompactPendingBatch implements PendingMessageBatch {
      * A cursor position is saved once per this many messages of the batch. A cursor only moves forward, but
      * transactions end in any order, so the saved positions provide fast random access.
      */
-    private static final int STRIDE = 32;
+    private static final int MESSAGES_PER_CURSOR = 32;
 
     private final StorePendingBatch command;
     private final CompactBatch batch;
     private final CompactBatchExpander messages;
 
     /**
-     * Cursors positioned at every {@link #STRIDE}-th message of the batch, as starting points for random access. They
+     * Cursors positioned at every {@link #MESSAGES_PER_CURSOR}-th message of the batch, as starting points for random access. They
      * are never moved; a reader advances a copy.
      */
     private final CompactBatchCursor[] cursors;
@@ -34,17 +34,17 @@ final class CompactPendingBatch implements PendingMessageBatch {
     CompactPendingBatch(StorePendingBatch command) {
         this.command = command;
         batch = command.batch();
-        messages = new CompactBatchExpander(batch, batch.openBodies().orElseThrow(), command.topic());
-        cursors = new CompactBatchCursor[(batch.count() + STRIDE - 1) / STRIDE];
+        messages = new CompactBatchExpander(batch, batch.decompressBodies().orElseThrow(), command.topic());
+        cursors = new CompactBatchCursor[(batch.count() + MESSAGES_PER_CURSOR - 1) / MESSAGES_PER_CURSOR];
         CompactBatchCursor cursor = batch.cursor();
         for (int i = 0; i < cursors.length; i++) {
-            cursor.moveTo(i * STRIDE);
+            cursor.moveTo(i * MESSAGES_PER_CURSOR);
             cursors[i] = cursor.copy();
         }
     }
 
-    private CompactBatchCursor at(int ordinal) {
-        CompactBatchCursor cursor = cursors[ordinal / STRIDE].copy();
+    private CompactBatchCursor cursorAt(int ordinal) {
+        CompactBatchCursor cursor = cursors[ordinal / MESSAGES_PER_CURSOR].copy();
         cursor.moveTo(ordinal);
         return cursor;
     }
@@ -89,7 +89,7 @@ final class CompactPendingBatch implements PendingMessageBatch {
         if (!batch.hasAttributes()) {
             return 0;
         }
-        CompactBatchCursor cursor = at(ordinal);
+        CompactBatchCursor cursor = cursorAt(ordinal);
         ProtoMessageValidator scan = new ProtoMessageValidator();
         if (!scan.scanAttributes(batch.bytes(), 0, 0, cursor.systemPosition(), cursor.systemLength())) {
             throw new IllegalStateException("stored attributes are corrupt: " + scan.problem());
@@ -99,7 +99,7 @@ final class CompactPendingBatch implements PendingMessageBatch {
 
     @Override
     public ByteBuffer message(int ordinal) {
-        return messages.message(at(ordinal));
+        return messages.message(cursorAt(ordinal));
     }
 
     @Override

@@ -24,20 +24,20 @@ final class PendingEntryRow {
      * The delayed messages of a log entry are tracked in one row only if their delivery times differ by less than this.
      * With times further apart, the leader would reread a large log entry for each message.
      */
-    static final int SPREAD_MILLIS = 1000;
+    static final int DUE_SPAN_MILLIS = 1000;
 
     private static final byte VERSION = 1;
 
-    private static final int HALVES = 1;
+    private static final int HALF_FLAG_POS = 1;
     private static final int TOPIC = 2;
-    private static final int QUEUE = 6;
-    private static final int TIME = 10;
-    private static final int REMEMBERED = 18;
-    private static final int SIZE = 26;
-    private static final int COUNT = 30;
-    private static final int WAITING = 32;
-    private static final int USER_LENGTH = 34;
-    private static final int STATUSES = 36;
+    private static final int QUEUE_POS = 6;
+    private static final int TIME_POS = 10;
+    private static final int EXPIRY_POS = 18;
+    private static final int SIZE_POS = 26;
+    private static final int COUNT_POS = 30;
+    private static final int PENDING_COUNT_POS = 32;
+    private static final int USER_LENGTH_POS = 34;
+    private static final int STATUSES_POS = 36;
 
     // The possible statuses of each delayed or transactional message in the row. The codes are persisted.
     private static final byte PENDING = 0;
@@ -56,13 +56,13 @@ final class PendingEntryRow {
     private PendingEntryRow(long logIndex, byte[] value) {
         this.logIndex = logIndex;
         this.row = ByteBuffer.wrap(value);
-        int userLength = row.getShort(USER_LENGTH) & 0xffff;
+        int userLength = row.getShort(USER_LENGTH_POS) & 0xffff;
         this.user = new String(value, value.length - userLength, userLength, StandardCharsets.UTF_8);
     }
 
     /**
      * Creates the row for a new log entry, with all its messages marked as waiting. The messages can share a row only
-     * if all are transactional, or all are delayed and due within {@link #SPREAD_MILLIS} of each other. Otherwise
+     * if all are transactional, or all are delayed and due within {@link #DUE_SPAN_MILLIS} of each other. Otherwise
      * returns empty.
      */
     static Optional<PendingEntryRow> of(long logIndex, PendingMessageBatch batch, long entryTimeMillis) {
@@ -75,12 +75,12 @@ final class PendingEntryRow {
         }
         boolean halves = times.getCount() == 0;
         boolean together =
-                times.getCount() == count && times.getMin() > 0 && times.getMax() - times.getMin() < SPREAD_MILLIS;
+                times.getCount() == count && times.getMin() > 0 && times.getMax() - times.getMin() < DUE_SPAN_MILLIS;
         if (!halves && !together) {
             return Optional.empty();
         }
         byte[] user = (halves ? batch.user() : "").getBytes(StandardCharsets.UTF_8);
-        ByteBuffer row = ByteBuffer.allocate(STATUSES + (halves ? count : 3 * count) + user.length)
+        ByteBuffer row = ByteBuffer.allocate(STATUSES_POS + (halves ? count : 3 * count) + user.length)
                 .put(VERSION)
                 .put((byte) (halves ? 1 : 0))
                 .putInt(batch.topicId())
@@ -91,7 +91,7 @@ final class PendingEntryRow {
                 .putShort((short) count)
                 .putShort((short) count)
                 .putShort((short) user.length)
-                .position(STATUSES + count);
+                .position(STATUSES_POS + count);
         for (int i = 0; !halves && i < count; i++) {
             row.putShort((short) (batch.releaseCondition(i).code() - times.getMin()));
         }
@@ -99,7 +99,7 @@ final class PendingEntryRow {
     }
 
     static PendingEntryRow decode(long logIndex, byte[] value) {
-        if (value.length < STATUSES || value[0] != VERSION) {
+        if (value.length < STATUSES_POS || value[0] != VERSION) {
             throw new IllegalStateException(
                     "the waiting messages of entry " + logIndex + " are stored in an unknown layout");
         }
@@ -120,7 +120,7 @@ final class PendingEntryRow {
     }
 
     int count() {
-        return row.getShort(COUNT) & 0xffff;
+        return row.getShort(COUNT_POS) & 0xffff;
     }
 
     /**
@@ -128,7 +128,7 @@ final class PendingEntryRow {
      * excluding those copied to separate rows.
      */
     int pendingCount() {
-        return row.getShort(WAITING) & 0xffff;
+        return row.getShort(PENDING_COUNT_POS) & 0xffff;
     }
 
     /**
@@ -136,11 +136,11 @@ final class PendingEntryRow {
      * average message size, because the row has no per-message sizes.
      */
     long pendingBytes() {
-        return (long) row.getInt(SIZE) * pendingCount() / count();
+        return (long) row.getInt(SIZE_POS) * pendingCount() / count();
     }
 
     boolean hasOpenTransactions() {
-        return isOfHalves() && pendingCount() > 0;
+        return isTransactional() && pendingCount() > 0;
     }
 
     /**
@@ -148,7 +148,7 @@ final class PendingEntryRow {
      * commits and cancellations has passed.
      */
     boolean isExpired(long nowMillis) {
-        return pendingCount() == 0 && nowMillis >= row.getLong(REMEMBERED);
+        return pendingCount() == 0 && nowMillis >= row.getLong(EXPIRY_POS);
     }
 
     /**
@@ -162,13 +162,13 @@ final class PendingEntryRow {
         State state = switch (status(ordinal)) {
             case CANCELLED -> State.WITHDRAWN;
             case COMMITTED -> State.COMMITTED;
-            default -> isOfHalves() ? State.HALF : State.WAITS;
+            default -> isTransactional() ? State.HALF : State.WAITS;
         };
         return Optional.of(new PendingMessage(
                 PendingMessage.ticket(logIndex, ordinal),
-                row.getLong(TIME) + laterMillis(ordinal),
+                row.getLong(TIME_POS) + dueDeltaMillis(ordinal),
                 row.getInt(TOPIC),
-                row.getInt(QUEUE),
+                row.getInt(QUEUE_POS),
                 0,
                 state,
                 user,
@@ -179,9 +179,9 @@ final class PendingEntryRow {
      * Records that a delayed or transactional message was committed or canceled. The row's lifetime is extended, so
      * that a retried request can still learn that outcome.
      */
-    void end(PendingMessage ended) {
+    void recordOutcome(PendingMessage ended) {
         setStatus(ended.ordinal(), ended.state() == State.COMMITTED ? COMMITTED : CANCELLED);
-        row.putLong(REMEMBERED, Math.max(row.getLong(REMEMBERED), ended.expiryMillis()));
+        row.putLong(EXPIRY_POS, Math.max(row.getLong(EXPIRY_POS), ended.expiryMillis()));
     }
 
     /**
@@ -193,22 +193,22 @@ final class PendingEntryRow {
     }
 
     private void setStatus(int ordinal, byte fate) {
-        row.put(STATUSES + ordinal, fate).putShort(WAITING, (short) (pendingCount() - 1));
+        row.put(STATUSES_POS + ordinal, fate).putShort(PENDING_COUNT_POS, (short) (pendingCount() - 1));
     }
 
     /**
      * Returns the earliest delivery time of the row's waiting messages, or their arrival time if they are
      * transactional. If no message is waiting, returns the time at which the row expires.
      */
-    long nextMillis() {
+    long nextDueMillis() {
         if (pendingCount() == 0) {
-            return row.getLong(REMEMBERED);
+            return row.getLong(EXPIRY_POS);
         }
-        int earliest = isOfHalves() ? 0 : SPREAD_MILLIS;
+        int earliest = isTransactional() ? 0 : DUE_SPAN_MILLIS;
         for (int i = 0; i < count() && earliest > 0; i++) {
-            earliest = status(i) == PENDING ? Math.min(earliest, laterMillis(i)) : earliest;
+            earliest = status(i) == PENDING ? Math.min(earliest, dueDeltaMillis(i)) : earliest;
         }
-        return row.getLong(TIME) + earliest;
+        return row.getLong(TIME_POS) + earliest;
     }
 
     /**
@@ -218,13 +218,13 @@ final class PendingEntryRow {
      * <p>If no message is waiting, the result still has one element, so that the leader deletes the row when it
      * expires. That element has the row's expiry time, and the ID of one of its committed or canceled messages.
      */
-    Iterator<DueTicket> dues() {
+    Iterator<DueTicket> dueTickets() {
         if (pendingCount() == 0) {
             int ended = IntStream.range(0, count())
                     .filter(ordinal -> status(ordinal) != UNTRACKED)
                     .findFirst()
                     .orElseThrow();
-            return List.of(new DueTicket(nextMillis(), PendingMessage.ticket(logIndex, ended)))
+            return List.of(new DueTicket(nextDueMillis(), PendingMessage.ticket(logIndex, ended)))
                     .iterator();
         }
         // A scan may hold iterators for many log entries at once. To save memory, pack each message's time and position
@@ -232,7 +232,7 @@ final class PendingEntryRow {
         int[] order = new int[pendingCount()];
         for (int i = 0, found = 0; found < order.length; i++) {
             if (status(i) == PENDING) {
-                order[found++] = laterMillis(i) << 16 | i;
+                order[found++] = dueDeltaMillis(i) << 16 | i;
             }
         }
         Arrays.sort(order);
@@ -247,24 +247,25 @@ final class PendingEntryRow {
             @Override
             public DueTicket next() {
                 int both = order[next++];
-                return new DueTicket(row.getLong(TIME) + (both >>> 16), PendingMessage.ticket(logIndex, both & 0xffff));
+                return new DueTicket(
+                        row.getLong(TIME_POS) + (both >>> 16), PendingMessage.ticket(logIndex, both & 0xffff));
             }
         };
     }
 
-    private boolean isOfHalves() {
-        return row.get(HALVES) == 1;
+    private boolean isTransactional() {
+        return row.get(HALF_FLAG_POS) == 1;
     }
 
     private byte status(int ordinal) {
-        return row.get(STATUSES + ordinal);
+        return row.get(STATUSES_POS + ordinal);
     }
 
     /**
      * Returns how many milliseconds after the log entry's earliest delivery time the given message is due; 0 for a
      * transactional message.
      */
-    private int laterMillis(int ordinal) {
-        return isOfHalves() ? 0 : row.getShort(STATUSES + count() + 2 * ordinal);
+    private int dueDeltaMillis(int ordinal) {
+        return isTransactional() ? 0 : row.getShort(STATUSES_POS + count() + 2 * ordinal);
     }
 }

@@ -27,7 +27,7 @@ final class PendingEntryTable {
      * record. If a new record expires within this duration, the leader is notified right away. It finds all other
      * records through periodic scans.
      */
-    private static final long SOON_MILLIS = 60_000;
+    private static final long EXPIRY_HORIZON_MILLIS = 60_000;
 
     /**
      * A log entry's row before and after the batch of log entries that is being applied.
@@ -40,7 +40,7 @@ final class PendingEntryTable {
          * Returns the row to write to the store. Returns empty if the row is no longer needed, because it has neither a
          * waiting message nor a commit or cancellation to remember.
          */
-        Optional<PendingEntryRow> stored() {
+        Optional<PendingEntryRow> rowToStore() {
             return after.filter(row -> !row.isExpired(0));
         }
     }
@@ -108,11 +108,11 @@ final class PendingEntryTable {
      * Returns a mutable copy of a log entry's existing row. The copy is written to the store with the batch of log
      * entries that is being applied.
      */
-    PendingEntryRow change(long logIndex) {
+    PendingEntryRow mutableRow(long logIndex) {
         return changeOf(logIndex).after.orElseThrow();
     }
 
-    void forget(long logIndex) {
+    void deleteRow(long logIndex) {
         changes.put(logIndex, new Change(changeOf(logIndex).before, Optional.empty()));
     }
 
@@ -144,8 +144,8 @@ final class PendingEntryTable {
         if (fromIndex < first[0]) {
             store.scan(
                     Family.META,
-                    PendingMessageKeys.inLog(fromIndex),
-                    PendingMessageKeys.inLog(first[0]),
+                    PendingMessageKeys.inLogKey(fromIndex),
+                    PendingMessageKeys.inLogKey(first[0]),
                     (key, value) -> {
                         boolean changed = changes.containsKey(PendingMessageKeys.numberOf(key));
                         first[0] = changed ? first[0] : PendingMessageKeys.numberOf(key);
@@ -164,11 +164,11 @@ final class PendingEntryTable {
     void index(StateStore.Batch batch, long nowMillis, LongConsumer timed) {
         changes.forEach((logIndex, change) -> {
             rowCache.remove(logIndex);
-            Optional<PendingEntryRow> after = change.stored();
+            Optional<PendingEntryRow> after = change.rowToStore();
             if (hasPending(after) && !hasPending(change.before)) {
-                batch.put(Family.META, PendingMessageKeys.inLog(logIndex), new byte[0]);
+                batch.put(Family.META, PendingMessageKeys.inLogKey(logIndex), new byte[0]);
             } else if (!hasPending(after) && hasPending(change.before)) {
-                batch.delete(Family.META, PendingMessageKeys.inLog(logIndex));
+                batch.delete(Family.META, PendingMessageKeys.inLogKey(logIndex));
             }
             Optional<byte[]> key = after.map(PendingEntryTable::keyInIndex);
             change.before
@@ -184,16 +184,17 @@ final class PendingEntryTable {
             // The time index holds a full copy of the row, so that a scan of the index needs no second lookup. A second
             // lookup could miss messages that are concurrently moved from this shared row to rows of their own.
             batch.put(Family.META, key.orElseThrow(), row.encode());
-            if (!row.hasOpenTransactions() && (row.pendingCount() > 0 || row.isExpired(nowMillis + SOON_MILLIS))) {
-                timed.accept(row.nextMillis());
+            if (!row.hasOpenTransactions()
+                    && (row.pendingCount() > 0 || row.isExpired(nowMillis + EXPIRY_HORIZON_MILLIS))) {
+                timed.accept(row.nextDueMillis());
             }
         });
     }
 
     private static byte[] keyInIndex(PendingEntryRow row) {
-        return PendingMessageKeys.entryInIndex(
-                row.hasOpenTransactions() ? PendingMessageKeys.HALF : PendingMessageKeys.TIME,
-                row.nextMillis(),
+        return PendingMessageKeys.entryIndexKey(
+                row.hasOpenTransactions() ? PendingMessageKeys.HALF_INDEX : PendingMessageKeys.TIME_INDEX,
+                row.nextDueMillis(),
                 row.logIndex());
     }
 
@@ -203,7 +204,7 @@ final class PendingEntryTable {
 
     /** Caches the changed rows. Called after the changes have been written to the store. */
     void publishChanges() {
-        changes.forEach((logIndex, change) -> change.stored().ifPresent(row -> rowCache.put(logIndex, row)));
+        changes.forEach((logIndex, change) -> change.rowToStore().ifPresent(row -> rowCache.put(logIndex, row)));
         changes.clear();
     }
 

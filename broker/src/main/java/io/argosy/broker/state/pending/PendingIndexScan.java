@@ -20,7 +20,7 @@ final class PendingIndexScan {
 
     private final DueTicket from;
     private final Predicate<DueTicket> visitor;
-    private final PriorityQueue<EntryCursor> open = new PriorityQueue<>(Comparator.comparing(EntryCursor::next));
+    private final PriorityQueue<EntryCursor> openCursors = new PriorityQueue<>(Comparator.comparing(EntryCursor::next));
     private boolean continuing = true;
 
     private PendingIndexScan(DueTicket from, Predicate<DueTicket> visitor) {
@@ -35,18 +35,18 @@ final class PendingIndexScan {
     static void run(StateStore store, byte index, DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan scan = new PendingIndexScan(from, visitor);
         long firstOfEntry = PendingMessage.ticket(PendingMessage.logIndexOf(from.ticket()), 0);
-        byte[] startKey = PendingMessageKeys.inIndex(index, from.millis(), firstOfEntry);
-        store.scan(Family.META, startKey, PendingMessageKeys.inIndex(index, toMillis, 0), scan::found);
+        byte[] startKey = PendingMessageKeys.indexKey(index, from.millis(), firstOfEntry);
+        store.scan(Family.META, startKey, PendingMessageKeys.indexKey(index, toMillis, 0), scan::onIndexRow);
         scan.visitBefore(new DueTicket(toMillis, 0));
     }
 
-    private boolean found(byte[] key, byte[] value) {
+    private boolean onIndexRow(byte[] key, byte[] value) {
         ByteBuffer source = ByteBuffer.wrap(key, 1, 16);
         DueTicket at = new DueTicket(source.getLong(), source.getLong());
         visitBefore(at);
         if (PendingMessageKeys.isEntryInIndex(key)) {
             advance(PendingEntryRow.decode(PendingMessage.logIndexOf(at.ticket()), value)
-                    .dues());
+                    .dueTickets());
         } else {
             visit(at);
         }
@@ -54,8 +54,10 @@ final class PendingIndexScan {
     }
 
     private void visitBefore(DueTicket end) {
-        while (continuing && !open.isEmpty() && open.element().next.compareTo(end) < 0) {
-            EntryCursor first = open.remove();
+        while (continuing
+                && !openCursors.isEmpty()
+                && openCursors.element().next.compareTo(end) < 0) {
+            EntryCursor first = openCursors.remove();
             visit(first.next);
             advance(first.rest);
         }
@@ -63,7 +65,7 @@ final class PendingIndexScan {
 
     private void advance(Iterator<DueTicket> dues) {
         if (dues.hasNext()) {
-            open.add(new EntryCursor(dues.next(), dues));
+            openCursors.add(new EntryCursor(dues.next(), dues));
         }
     }
 

@@ -131,7 +131,7 @@ public record PendingMessage(
         return bytes;
     }
 
-    PendingMessage with(int itsTagHash, ByteBuffer itsBytes) {
+    PendingMessage withPayload(int itsTagHash, ByteBuffer itsBytes) {
         return new PendingMessage(ticket, dueMillis, topicId, queueId, itsTagHash, state, user, itsBytes);
     }
 
@@ -153,7 +153,7 @@ public record PendingMessage(
         return new CancelPendingMessage(nowMillis, ticket, topicId);
     }
 
-    PendingMessage ended(State how, long atMillis) {
+    PendingMessage withOutcome(State how, long atMillis) {
         return new PendingMessage(ticket, atMillis, topicId, queueId, tagHash, how, "", NO_BYTES);
     }
 

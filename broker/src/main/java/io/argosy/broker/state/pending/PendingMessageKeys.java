@@ -11,40 +11,40 @@ final class PendingMessageKeys {
     // The key prefixes of two indexes. The index TIME holds delayed messages, by delivery time. It also holds the
     // records of committed or canceled messages, by expiry time. The index HALF holds uncommitted transactional
     // messages, by arrival time.
-    static final byte TIME = 2;
-    static final byte HALF = 4;
+    static final byte TIME_INDEX = 2;
+    static final byte HALF_INDEX = 4;
 
-    private static final byte MESSAGE = 1;
-    private static final byte TOTALS = 3;
-    private static final byte ENTRY = 5;
-    private static final byte IN_LOG = 6;
+    private static final byte MESSAGE_PREFIX = 1;
+    private static final byte TOTALS_PREFIX = 3;
+    private static final byte ENTRY_PREFIX = 5;
+    private static final byte IN_LOG_PREFIX = 6;
 
     private static final int IN_INDEX_BYTES = 17;
 
     private PendingMessageKeys() {}
 
     static byte[] totals() {
-        return new byte[] {TOTALS};
+        return new byte[] {TOTALS_PREFIX};
     }
 
     static byte[] totalsOf(int topicId) {
-        return ByteBuffer.allocate(5).put(TOTALS).putInt(topicId).array();
+        return ByteBuffer.allocate(5).put(TOTALS_PREFIX).putInt(topicId).array();
     }
 
     static byte[] ofMessage(long ticket) {
-        return ByteBuffer.allocate(9).put(MESSAGE).putLong(ticket).array();
+        return ByteBuffer.allocate(9).put(MESSAGE_PREFIX).putLong(ticket).array();
     }
 
     static byte[] ofEntry(long logIndex) {
-        return ByteBuffer.allocate(9).put(ENTRY).putLong(logIndex).array();
+        return ByteBuffer.allocate(9).put(ENTRY_PREFIX).putLong(logIndex).array();
     }
 
     /**
      * Returns the key that marks a log entry as holding a delayed or transactional message that is still waiting. A
      * marked entry must not be deleted from the log.
      */
-    static byte[] inLog(long logIndex) {
-        return ByteBuffer.allocate(9).put(IN_LOG).putLong(logIndex).array();
+    static byte[] inLogKey(long logIndex) {
+        return ByteBuffer.allocate(9).put(IN_LOG_PREFIX).putLong(logIndex).array();
     }
 
     /**
@@ -55,7 +55,7 @@ final class PendingMessageKeys {
         return ByteBuffer.wrap(key).getLong(1);
     }
 
-    static byte[] inIndex(byte index, long timeMillis, long ticket) {
+    static byte[] indexKey(byte index, long timeMillis, long ticket) {
         return ByteBuffer.allocate(IN_INDEX_BYTES)
                 .put(index)
                 .putLong(Math.max(0, timeMillis))
@@ -67,8 +67,8 @@ final class PendingMessageKeys {
      * Returns the time index key for a log entry's delayed or transactional messages as a whole. The entry's first
      * message may also have a key of its own, with the same time. An extra byte keeps the two keys distinct.
      */
-    static byte[] entryInIndex(byte index, long timeMillis, long logIndex) {
-        return Arrays.copyOf(inIndex(index, timeMillis, PendingMessage.ticket(logIndex, 0)), IN_INDEX_BYTES + 1);
+    static byte[] entryIndexKey(byte index, long timeMillis, long logIndex) {
+        return Arrays.copyOf(indexKey(index, timeMillis, PendingMessage.ticket(logIndex, 0)), IN_INDEX_BYTES + 1);
     }
 
     static boolean isEntryInIndex(byte[] key) {

@@ -77,7 +77,7 @@ public final class PendingMessageReader {
         ByteBuffer own = bytes.remaining() >= batch.sizeBytes() / 4
                 ? bytes
                 : ByteBuffer.allocate(bytes.remaining()).put(bytes).flip();
-        return message.with(batch.tagHash(message.ordinal()), own);
+        return message.withPayload(batch.tagHash(message.ordinal()), own);
     }
 
     /**
@@ -98,7 +98,7 @@ public final class PendingMessageReader {
 
     private PendingMessageBatch read(long logIndex) {
         try {
-            LogEntry entry = log.cached(logIndex)
+            LogEntry entry = log.cachedEntry(logIndex)
                     .orElseGet(() -> log.readBlocking(logIndex, 1).get(0));
             return PendingMessageBatch.of(entry.detached().payload());
         } catch (RuntimeException e) {

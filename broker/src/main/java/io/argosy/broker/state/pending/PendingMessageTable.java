@@ -43,7 +43,7 @@ public final class PendingMessageTable implements CommandApplier {
      * The delayed messages of a log entry share one state store row if their delivery times differ by less than this.
      * Otherwise each message gets its own row.
      */
-    public static final int SPREAD_MILLIS = PendingEntryRow.SPREAD_MILLIS;
+    public static final int DUE_SPAN_MILLIS = PendingEntryRow.DUE_SPAN_MILLIS;
 
     /** The result of canceling a delayed message or rolling back a transactional message. */
     public enum CancelResult {
@@ -87,10 +87,10 @@ public final class PendingMessageTable implements CommandApplier {
 
     // The per-message rows that have changed but are not written to the store yet. Later log entries that are applied
     // in the same batch must see these changes.
-    private final Map<Long, Optional<PendingMessage>> changed = new HashMap<>();
+    private final Map<Long, Optional<PendingMessage>> dirtyMessages = new HashMap<>();
     private final StoreWriteBuffer writes = new StoreWriteBuffer(META);
     private long earliestMillis = Long.MAX_VALUE;
-    private long runMillis;
+    private long lastEntryMillis;
 
     public PendingMessageTable(StateStore store, FeatureLevel features) {
         this.store = store;
@@ -103,7 +103,7 @@ public final class PendingMessageTable implements CommandApplier {
     public void reload(StateStore source) {
         entries.reload();
         topicTotals.reload(source);
-        changed.clear();
+        dirtyMessages.clear();
         writes.clear();
         earliestMillis = Long.MAX_VALUE;
         totals = source.get(META, PendingMessageKeys.totals())
@@ -115,7 +115,7 @@ public final class PendingMessageTable implements CommandApplier {
      * Sets the source of the conversion between stored message IDs (tickets) and those that clients see; see
      * {@link #tickets}. Call this before the first log entry is applied.
      */
-    public void numberTicketsWith(Supplier<TicketNumbering> numbering) {
+    public void setTicketNumbering(Supplier<TicketNumbering> numbering) {
         tickets = numbering;
     }
 
@@ -154,7 +154,8 @@ public final class PendingMessageTable implements CommandApplier {
     public Optional<PendingMessage> find(long ticket) {
         // A message is tracked either in its log entry's shared row or in a row of its own. It can concurrently move
         // from the shared row to its own, but never back. Checking the shared row first therefore cannot miss it.
-        return inRow(entries.find(PendingMessage.logIndexOf(ticket)), ticket).or(() -> ownRow(ticket));
+        return findInEntryRow(entries.find(PendingMessage.logIndexOf(ticket)), ticket)
+                .or(() -> findInMessageRow(ticket));
     }
 
     /**
@@ -164,15 +165,15 @@ public final class PendingMessageTable implements CommandApplier {
      */
     public LongFunction<Optional<PendingMessage>> cachingFinder() {
         Map<Long, Optional<PendingEntryRow>> rows = new HashMap<>();
-        return ticket -> inRow(rows.computeIfAbsent(PendingMessage.logIndexOf(ticket), entries::find), ticket)
-                .or(() -> ownRow(ticket));
+        return ticket -> findInEntryRow(rows.computeIfAbsent(PendingMessage.logIndexOf(ticket), entries::find), ticket)
+                .or(() -> findInMessageRow(ticket));
     }
 
-    private static Optional<PendingMessage> inRow(Optional<PendingEntryRow> entry, long ticket) {
+    private static Optional<PendingMessage> findInEntryRow(Optional<PendingEntryRow> entry, long ticket) {
         return entry.flatMap(row -> row.find(PendingMessage.ordinalOf(ticket)));
     }
 
-    private Optional<PendingMessage> ownRow(long ticket) {
+    private Optional<PendingMessage> findInMessageRow(long ticket) {
         return store.get(META, PendingMessageKeys.ofMessage(ticket)).map(value -> PendingMessage.decode(ticket, value));
     }
 
@@ -188,7 +189,7 @@ public final class PendingMessageTable implements CommandApplier {
      * @param toMillis the end of the range, exclusive
      */
     public void scan(long fromMillis, long toMillis, Predicate<DueTicket> visitor) {
-        PendingIndexScan.run(store, PendingMessageKeys.TIME, new DueTicket(fromMillis, 0), toMillis, visitor);
+        PendingIndexScan.run(store, PendingMessageKeys.TIME_INDEX, new DueTicket(fromMillis, 0), toMillis, visitor);
     }
 
     /**
@@ -196,21 +197,21 @@ public final class PendingMessageTable implements CommandApplier {
      * the given time and ID, and stops when the visitor returns false.
      */
     public void scan(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
-        PendingIndexScan.run(store, PendingMessageKeys.TIME, from, toMillis, visitor);
+        PendingIndexScan.run(store, PendingMessageKeys.TIME_INDEX, from, toMillis, visitor);
     }
 
     /**
      * Visits the IDs of uncommitted transactional messages in order of arrival time, until the visitor returns false.
      */
-    public void scanHalves(long fromMillis, long toMillis, Predicate<DueTicket> visitor) {
-        PendingIndexScan.run(store, PendingMessageKeys.HALF, new DueTicket(fromMillis, 0), toMillis, visitor);
+    public void scanHalfMessages(long fromMillis, long toMillis, Predicate<DueTicket> visitor) {
+        PendingIndexScan.run(store, PendingMessageKeys.HALF_INDEX, new DueTicket(fromMillis, 0), toMillis, visitor);
     }
 
     /**
      * Visits the IDs of uncommitted transactional messages in order of arrival time, starting at the given time and ID.
      */
-    public void scanHalves(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
-        PendingIndexScan.run(store, PendingMessageKeys.HALF, from, toMillis, visitor);
+    public void scanHalfMessages(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
+        PendingIndexScan.run(store, PendingMessageKeys.HALF_INDEX, from, toMillis, visitor);
     }
 
     /**
@@ -248,7 +249,8 @@ public final class PendingMessageTable implements CommandApplier {
      * @param fromTicket the start of the range, inclusive
      * @param toTicket the end of the range, exclusive
      */
-    public void scanOwnRows(long fromTicket, long toTicket, boolean newestFirst, Predicate<PendingMessage> visitor) {
+    public void scanMessageRows(
+            long fromTicket, long toTicket, boolean newestFirst, Predicate<PendingMessage> visitor) {
         BiPredicate<byte[], byte[]> predicate =
                 (key, value) -> visitor.test(PendingMessage.decode(PendingMessageKeys.numberOf(key), value));
         byte[] from = PendingMessageKeys.ofMessage(fromTicket);
@@ -276,7 +278,7 @@ public final class PendingMessageTable implements CommandApplier {
      * Returns the next time, at or after the given one, at which a delayed message is due or the record of a commit or
      * cancellation expires; empty if there is none.
      */
-    public OptionalLong nextTime(long fromMillis) {
+    public OptionalLong nextDueTime(long fromMillis) {
         long[] found = {-1};
         scan(fromMillis, Long.MAX_VALUE, due -> {
             found[0] = due.millis;
@@ -302,12 +304,12 @@ public final class PendingMessageTable implements CommandApplier {
             return;
         }
         for (int i = 0; i < batch.count(); i++) {
-            holdAlone(PendingMessage.ticket(logIndex, i), batch, i, entryTimeMillis);
+            storeMessageRow(PendingMessage.ticket(logIndex, i), batch, i, entryTimeMillis);
         }
     }
 
     /** Stores one delayed or transactional message, with its bytes, in its own row of the state store. */
-    public void holdAlone(long ticket, PendingMessageBatch batch, int ordinal, long entryTimeMillis) {
+    public void storeMessageRow(long ticket, PendingMessageBatch batch, int ordinal, long entryTimeMillis) {
         startTopicTotals(PendingMessage.logIndexOf(ticket));
         PendingReleaseCondition condition = batch.releaseCondition(ordinal);
         boolean half = condition instanceof PendingReleaseCondition.Commit;
@@ -337,11 +339,11 @@ public final class PendingMessageTable implements CommandApplier {
      * enqueue it.
      */
     public boolean markEnqueued(long ticket, long entryTimeMillis) {
-        runMillis = entryTimeMillis;
+        lastEntryMillis = entryTimeMillis;
         Optional<PendingMessage> message = current(ticket).filter(PendingMessage::isPending);
         message.ifPresent(found -> {
             if (found.state() == State.HALF) {
-                end(found, found.ended(State.COMMITTED, entryTimeMillis));
+                recordOutcome(found, found.withOutcome(State.COMMITTED, entryTimeMillis));
             } else if (found.isInLog()) {
                 updateStatus(found, row -> row.untrack(found.ordinal()));
             } else {
@@ -356,15 +358,15 @@ public final class PendingMessageTable implements CommandApplier {
      * Replaces a delayed or transactional message with a record of its commit or cancellation. The record is kept for a
      * limited time, to answer retried requests.
      */
-    private void end(PendingMessage message, PendingMessage ended) {
+    private void recordOutcome(PendingMessage message, PendingMessage ended) {
         if (message.isInLog()) {
-            updateStatus(message, row -> row.end(ended));
+            updateStatus(message, row -> row.recordOutcome(ended));
             return;
         }
         put(ended);
         writes.delete(keyInIndex(message));
         writes.put(
-                PendingMessageKeys.inIndex(PendingMessageKeys.TIME, ended.expiryMillis(), message.ticket()),
+                PendingMessageKeys.indexKey(PendingMessageKeys.TIME_INDEX, ended.expiryMillis(), message.ticket()),
                 new byte[0]);
         count(message.topicId(), message.logIndex(), -1, -message.bytes().remaining());
         if (ended.state() == State.WITHDRAWN) {
@@ -379,7 +381,7 @@ public final class PendingMessageTable implements CommandApplier {
      * it from the totals of waiting messages.
      */
     private void updateStatus(PendingMessage message, Consumer<PendingEntryRow> how) {
-        PendingEntryRow row = entries.change(message.logIndex());
+        PendingEntryRow row = entries.mutableRow(message.logIndex());
         long bytesBefore = row.pendingBytes();
         how.accept(row);
         count(message.topicId(), message.logIndex(), -1, row.pendingBytes() - bytesBefore);
@@ -391,7 +393,7 @@ public final class PendingMessageTable implements CommandApplier {
      *
      * @param trimmedIndex the index up to which the log has already been deleted
      */
-    public long trimmable(long trimmedIndex, long wantedIndex) {
+    public long maxTrimIndex(long trimmedIndex, long wantedIndex) {
         if (totals.messages == 0) {
             return wantedIndex;
         }
@@ -405,7 +407,7 @@ public final class PendingMessageTable implements CommandApplier {
 
     @Override
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
-        runMillis = entryTimeMillis;
+        lastEntryMillis = entryTimeMillis;
         Command.Kind kind = Command.kindOf(payload);
         if (kind == Command.Kind.WITHDRAW) {
             return cancel(CancelPendingMessage.decode(payload), entryTimeMillis);
@@ -434,7 +436,8 @@ public final class PendingMessageTable implements CommandApplier {
             for (int ordinal = 0; ordinal < count; ordinal++) {
                 current(PendingMessage.ticket(index, ordinal))
                         .filter(PendingMessage::isInLog)
-                        .ifPresent(message -> end(message, message.ended(State.WITHDRAWN, message.dueMillis())));
+                        .ifPresent(message ->
+                                recordOutcome(message, message.withOutcome(State.WITHDRAWN, message.dueMillis())));
             }
         }
     }
@@ -452,7 +455,7 @@ public final class PendingMessageTable implements CommandApplier {
             // The message moves from the row that it shares with others to a row of its own. Add the new row first, so
             // that the count of waiting messages never drops to 0 in between. A concurrent reader that sees 0 would
             // skip its scan.
-            add(message.with(kept.tagHash(), kept.bytes()));
+            add(message.withPayload(kept.tagHash(), kept.bytes()));
             updateStatus(message, row -> row.untrack(message.ordinal()));
         });
     }
@@ -468,7 +471,7 @@ public final class PendingMessageTable implements CommandApplier {
                 ? row.get().isExpired(entryTimeMillis)
                 : !message.isPending() && entryTimeMillis >= message.expiryMillis();
         if (over && row.isPresent()) {
-            entries.forget(message.logIndex());
+            entries.deleteRow(message.logIndex());
         } else if (over) {
             remove(message, message.expiryMillis());
         }
@@ -490,26 +493,27 @@ public final class PendingMessageTable implements CommandApplier {
         if (!message.isPending()) {
             return message.state() == State.COMMITTED ? CancelResult.COMMITTED : CancelResult.AGAIN;
         }
-        end(message, message.ended(State.WITHDRAWN, message.dueMillis()));
+        recordOutcome(message, message.withOutcome(State.WITHDRAWN, message.dueMillis()));
         return CancelResult.DONE;
     }
 
     private Optional<PendingMessage> current(long ticket) {
-        return inRow(entries.current(PendingMessage.logIndexOf(ticket)), ticket).or(() -> {
-            Optional<PendingMessage> known = changed.get(ticket);
-            return known == null ? ownRow(ticket) : known;
-        });
+        return findInEntryRow(entries.current(PendingMessage.logIndexOf(ticket)), ticket)
+                .or(() -> {
+                    Optional<PendingMessage> known = dirtyMessages.get(ticket);
+                    return known == null ? findInMessageRow(ticket) : known;
+                });
     }
 
     private void put(PendingMessage message) {
-        changed.put(message.ticket(), Optional.of(message));
+        dirtyMessages.put(message.ticket(), Optional.of(message));
         writes.put(PendingMessageKeys.ofMessage(message.ticket()), message.encode());
     }
 
     private void remove(PendingMessage message, long timeMillis) {
-        changed.put(message.ticket(), Optional.empty());
+        dirtyMessages.put(message.ticket(), Optional.empty());
         writes.delete(PendingMessageKeys.ofMessage(message.ticket()));
-        writes.delete(PendingMessageKeys.inIndex(PendingMessageKeys.TIME, timeMillis, message.ticket()));
+        writes.delete(PendingMessageKeys.indexKey(PendingMessageKeys.TIME_INDEX, timeMillis, message.ticket()));
     }
 
     private void trackDueTime(long millis) {
@@ -531,7 +535,7 @@ public final class PendingMessageTable implements CommandApplier {
     public void index(StateStore.Batch batch) {
         boolean changedRows = !writes.isEmpty();
         writes.drainTo(batch);
-        entries.index(batch, runMillis, this::trackDueTime);
+        entries.index(batch, lastEntryMillis, this::trackDueTime);
         if (changedRows || entries.isChanged()) {
             batch.put(META, PendingMessageKeys.totals(), totals.encode());
             topicTotals.index(batch);
@@ -541,7 +545,7 @@ public final class PendingMessageTable implements CommandApplier {
     @Override
     public void publishChanges() {
         entries.publishChanges();
-        changed.clear();
+        dirtyMessages.clear();
         if (earliestMillis != Long.MAX_VALUE) {
             long earliest = earliestMillis;
             earliestMillis = Long.MAX_VALUE;
@@ -553,8 +557,8 @@ public final class PendingMessageTable implements CommandApplier {
      * Returns the key under which a delayed or transactional message with its own state store row is indexed by time.
      */
     private static byte[] keyInIndex(PendingMessage message) {
-        return PendingMessageKeys.inIndex(
-                message.state() == State.HALF ? PendingMessageKeys.HALF : PendingMessageKeys.TIME,
+        return PendingMessageKeys.indexKey(
+                message.state() == State.HALF ? PendingMessageKeys.HALF_INDEX : PendingMessageKeys.TIME_INDEX,
                 message.dueMillis(),
                 message.ticket());
     }

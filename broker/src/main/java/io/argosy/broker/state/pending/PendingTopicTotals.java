@@ -23,7 +23,7 @@ final class PendingTopicTotals {
     private static final byte[] FIRST_INDEX_KEY = PendingMessageKeys.totalsOf(0);
 
     private final Map<Integer, Totals> byTopic = new ConcurrentHashMap<>();
-    private final Set<Integer> unwritten = new HashSet<>();
+    private final Set<Integer> dirtyTopicIds = new HashSet<>();
 
     /** The first log entry whose messages are counted. */
     private long firstIndex = NOT_STARTED;
@@ -32,7 +32,7 @@ final class PendingTopicTotals {
 
     void reload(StateStore store) {
         byTopic.clear();
-        unwritten.clear();
+        dirtyTopicIds.clear();
         firstIndex = store.get(META, FIRST_INDEX_KEY)
                 .map(value -> ByteBuffer.wrap(value).getLong())
                 .orElse(NOT_STARTED);
@@ -61,7 +61,7 @@ final class PendingTopicTotals {
             } else {
                 byTopic.put(topicId, after);
             }
-            unwritten.add(topicId);
+            dirtyTopicIds.add(topicId);
         }
     }
 
@@ -73,7 +73,7 @@ final class PendingTopicTotals {
                     FIRST_INDEX_KEY,
                     ByteBuffer.allocate(8).putLong(firstIndex).array());
         }
-        for (int topicId : unwritten) {
+        for (int topicId : dirtyTopicIds) {
             Totals totals = byTopic.get(topicId);
             if (totals == null) {
                 batch.delete(META, PendingMessageKeys.totalsOf(topicId));
@@ -81,6 +81,6 @@ final class PendingTopicTotals {
                 batch.put(META, PendingMessageKeys.totalsOf(topicId), totals.encode());
             }
         }
-        unwritten.clear();
+        dirtyTopicIds.clear();
     }
 }

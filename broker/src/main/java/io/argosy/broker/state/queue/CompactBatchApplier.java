@@ -61,7 +61,7 @@ public final class CompactBatchApplier implements CommandApplier {
      * The value that is remembered in place of an offset for a rejected batch, so that retries are rejected too. A
      * batch is rejected if its ordering keys hash to another queue.
      */
-    private static final long MISPLACED = -1;
+    private static final long WRONG_QUEUE_OFFSET = -1;
 
     private final TopicTable topics;
     private final QueueIndex queues;
@@ -69,7 +69,7 @@ public final class CompactBatchApplier implements CommandApplier {
     private final FeatureLevel features;
     private ProducerSequenceStore producers;
 
-    private final ProtoMessageValidator scan = new ProtoMessageValidator();
+    private final ProtoMessageValidator validator = new ProtoMessageValidator();
 
     private final StoredMessageCounters stored = new StoredMessageCounters();
 
@@ -83,14 +83,14 @@ public final class CompactBatchApplier implements CommandApplier {
         this.topics = topics;
         this.queues = queues;
         this.features = features;
-        topics.onRestore((topicId, renamed, entryTimeMillis) -> topicRestored(topicId, renamed));
+        topics.onRestore((topicId, renamed, entryTimeMillis) -> onTopicRestored(topicId, renamed));
         this.producers =
                 new ProducerSequenceStore(store, new ProducerSequenceTable(WINDOW_MILLIS, ROWS_MAX), ENTRY_ROWS_MAX);
     }
 
     @Override
     public void reload(StateStore store) {
-        producers = new ProducerSequenceStore(store, producers.sequences().emptied(), ENTRY_ROWS_MAX);
+        producers = new ProducerSequenceStore(store, producers.sequences().emptyCopy(), ENTRY_ROWS_MAX);
     }
 
     /** Returns the counters of stored messages, which any thread may read. */
@@ -108,7 +108,7 @@ public final class CompactBatchApplier implements CommandApplier {
         Kind kind = Command.kindOf(payload);
         int entryBytes = EntryShares.entryBytes(entry, features);
         if (kind == Kind.RELEASE_COMPACT) {
-            return release(entry.index(), entryBytes, ReleasePendingBatch.decode(payload), entryTimeMillis);
+            return enqueuePendingBatch(entry.index(), entryBytes, ReleasePendingBatch.decode(payload), entryTimeMillis);
         }
         producers.evictOld(entryTimeMillis);
         if (kind == Kind.PUBLISH_MULTI) {
@@ -126,9 +126,11 @@ public final class CompactBatchApplier implements CommandApplier {
      * canceled. Returns the number of messages that were still waiting. If the topic was deleted permanently, the
      * messages are dropped. A soft-deleted topic still receives them, because it may be restored.
      */
-    private Integer release(long logIndex, int entryBytes, ReleasePendingBatch release, long entryTimeMillis) {
+    private Integer enqueuePendingBatch(
+            long logIndex, int entryBytes, ReleasePendingBatch release, long entryTimeMillis) {
         CompactBatch batch = release.batch();
-        Optional<TopicView> topic = topics.stored(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
+        Optional<TopicView> topic =
+                topics.topicOrDeleted(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
         TagHashes tags = tagHashes(batch);
         int waited = 0;
         int first = 0;
@@ -158,20 +160,20 @@ public final class CompactBatchApplier implements CommandApplier {
             long logIndex, int entryBytes, CompactBatch batch, Optional<StorePendingBatch> hold, long entryTimeMillis) {
         Optional<TopicView> topic = topics.topic(batch.topicId());
         int queueId = batch.queueId();
-        if (topic.isEmpty() || (!topic.get().hasQueue(queueId) && !batch.hasGroups())) {
+        if (topic.isEmpty() || (!topic.get().hasQueue(queueId) && !batch.hasMessageGroups())) {
             return new PublishOutcome.NoSuchQueue();
         }
         int row = rowOf(batch);
         if (isDuplicate(batch, row)) {
-            queues.countUnqueued(batch.topicId(), logIndex, entryBytes);
-            return duplicate(batch, row);
+            queues.countUnindexedEntry(batch.topicId(), logIndex, entryBytes);
+            return duplicateOutcome(batch, row);
         }
         long base = hold.isPresent()
                 ? storePending(logIndex, entryBytes, hold.get(), entryTimeMillis)
                 : append(topic.get(), logIndex, entryBytes, batch, entryTimeMillis);
         if (batch.producer() != 0) {
             long idCounter = features.isOn(Feature.DEDUPLICATION_BY_ID) ? newestId(batch, row) : ID_UNKNOWN;
-            producers.remember(logIndex, batch, idCounter, base, entryTimeMillis);
+            producers.recordBatch(logIndex, batch, idCounter, base, entryTimeMillis);
         }
         return outcome(base);
     }
@@ -200,8 +202,8 @@ public final class CompactBatchApplier implements CommandApplier {
             TopicView topic, long logIndex, int sizeBytes, CompactBatch batch, int firstOrdinal, long entryTimeMillis) {
         int row = rowOf(batch);
         if (isDuplicate(batch, row)) {
-            queues.countUnqueued(topic.topicId(), logIndex, sizeBytes);
-            return duplicate(batch, row);
+            queues.countUnindexedEntry(topic.topicId(), logIndex, sizeBytes);
+            return duplicateOutcome(batch, row);
         }
         stored.add(batch.count(), batch.sizeBytes());
         TagHashes inBatch = tagHashes(batch);
@@ -209,7 +211,7 @@ public final class CompactBatchApplier implements CommandApplier {
         long base = queues.appendPart(
                 topic, batch.queueId(), logIndex, firstOrdinal, batch.count(), entryTimeMillis, inEntry, sizeBytes);
         if (batch.producer() != 0) {
-            producers.rememberPart(logIndex, batch, newestId(batch, row), base, entryTimeMillis);
+            producers.recordMultiQueueBatch(logIndex, batch, newestId(batch, row), base, entryTimeMillis);
         }
         return new PublishOutcome.Stored(base);
     }
@@ -228,7 +230,7 @@ public final class CompactBatchApplier implements CommandApplier {
         return row >= 0 && batch.sequence() <= producers.sequences().sequence(row) && !hasNewerIds(batch, row);
     }
 
-    private PublishOutcome duplicate(CompactBatch batch, int row) {
+    private PublishOutcome duplicateOutcome(CompactBatch batch, int row) {
         return batch.sequence() == producers.sequences().sequence(row)
                 ? outcome(producers.sequences().baseOffset(row))
                 : new PublishOutcome.Superseded();
@@ -244,20 +246,20 @@ public final class CompactBatchApplier implements CommandApplier {
     }
 
     private long storePending(long logIndex, int entryBytes, StorePendingBatch command, long entryTimeMillis) {
-        queues.countUnqueued(command.batch().topicId(), logIndex, entryBytes);
+        queues.countUnindexedEntry(command.batch().topicId(), logIndex, entryBytes);
         pending.addPending(logIndex, PendingMessageBatch.of(command), entryTimeMillis);
         return PendingMessage.ticket(logIndex, 0);
     }
 
     private static PublishOutcome outcome(long base) {
-        return base == MISPLACED ? new PublishOutcome.WrongQueue() : new PublishOutcome.Stored(base);
+        return base == WRONG_QUEUE_OFFSET ? new PublishOutcome.WrongQueue() : new PublishOutcome.Stored(base);
     }
 
     private long append(TopicView topic, long logIndex, int entryBytes, CompactBatch batch, long entryTimeMillis) {
-        TagHashes groups = batch.hasGroups() ? hashes(batch, ProtoMessageValidator::groupHash) : TagHashes.NONE;
-        for (int i = 0; batch.hasGroups() && i < batch.count(); i++) {
+        TagHashes groups = batch.hasMessageGroups() ? hashes(batch, ProtoMessageValidator::groupHash) : TagHashes.NONE;
+        for (int i = 0; batch.hasMessageGroups() && i < batch.count(); i++) {
             if (!topic.isFifo() || topic.queueOfGroup(groups.tagHash(i)) != batch.queueId()) {
-                return MISPLACED;
+                return WRONG_QUEUE_OFFSET;
             }
         }
         stored.add(batch.count(), batch.sizeBytes());
@@ -288,10 +290,10 @@ public final class CompactBatchApplier implements CommandApplier {
             if (cursor.systemLength() == 0) {
                 continue;
             }
-            if (!scan.scanAttributes(bytes, 0, 0, cursor.systemPosition(), cursor.systemLength())) {
-                throw new IllegalStateException("stored attributes are corrupt: " + scan.problem());
+            if (!validator.scanAttributes(bytes, 0, 0, cursor.systemPosition(), cursor.systemLength())) {
+                throw new IllegalStateException("stored attributes are corrupt: " + validator.problem());
             }
-            hashes[cursor.ordinal()] = hash.applyAsInt(scan);
+            hashes[cursor.ordinal()] = hash.applyAsInt(validator);
         }
         return ordinal -> hashes[ordinal];
     }
@@ -312,7 +314,7 @@ public final class CompactBatchApplier implements CommandApplier {
      * duplicate. Producers number their batches per topic name, so they may have restarted at sequence number 1 in the
      * meantime.
      */
-    private void topicRestored(int topicId, boolean renamed) {
+    private void onTopicRestored(int topicId, boolean renamed) {
         ProducerSequenceTable sequences = producers.sequences();
         for (int row : sequences.rowsOf(topicId)) {
             if (renamed || sequences.idCounter(row) == ID_UNKNOWN) {

@@ -46,14 +46,14 @@ public final class ConsecutiveMessageRange {
     private final long baseOffset;
     private final long baseBytes;
     private final byte[] value;
-    private final int skipped;
+    private final int skippedCount;
     private final int count;
 
-    private ConsecutiveMessageRange(long baseOffset, long baseBytes, byte[] value, int skipped, int count) {
+    private ConsecutiveMessageRange(long baseOffset, long baseBytes, byte[] value, int skippedCount, int count) {
         this.baseOffset = baseOffset;
         this.baseBytes = baseBytes;
         this.value = value;
-        this.skipped = skipped;
+        this.skippedCount = skippedCount;
         this.count = count;
     }
 
@@ -77,7 +77,7 @@ public final class ConsecutiveMessageRange {
         int sizeWidth = sizeBytes == 0 ? 0 : sizeBytes <= Short.MAX_VALUE ? Short.BYTES : Integer.BYTES;
         int flags = (sizeBytes == 0 ? 0 : HAS_SIZE) | (bytesBefore == 0 ? 0 : HAS_BYTES_BEFORE);
         ByteBuffer target = ByteBuffer.allocate(TAGS_POSITION
-                + 4 * (hashes(tagForm, count) + hashes(groupForm, count))
+                + 4 * (hashCount(tagForm, count) + hashCount(groupForm, count))
                 + sizeWidth
                 + (bytesBefore == 0 ? 0 : Long.BYTES));
         target.put((byte) (flags | (groupForm == 0 ? VERSION : VERSION_GROUPS)))
@@ -86,10 +86,10 @@ public final class ConsecutiveMessageRange {
                 .putShort((short) firstOrdinal)
                 .putShort((short) count)
                 .putLong(timestampMillis);
-        for (int i = 0; i < hashes(tagForm, count); i++) {
+        for (int i = 0; i < hashCount(tagForm, count); i++) {
             target.putInt(tags.tagHash(firstOrdinal + i));
         }
-        for (int i = 0; i < hashes(groupForm, count); i++) {
+        for (int i = 0; i < hashCount(groupForm, count); i++) {
             target.putInt(groups.tagHash(firstOrdinal + i));
         }
         if (sizeWidth == Short.BYTES) {
@@ -140,7 +140,7 @@ public final class ConsecutiveMessageRange {
     private static int hashesEnd(byte[] bytes, int position) {
         int forms = bytes[position + 1];
         int count = (char) CHAR.get(bytes, position + 12);
-        return TAGS_POSITION + 4 * (hashes(forms & 0xf, count) + hashes(forms >> 4, count));
+        return TAGS_POSITION + 4 * (hashCount(forms & 0xf, count) + hashCount(forms >> 4, count));
     }
 
     private static void requireRangeAt(byte[] bytes, int position) {
@@ -163,7 +163,7 @@ public final class ConsecutiveMessageRange {
         return first == 0 ? 0 : 1;
     }
 
-    private static int hashes(int form, int count) {
+    private static int hashCount(int form, int count) {
         return form == 2 ? count : form;
     }
 
@@ -185,13 +185,13 @@ public final class ConsecutiveMessageRange {
     }
 
     /** Returns whether the log entry that holds these messages also holds batches for other queues. */
-    public boolean sharesEntry() {
+    public boolean isMultiQueue() {
         return (value[0] & VERSION_MASK) == VERSION_MULTI;
     }
 
     /** Returns the zero-based position of this range's first message among all messages of its log entry. */
     public int firstOrdinal() {
-        return (char) CHAR.get(value, 10) + skipped;
+        return (char) CHAR.get(value, 10) + skippedCount;
     }
 
     public int count() {
@@ -200,7 +200,7 @@ public final class ConsecutiveMessageRange {
 
     /** Returns the queue offset of the first message. */
     public long baseOffset() {
-        return baseOffset + skipped;
+        return baseOffset + skippedCount;
     }
 
     /** Returns the queue offset after the last message. */
@@ -220,12 +220,12 @@ public final class ConsecutiveMessageRange {
 
     /** Returns the total size of all earlier messages of the queue, including deleted ones. */
     public long bytesBefore() {
-        return bytesUpTo(skipped);
+        return bytesUpTo(skippedCount);
     }
 
     /** Returns the total size of all messages of the queue below {@link #endOffset}, including deleted ones. */
     long endBytes() {
-        return bytesUpTo(skipped + count);
+        return bytesUpTo(skippedCount + count);
     }
 
     /** The index has only the size of a whole range, so each of its messages counts with the average size. */
@@ -254,7 +254,7 @@ public final class ConsecutiveMessageRange {
      * Returns the hash of the FIFO message group (ordering key) of the i-th message in this range, or 0 if it has none.
      */
     public int groupHash(int i) {
-        int tags = hashes(value[1] & 0xf, (char) CHAR.get(value, 12));
+        int tags = hashCount(value[1] & 0xf, (char) CHAR.get(value, 12));
         return hash(value[1] >> 4, TAGS_POSITION + 4 * tags, i);
     }
 
@@ -262,12 +262,12 @@ public final class ConsecutiveMessageRange {
         return switch (form) {
             case 0 -> 0;
             case 1 -> (int) INT.get(value, position);
-            default -> (int) INT.get(value, position + 4 * (skipped + i));
+            default -> (int) INT.get(value, position + 4 * (skippedCount + i));
         };
     }
 
     /** Returns the messages of this range whose offsets are in [fromOffset, toOffset). There must be at least one. */
-    public ConsecutiveMessageRange between(long fromOffset, long toOffset) {
+    public ConsecutiveMessageRange subRange(long fromOffset, long toOffset) {
         long from = Math.max(fromOffset, baseOffset());
         long to = Math.min(toOffset, endOffset());
         if (from >= to) {

@@ -22,8 +22,8 @@ final class DedupKeyIterator {
 
     private int ordinal;
     private int position;
-    private long high;
-    private long low;
+    private long hashHigh;
+    private long hashLow;
 
     private DedupKeyIterator(PublishBatch batch, int topicId, int first, int count, int position) {
         this.batch = batch;
@@ -67,15 +67,15 @@ final class DedupKeyIterator {
         position += length;
         int idPosition = (int) (id >> 32);
         int idLength = id == SystemPropertyReader.ABSENT ? 0 : (int) id;
-        high = BytesHash.hash(bytes, Math.max(idPosition, 0), idLength, highSeed);
-        low = BytesHash.hash(bytes, Math.max(idPosition, 0), idLength, lowSeed);
+        hashHigh = BytesHash.hash(bytes, Math.max(idPosition, 0), idLength, highSeed);
+        hashLow = BytesHash.hash(bytes, Math.max(idPosition, 0), idLength, lowSeed);
     }
 
-    long high() {
-        return high;
+    long hashHigh() {
+        return hashHigh;
     }
 
-    long low() {
-        return low;
+    long hashLow() {
+        return hashLow;
     }
 }

@@ -49,7 +49,7 @@ final class DeduplicationWindow {
     }
 
     /** Returns a new, empty window with the same limits. */
-    DeduplicationWindow emptied() {
+    DeduplicationWindow emptyCopy() {
         return new DeduplicationWindow(windowMillis, idsMax);
     }
 
@@ -70,7 +70,7 @@ final class DeduplicationWindow {
             int record = table[slot] - 1;
             Chunk chunk = chunkOf(record);
             int at = record & (CHUNK_RECORDS - 1);
-            if (chunk.low[at] == low && chunk.high[at] == high) {
+            if (chunk.hashLow[at] == low && chunk.hashHigh[at] == high) {
                 foundQueueId = chunk.queueId[at];
                 foundOffset = chunk.offset[at];
                 return true;
@@ -98,15 +98,15 @@ final class DeduplicationWindow {
             newChunk(record);
         }
         Chunk chunk = chunkOf(record);
-        chunk.high[at] = high;
-        chunk.low[at] = low;
+        chunk.hashHigh[at] = high;
+        chunk.hashLow[at] = low;
         chunk.queueId[at] = queueId;
         chunk.offset[at] = offset;
         recordCount++;
         if (recordCount * 2 > table.length) {
             rehash(table.length * 2);
         } else {
-            occupy(record, low);
+            addToTable(record, low);
         }
     }
 
@@ -139,8 +139,8 @@ final class DeduplicationWindow {
     }
 
     private void evictFirstEntry() {
-        messages -= entries.firstMessages();
-        for (int left = entries.firstRecords(); left > 0; left--) {
+        messages -= entries.firstMessageCount();
+        for (int left = entries.firstRecordCount(); left > 0; left--) {
             evictFirstRecord();
         }
         entries.removeFirst();
@@ -154,7 +154,7 @@ final class DeduplicationWindow {
         int record = firstRecord;
         Chunk chunk = chunkOf(record);
         int at = record & (CHUNK_RECORDS - 1);
-        release(record, chunk.low[at]);
+        removeFromTable(record, chunk.hashLow[at]);
         firstRecord = (record + 1) & NUMBER_MASK;
         recordCount--;
         if (at == CHUNK_RECORDS - 1) {
@@ -196,14 +196,14 @@ final class DeduplicationWindow {
     }
 
     private static final class Chunk {
-        final long[] high;
-        final long[] low;
+        final long[] hashHigh;
+        final long[] hashLow;
         final long[] offset;
         final int[] queueId;
 
         Chunk(int records) {
-            high = new long[records];
-            low = new long[records];
+            hashHigh = new long[records];
+            hashLow = new long[records];
             offset = new long[records];
             queueId = new int[records];
         }
@@ -211,7 +211,7 @@ final class DeduplicationWindow {
 
     // The following methods manage the hash table, which uses linear probing and is at most half full.
 
-    private void occupy(int record, long low) {
+    private void addToTable(int record, long low) {
         int mask = table.length - 1;
         int slot = (int) low & mask;
         while (table[slot] != 0) {
@@ -224,7 +224,7 @@ final class DeduplicationWindow {
      * Removes a message id record from the linear-probing hash table. Later records are shifted back into the freed
      * slot, so that lookups still find them.
      */
-    private void release(int record, long low) {
+    private void removeFromTable(int record, long low) {
         int mask = table.length - 1;
         int gap = (int) low & mask;
         while (table[gap] != record + 1) {
@@ -232,7 +232,7 @@ final class DeduplicationWindow {
         }
         for (int slot = (gap + 1) & mask; table[slot] != 0; slot = (slot + 1) & mask) {
             int other = table[slot] - 1;
-            int home = (int) chunkOf(other).low[other & (CHUNK_RECORDS - 1)] & mask;
+            int home = (int) chunkOf(other).hashLow[other & (CHUNK_RECORDS - 1)] & mask;
             if (((slot - home) & mask) >= ((slot - gap) & mask)) {
                 table[gap] = table[slot];
                 gap = slot;
@@ -245,7 +245,7 @@ final class DeduplicationWindow {
         table = new int[length];
         for (int i = 0; i < recordCount; i++) {
             int record = (firstRecord + i) & NUMBER_MASK;
-            occupy(record, chunkOf(record).low[record & (CHUNK_RECORDS - 1)]);
+            addToTable(record, chunkOf(record).hashLow[record & (CHUNK_RECORDS - 1)]);
         }
     }
 
@@ -277,11 +277,11 @@ final class DeduplicationWindow {
             return timeMillis[head];
         }
 
-        int firstMessages() {
+        int firstMessageCount() {
             return messages[head];
         }
 
-        int firstRecords() {
+        int firstRecordCount() {
             return records[head];
         }
 

@@ -58,7 +58,7 @@ final class ExpiryFloors {
                         .array());
     }
 
-    void topicDeleted(int topicId) {
+    void onTopicDeleted(int topicId) {
         if (byTopicId.remove(topicId) != null) {
             writes.delete(key(topicId));
         }

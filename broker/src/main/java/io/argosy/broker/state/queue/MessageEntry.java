@@ -167,7 +167,7 @@ public final class MessageEntry {
     }
 
     /** Returns the event that each delayed or transactional message waits for; none if the messages are not pending. */
-    public List<PendingReleaseCondition> conditions() {
+    public List<PendingReleaseCondition> releaseConditions() {
         if (kind == Kind.HOLD_COMPACT) {
             StorePendingBatch hold = StorePendingBatch.decode(command.bytes());
             return IntStream.range(0, hold.batch().count())
@@ -180,9 +180,9 @@ public final class MessageEntry {
     /** Passes the batch, unless it is lost, to the callback for its format. For readers that scan it in place. */
     public void visit(Consumer<PublishBatch> individual, Consumer<CompactBatch> compact) {
         if (format == Format.INDIVIDUAL) {
-            individual.accept(individual());
+            individual.accept(asPublishBatch());
         } else if (!isLost()) {
-            compact.accept(compact());
+            compact.accept(asCompactBatch());
         }
     }
 
@@ -194,7 +194,7 @@ public final class MessageEntry {
      */
     public IntFunction<ByteBuffer> messages(String topic) {
         // Decompression cannot fail, because the leader verified the message bodies before it stored the batch.
-        return messages(batch -> batch.openBodies().map(bodies -> new CompactBatchExpander(batch, bodies, topic)))
+        return messages(batch -> batch.decompressBodies().map(bodies -> new CompactBatchExpander(batch, bodies, topic)))
                 .orElseThrow();
     }
 
@@ -203,13 +203,15 @@ public final class MessageEntry {
         return switch (format) {
             case INDIVIDUAL -> Optional.of(new IndividualMessages());
             case COMPACT ->
-                expanders.apply(compact()).map(expander -> ordinal -> expander.message(ordinal - firstOrdinal()));
+                expanders
+                        .apply(asCompactBatch())
+                        .map(expander -> ordinal -> expander.message(ordinal - firstOrdinal()));
             case LOST -> Optional.of(ordinal -> ByteBuffer.allocate(0));
         };
     }
 
     private final class IndividualMessages implements IntFunction<ByteBuffer> {
-        private final PublishBatch batch = individual();
+        private final PublishBatch batch = asPublishBatch();
         private final ByteBuffer bytes = batch.encode();
         private int position = batch.messagesPosition();
         private int index;
@@ -232,9 +234,9 @@ public final class MessageEntry {
     public MessagePayload slice(ConsecutiveMessageRange range, String topic) {
         return switch (format) {
             // A redriven message stays in its command, which names the only consumer group that may receive it.
-            case INDIVIDUAL -> targetGroup().isPresent() ? command : part(range);
+            case INDIVIDUAL -> targetGroup().isPresent() ? command : slicePublishBatch(range);
             case COMPACT ->
-                compact().count() == range.count()
+                asCompactBatch().count() == range.count()
                         ? command
                         : expand(range, topic, sizeBytes()).orElse(command);
             case LOST -> command;
@@ -247,14 +249,14 @@ public final class MessageEntry {
      */
     public MessageEntry toPlainBatch(ConsecutiveMessageRange range, String topic) {
         return switch (format) {
-            case INDIVIDUAL -> kind == Kind.PUBLISH ? this : of(part(range));
+            case INDIVIDUAL -> kind == Kind.PUBLISH ? this : of(slicePublishBatch(range));
             case COMPACT -> {
-                CompactBatch batch = compact();
-                if (batch.hasGroups()) {
+                CompactBatch batch = asCompactBatch();
+                if (batch.hasMessageGroups()) {
                     yield of(expand(range, topic, Integer.MAX_VALUE).orElseThrow());
                 }
                 if (kind != Kind.PUBLISH_COMPACT) {
-                    yield of(new MessagePayload(batch.withoutTimes(), firstOrdinal()));
+                    yield of(new MessagePayload(batch.withoutDueTimes(), firstOrdinal()));
                 }
                 // A response that shared the bytes of a larger entry would hold more memory than it has reserved.
                 yield source != null ? this : of(command.copy());
@@ -270,16 +272,16 @@ public final class MessageEntry {
         entry.writePayload(target, scratch);
     }
 
-    private PublishBatch individual() {
+    private PublishBatch asPublishBatch() {
         return PublishBatch.of(unwrap.apply(command.bytes()));
     }
 
-    private CompactBatch compact() {
+    private CompactBatch asCompactBatch() {
         return CompactBatch.of(unwrap.apply(command.bytes()));
     }
 
-    private MessagePayload part(ConsecutiveMessageRange range) {
-        PublishBatch part = individual().part(range.firstOrdinal() - firstOrdinal(), range.count());
+    private MessagePayload slicePublishBatch(ConsecutiveMessageRange range) {
+        PublishBatch part = asPublishBatch().slice(range.firstOrdinal() - firstOrdinal(), range.count());
         return new MessagePayload(part.encode(), range.firstOrdinal());
     }
 
@@ -296,7 +298,7 @@ public final class MessageEntry {
                 return Optional.empty();
             }
         }
-        CompactBatch batch = compact();
+        CompactBatch batch = asCompactBatch();
         var builder = new PublishBatch.Builder(
                 batch.topicId(), batch.queueId(), batch.timestampMillis(), ClientHash.NONE, messages.length, bytes);
         for (int i = 0; i < messages.length; i++) {

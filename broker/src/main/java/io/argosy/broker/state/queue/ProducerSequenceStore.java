@@ -54,7 +54,7 @@ final class ProducerSequenceStore {
      * such row. Each batch holds a reference until its producer writes a newer batch to the same queue, or until it is
      * evicted. The row is deleted when the count reaches 0.
      */
-    private final Map<Long, int[]> references = new HashMap<>();
+    private final Map<Long, int[]> refCounts = new HashMap<>();
 
     /** The store writes that have accumulated while the current batch of log entries is applied, in order. */
     private final StoreWriteBuffer writes = new StoreWriteBuffer(Family.PRODUCERS);
@@ -141,7 +141,7 @@ final class ProducerSequenceStore {
      * @param idCounter the newest counter in the producer's message ids; may be
      *     {@link ProducerSequenceTable#ID_UNKNOWN}
      */
-    void remember(long logIndex, CompactBatch batch, long idCounter, long base, long timeMillis) {
+    void recordBatch(long logIndex, CompactBatch batch, long idCounter, long base, long timeMillis) {
         put(batch, idCounter, base, timeMillis, ProducerSequenceTable.NO_ENTRY_ROW);
         boolean withId = idCounter != ProducerSequenceTable.ID_UNKNOWN;
         ByteBuffer value = ByteBuffer.allocate(withId ? VERSION_2_BYTES : VERSION_1_BYTES)
@@ -161,7 +161,7 @@ final class ProducerSequenceStore {
      * Records one batch of a multi-queue log entry as its producer's latest for its queue, for deduplication. Call
      * {@link #endEntry} after the entry's last batch.
      */
-    void rememberPart(long logIndex, CompactBatch batch, int idCounter, long base, long timeMillis) {
+    void recordMultiQueueBatch(long logIndex, CompactBatch batch, int idCounter, long base, long timeMillis) {
         put(batch, idCounter, base, timeMillis, logIndex);
         if (entryRow.remaining() < ENTRY_HEAD_BYTES + ENTRY_BATCH_BYTES) {
             entryRow = ByteBuffer.allocate(2 * entryRow.capacity()).put(entryRow.flip());
@@ -206,7 +206,7 @@ final class ProducerSequenceStore {
             long entry) {
         boolean isSingle = entry == ProducerSequenceTable.NO_ENTRY_ROW;
         if (!isSingle) {
-            references.computeIfAbsent(entry, first -> new int[1])[0]++;
+            refCounts.computeIfAbsent(entry, first -> new int[1])[0]++;
         }
         int old = sequences.find(producer, topicId, queueId);
         // The previous batch of this producer and queue no longer needs its stored row, so release that row. This is
@@ -224,12 +224,12 @@ final class ProducerSequenceStore {
      * the forgotten ones back.
      */
     void evictOld(long nowMillis) {
-        while (references.size() > entryRowsMax || sequences.nextToEvict(nowMillis) >= 0) {
-            int row = sequences.oldest();
+        while (refCounts.size() > entryRowsMax || sequences.nextToEvict(nowMillis) >= 0) {
+            int row = sequences.oldestRow();
             long entry = sequences.entryRow(row);
             evict(row);
-            while (references.containsKey(entry)) {
-                evict(sequences.oldest());
+            while (refCounts.containsKey(entry)) {
+                evict(sequences.oldestRow());
             }
         }
     }
@@ -248,11 +248,11 @@ final class ProducerSequenceStore {
 
     private void release(int row) {
         long entry = sequences.entryRow(row);
-        int[] count = references.get(entry);
+        int[] count = refCounts.get(entry);
         if (count == null) {
             writes.delete(key(sequences.producer(row), sequences.topicId(row), sequences.queueId(row)));
         } else if (--count[0] == 0) {
-            references.remove(entry);
+            refCounts.remove(entry);
             writes.delete(entryKey(entry));
         }
     }

@@ -35,14 +35,14 @@ final class ProducerSequenceTable {
     private long[] baseOffsets = new long[ROWS_MIN];
     private long[] timesMillis = new long[ROWS_MIN];
     private long[] entryRows = new long[ROWS_MIN];
-    private int[] older = new int[ROWS_MIN];
-    private int[] newer = new int[ROWS_MIN];
+    private int[] olderRows = new int[ROWS_MIN];
+    private int[] newerRows = new int[ROWS_MIN];
 
-    private int oldest = NONE;
-    private int newest = NONE;
+    private int oldestRow = NONE;
+    private int newestRow = NONE;
 
-    /** The head of the list of free rows, linked through {@link #older}. */
-    private int free = NONE;
+    /** The head of the list of free rows, linked through {@link #olderRows}. */
+    private int freeListHead = NONE;
 
     private int rowsUsed;
     private int size;
@@ -56,7 +56,7 @@ final class ProducerSequenceTable {
     }
 
     /** Returns a new, empty table with the same limits. */
-    ProducerSequenceTable emptied() {
+    ProducerSequenceTable emptyCopy() {
         return new ProducerSequenceTable(windowMillis, rowsMax);
     }
 
@@ -114,8 +114,8 @@ final class ProducerSequenceTable {
     }
 
     /** Returns the least recently written row, or -1 if the table is empty. */
-    int oldest() {
-        return oldest;
+    int oldestRow() {
+        return oldestRow;
     }
 
     /**
@@ -137,25 +137,25 @@ final class ProducerSequenceTable {
         idCounters[row] = idCounter;
         baseOffsets[row] = baseOffset;
         timesMillis[row] = timeMillis;
-        older[row] = newest;
-        newer[row] = NONE;
-        if (newest == NONE) {
-            oldest = row;
+        olderRows[row] = newestRow;
+        newerRows[row] = NONE;
+        if (newestRow == NONE) {
+            oldestRow = row;
         } else {
-            newer[newest] = row;
+            newerRows[newestRow] = row;
         }
-        newest = row;
+        newestRow = row;
         return row;
     }
 
     /** Returns the oldest row if it has expired or the table is over its limit; otherwise -1. */
     int nextToEvict(long nowMillis) {
-        return size > rowsMax || (size > 0 && timesMillis[oldest] + windowMillis <= nowMillis) ? oldest : NONE;
+        return size > rowsMax || (size > 0 && timesMillis[oldestRow] + windowMillis <= nowMillis) ? oldestRow : NONE;
     }
 
     /** Returns the rows of a topic, by scanning all rows. */
     int[] rowsOf(int topicId) {
-        return IntStream.iterate(oldest, row -> row != NONE, row -> newer[row])
+        return IntStream.iterate(oldestRow, row -> row != NONE, row -> newerRows[row])
                 .filter(row -> topicIds[row] == topicId)
                 .toArray();
     }
@@ -163,15 +163,15 @@ final class ProducerSequenceTable {
     void evict(int row) {
         unlink(row);
         remove(row);
-        older[row] = free;
-        free = row;
+        olderRows[row] = freeListHead;
+        freeListHead = row;
         size--;
     }
 
     private int newRow() {
-        if (free != NONE) {
-            int row = free;
-            free = older[row];
+        if (freeListHead != NONE) {
+            int row = freeListHead;
+            freeListHead = olderRows[row];
             return row;
         }
         if (rowsUsed == producers.length) {
@@ -189,24 +189,24 @@ final class ProducerSequenceTable {
         baseOffsets = Arrays.copyOf(baseOffsets, rows);
         timesMillis = Arrays.copyOf(timesMillis, rows);
         entryRows = Arrays.copyOf(entryRows, rows);
-        older = Arrays.copyOf(older, rows);
-        newer = Arrays.copyOf(newer, rows);
+        olderRows = Arrays.copyOf(olderRows, rows);
+        newerRows = Arrays.copyOf(newerRows, rows);
         table = new int[2 * rows];
-        for (int row = oldest; row != NONE; row = newer[row]) {
+        for (int row = oldestRow; row != NONE; row = newerRows[row]) {
             insert(row);
         }
     }
 
     private void unlink(int row) {
-        if (older[row] == NONE) {
-            oldest = newer[row];
+        if (olderRows[row] == NONE) {
+            oldestRow = newerRows[row];
         } else {
-            newer[older[row]] = newer[row];
+            newerRows[olderRows[row]] = newerRows[row];
         }
-        if (newer[row] == NONE) {
-            newest = older[row];
+        if (newerRows[row] == NONE) {
+            newestRow = olderRows[row];
         } else {
-            older[newer[row]] = older[row];
+            olderRows[newerRows[row]] = olderRows[row];
         }
     }
 

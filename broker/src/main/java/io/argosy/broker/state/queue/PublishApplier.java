@@ -55,7 +55,7 @@ public final class PublishApplier implements CommandApplier {
      */
     private static final int PENDING_QUEUE_ID = -1;
 
-    private static final long MARK_MILLIS = 1000;
+    private static final long KEY_RANGE_MILLIS = 1000;
     private static final int BLOCK_HEADER_BYTES = 24;
     private static final int IDS_BYTES_KEPT = 64 << 10;
 
@@ -68,7 +68,7 @@ public final class PublishApplier implements CommandApplier {
     // A buffer for the hashes of new message ids in the log entries that are being applied. It is written to the store
     // as one row, so that deduplication survives a restart. The class comment specifies the layout.
     private ByteBuffer ids = ByteBuffer.allocate(4096);
-    private long runKey;
+    private long dedupRowKey;
 
     // The number of log entries whose message IDs have entered the deduplication window since startup. It is used to
     // find persisted IDs that are no longer needed. About once a second, this count is saved together with the newest
@@ -120,7 +120,7 @@ public final class PublishApplier implements CommandApplier {
 
     @Override
     public void reload(StateStore store) {
-        dedupWindow = dedupWindow.emptied();
+        dedupWindow = dedupWindow.emptyCopy();
         entriesSeen = 0;
         marks.clear();
         ids.clear();
@@ -152,7 +152,7 @@ public final class PublishApplier implements CommandApplier {
                 dedupWindow.add(high, low, queueId, base + i);
             }
             dedupWindow.endEntry(timeMillis, messageCount, added);
-            mark(key, timeMillis);
+            extendKeyRange(key, timeMillis);
         }
     }
 
@@ -178,7 +178,7 @@ public final class PublishApplier implements CommandApplier {
         }
         int entryBytes = EntryShares.entryBytes(entry, features);
         if (hold.isPresent()) {
-            queues.countUnqueued(batch.topicId(), entry.index(), entryBytes);
+            queues.countUnindexedEntry(batch.topicId(), entry.index(), entryBytes);
             return storePending(hold.get(), entry.index(), entryTimeMillis);
         }
         long base = queues.nextOffset(topic.get(), batch.queueId());
@@ -198,7 +198,7 @@ public final class PublishApplier implements CommandApplier {
                     entryBytes);
             return new PublishOutcome.Stored(base);
         }
-        appendNewOnes(topic.get(), batch, entry, entryTimeMillis, groups);
+        appendNonDuplicates(topic.get(), batch, entry, entryTimeMillis, groups);
         return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
     }
 
@@ -217,7 +217,7 @@ public final class PublishApplier implements CommandApplier {
         }
         for (int i = 0; i < batch.count(); i++) {
             if (!duplicate[i]) {
-                pendingTable.holdAlone(offsets[i], held, i, entryTimeMillis);
+                pendingTable.storeMessageRow(offsets[i], held, i, entryTimeMillis);
             }
         }
         return new PublishOutcome.SomeDuplicates(Arrays.copyOf(offsets, batch.count()));
@@ -251,7 +251,7 @@ public final class PublishApplier implements CommandApplier {
         int blockPosition = beginBlock(logIndex, count, queueId, base, timeMillis);
         for (int i = 0; i < count; i++) {
             hashes.next();
-            duplicate[i] = dedupWindow.find(hashes.high(), hashes.low());
+            duplicate[i] = dedupWindow.find(hashes.hashHigh(), hashes.hashLow());
             if (duplicate[i]) {
                 // For a duplicate, return the original message's queue offset, or the original's ID if it is delayed or
                 // transactional. Return 0 if only one of the two messages is delayed or transactional, because the
@@ -268,8 +268,8 @@ public final class PublishApplier implements CommandApplier {
                     added = 0;
                 }
                 offsets[i] = base + first + added;
-                dedupWindow.add(hashes.high(), hashes.low(), queueId, offsets[i]);
-                ids.putLong(hashes.high()).putLong(hashes.low());
+                dedupWindow.add(hashes.hashHigh(), hashes.hashLow(), queueId, offsets[i]);
+                ids.putLong(hashes.hashHigh()).putLong(hashes.hashLow());
                 added++;
             }
         }
@@ -290,7 +290,7 @@ public final class PublishApplier implements CommandApplier {
         for (DedupKeyIterator hashes : DedupKeyIterator.of(batch, places)) {
             for (int left = hashes.count(); left > 0; left--) {
                 hashes.next();
-                if (dedupWindow.find(hashes.high(), hashes.low())) {
+                if (dedupWindow.find(hashes.hashHigh(), hashes.hashLow())) {
                     found.add(new MessageLocation(dedupWindow.foundQueueId(), dedupWindow.foundOffset()));
                 }
             }
@@ -346,7 +346,7 @@ public final class PublishApplier implements CommandApplier {
             ids = ByteBuffer.allocate(longer).put(ids.flip());
         }
         if (ids.position() == 0) {
-            runKey = logIndex;
+            dedupRowKey = logIndex;
             ids.put(LAYOUT_VERSION);
         }
         int position = ids.position();
@@ -361,13 +361,13 @@ public final class PublishApplier implements CommandApplier {
     private void endBlock(int position, int count, int added, long timeMillis) {
         ids.putShort(position + 20, (short) count).putShort(position + 22, (short) added);
         dedupWindow.endEntry(timeMillis, count, added);
-        mark(runKey, timeMillis);
+        extendKeyRange(dedupRowKey, timeMillis);
     }
 
-    private void mark(long key, long timeMillis) {
+    private void extendKeyRange(long key, long timeMillis) {
         entriesSeen++;
         KeyRangeMark last = marks.peekLast();
-        if (last == null || (last.sinceMillis + MARK_MILLIS <= timeMillis && last.lastKey != key)) {
+        if (last == null || (last.sinceMillis + KEY_RANGE_MILLIS <= timeMillis && last.lastKey != key)) {
             last = new KeyRangeMark(key, timeMillis);
             marks.add(last);
         }
@@ -375,7 +375,8 @@ public final class PublishApplier implements CommandApplier {
         last.entriesEnd = entriesSeen;
     }
 
-    private void appendNewOnes(TopicView topic, PublishBatch batch, LogEntry entry, long timeMillis, TagHashes groups) {
+    private void appendNonDuplicates(
+            TopicView topic, PublishBatch batch, LogEntry entry, long timeMillis, TagHashes groups) {
         int entryBytes = EntryShares.entryBytes(entry, features);
         int duplicateBytes = entryBytes;
         int first = 0;
@@ -400,13 +401,13 @@ public final class PublishApplier implements CommandApplier {
             }
             first = end + 1;
         }
-        queues.countUnqueued(topic.topicId(), entry.index(), duplicateBytes);
+        queues.countUnindexedEntry(topic.topicId(), entry.index(), duplicateBytes);
     }
 
     @Override
     public void index(StateStore.Batch batch) {
         if (ids.position() > 0) {
-            batch.put(Family.RECENT_IDS, key(runKey), Arrays.copyOf(ids.array(), ids.position()));
+            batch.put(Family.RECENT_IDS, key(dedupRowKey), Arrays.copyOf(ids.array(), ids.position()));
             ids.clear();
             if (ids.capacity() > IDS_BYTES_KEPT) {
                 ids = ByteBuffer.allocate(IDS_BYTES_KEPT);

@@ -67,26 +67,26 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private volatile ExpiryFloors expiryFloors;
     private final QueueIndexWriteBuffer.Limits bufferLimits;
     private volatile QueueIndexWriteBuffer buffer;
-    private final LongAdder appended = new LongAdder();
+    private final LongAdder appendedCount = new LongAdder();
     private final TopicLogBytes logBytes;
 
     // Only the applier thread uses the following fields.
-    private final StoreWriteBuffer pending = new StoreWriteBuffer(Family.QUEUE_INDEX);
+    private final StoreWriteBuffer pendingWrites = new StoreWriteBuffer(Family.QUEUE_INDEX);
     private boolean trimChanged;
-    private LongBinaryOperator trimmable = (trimmedIndex, wantedIndex) -> wantedIndex;
+    private LongBinaryOperator trimLimiter = (trimmedIndex, wantedIndex) -> wantedIndex;
     private TrimListener trimListener = (previousIndex, upToIndex, entryTimeMillis) -> {};
 
     /**
      * The boundary up to which retention has deleted messages, as the applier thread sees it. Readers use {@link #trim}
      * instead, which is updated later, once all messages below the boundary have become visible.
      */
-    private TrimPoint sequencedTrim;
+    private TrimPoint appliedTrim;
 
     private LongPredicate expirySuspended = millis -> false;
     private BooleanSupplier exactExpiry = () -> false;
 
-    private int[] touched = new int[16];
-    private int touchedCount;
+    private int[] dirtyQueues = new int[16];
+    private int dirtyCount;
     private final QueueIndexCleaner cleaner = new QueueIndexCleaner(this::isTrimmed);
 
     /**
@@ -105,23 +105,23 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         this.topics = topics;
         this.saved = new SavedMessageTable(store);
         this.bufferLimits = bufferLimits;
-        this.buffer = storedBuffer(store, topics, bufferLimits, pending);
-        this.trim = storedTrim(store, 1);
-        this.sequencedTrim = trim;
+        this.buffer = loadWriteBuffer(store, topics, bufferLimits, pendingWrites);
+        this.trim = loadTrimPoint(store, 1);
+        this.appliedTrim = trim;
         this.logBytes = new TopicLogBytes(store);
         this.expiryFloors = new ExpiryFloors(store);
         topics.beforeRetentionChange(this::recordExpiryFloor);
-        topics.onDelete(this::topicDeleted);
-        topics.onGrow(this::topicGrows);
+        topics.onDelete(this::onTopicDeleted);
+        topics.onQueuesAdded(this::onQueuesAdded);
     }
 
-    private static QueueIndexWriteBuffer storedBuffer(
+    private static QueueIndexWriteBuffer loadWriteBuffer(
             StateStore store, TopicTable topics, QueueIndexWriteBuffer.Limits limits, StoreWriteBuffer writes) {
         return new QueueIndexWriteBuffer(
-                store, topicId -> topics.stored(topicId).isPresent(), limits, writes);
+                store, topicId -> topics.topicOrDeleted(topicId).isPresent(), limits, writes);
     }
 
-    private static TrimPoint storedTrim(StateStore store, long generation) {
+    private static TrimPoint loadTrimPoint(StateStore store, long generation) {
         return store.get(Family.META, TRIM_KEY)
                 .map(ByteBuffer::wrap)
                 .map(value -> new TrimPoint(value.getLong(), value.getLong(), generation))
@@ -141,7 +141,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      *     index that may be deleted
      */
     public void limitTrims(LongBinaryOperator limit) {
-        trimmable = limit;
+        trimLimiter = limit;
     }
 
     /** A component whose replicated state must be updated when retention deletes old log entries (a trim). */
@@ -185,8 +185,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /** Returns the number of messages appended since this process started. */
-    public long appended() {
-        return appended.sum();
+    public long appendedCount() {
+        return appendedCount.sum();
     }
 
     /**
@@ -212,7 +212,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         if (slots == null) {
             return 0;
         }
-        loadEnd(slots, topicId, queueId);
+        loadEndOffset(slots, topicId, queueId);
         return slots.visibleBytes.get(queueId);
     }
 
@@ -227,8 +227,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return slots.minOffsets.get(queueId);
         }
         long max = maxOffset(topicId, queueId);
-        Optional<MessagePosition> first = firstLive(topicId, queueId, slots.minOffsets.get(queueId), max, point);
-        first.ifPresent(position -> slots.first.set(queueId, position));
+        Optional<MessagePosition> first = firstRetained(topicId, queueId, slots.minOffsets.get(queueId), max, point);
+        first.ifPresent(position -> slots.firstMessages.set(queueId, position));
         long found = first.map(MessagePosition::offset).orElse(max);
         // Two threads may cache the queue's minimum offset concurrently, before and after retention has deleted more
         // messages. Both results are lower bounds of the true minimum, so keep the higher one.
@@ -245,7 +245,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         TrimPoint then = new TrimPoint(Math.max(trim.logIndex, upToIndex), expiryMillisAfter(trim, timeMillis), 0);
         long min = minOffset(topicId, queueId);
         long max = maxOffset(topicId, queueId);
-        return firstLive(topicId, queueId, min, max, then)
+        return firstRetained(topicId, queueId, min, max, then)
                 .map(MessagePosition::offset)
                 .orElse(max);
     }
@@ -260,16 +260,16 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         if (slots == null) {
             return 0;
         }
-        loadEnd(slots, topicId, queueId);
+        loadEndOffset(slots, topicId, queueId);
         return slots.visibleEnds.get(queueId);
     }
 
     /** Reads the queue's end offset and end bytes from the store, unless they are cached. */
-    private void loadEnd(TopicOffsets slots, int topicId, int queueId) {
+    private void loadEndOffset(TopicOffsets slots, int topicId, int queueId) {
         if (slots.visibleEnds.get(queueId) != UNKNOWN) {
             return;
         }
-        Optional<ConsecutiveMessageRange> last = lastBelow(topicId, queueId, Long.MAX_VALUE);
+        Optional<ConsecutiveMessageRange> last = lastRangeBelow(topicId, queueId, Long.MAX_VALUE);
         // Cache the values, unless the applier thread has set newer ones in the meantime. The bytes come first, because
         // a known offset tells other threads that both are known.
         slots.visibleBytes.compareAndSet(
@@ -300,7 +300,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         Predicate<QueueIndexRow> collect = row -> {
             for (ConsecutiveMessageRange range : row.ranges()) {
                 if (range.endOffset() > from && range.baseOffset() < to) {
-                    ranges.add(range.between(from, to));
+                    ranges.add(range.subRange(from, to));
                     if (range.endOffset() >= to || ranges.size() >= runsMax) {
                         return false;
                     }
@@ -335,13 +335,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Returns the first retained message at or after the offset; empty if there is none. */
     public Optional<MessagePosition> positionFrom(int topicId, int queueId, long offset) {
         long from = Math.max(offset, minOffset(topicId, queueId));
-        return cachedFirst(topicId, queueId)
+        return cachedFirstMessage(topicId, queueId)
                 .filter(first -> first.offset() == from)
                 .or(() -> readPosition(topicId, queueId, from, maxOffset(topicId, queueId)));
     }
 
-    private Optional<MessagePosition> cachedFirst(int topicId, int queueId) {
-        return Optional.ofNullable(offsets(topicId, queueId)).map(slots -> slots.first.get(queueId));
+    private Optional<MessagePosition> cachedFirstMessage(int topicId, int queueId) {
+        return Optional.ofNullable(offsets(topicId, queueId)).map(slots -> slots.firstMessages.get(queueId));
     }
 
     /** Reads the first message in [from, to) whose index row still exists. */
@@ -350,8 +350,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return Optional.empty();
         }
         return lastRowBelow(topicId, queueId, from + 1)
-                .flatMap(row -> row.first(from, to, range -> true))
-                .or(() -> firstRowFrom(topicId, queueId, from).flatMap(row -> row.first(from, to, range -> true)));
+                .flatMap(row -> row.firstMatching(from, to, range -> true))
+                .or(() -> firstRowFrom(topicId, queueId, from)
+                        .flatMap(row -> row.firstMatching(from, to, range -> true)));
     }
 
     /** Returns the store time of the queue's newest message; empty if the queue is empty. */
@@ -389,7 +390,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         long high = maxOffset(topicId, queueId);
         // Fast path: a client that tails a topic polls all of its queues, and most have no new messages.
         if (low == high
-                || lastBelow(topicId, queueId, high)
+                || lastRangeBelow(topicId, queueId, high)
                         .filter(range -> range.logIndex() < logIndex)
                         .isPresent()) {
             return high;
@@ -401,11 +402,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Returns the log location of the retained messages just before the offset, as one range that ends at the offset;
      * empty if there are none.
      */
-    public Optional<ConsecutiveMessageRange> before(int topicId, int queueId, long offset) {
+    public Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long offset) {
         long first = minOffset(topicId, queueId);
-        return lastBelow(topicId, queueId, offset)
+        return lastRangeBelow(topicId, queueId, offset)
                 .filter(range -> range.endOffset() > first && offset > first)
-                .map(range -> range.between(first, offset));
+                .map(range -> range.subRange(first, offset));
     }
 
     /**
@@ -418,7 +419,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the whole message range that contains the offset, even if part of it is deleted. */
     public Optional<ConsecutiveMessageRange> rangeAt(int topicId, int queueId, long offset) {
-        return runAt(topicId, queueId, offset);
+        return findRange(topicId, queueId, offset);
     }
 
     /** Returns the log index up to which entries are deleted on all replicas; 0 before the first trim. */
@@ -431,18 +432,18 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         return trim.generation;
     }
 
-    private Optional<ConsecutiveMessageRange> runAt(int topicId, int queueId, long offset) {
-        return lastBelow(topicId, queueId, offset + 1).filter(range -> range.endOffset() > offset);
+    private Optional<ConsecutiveMessageRange> findRange(int topicId, int queueId, long offset) {
+        return lastRangeBelow(topicId, queueId, offset + 1).filter(range -> range.endOffset() > offset);
     }
 
     private Optional<ConsecutiveMessageRange> runAtOrAfter(int topicId, int queueId, long offset) {
-        return runAt(topicId, queueId, offset)
+        return findRange(topicId, queueId, offset)
                 .or(() -> firstRowFrom(topicId, queueId, offset)
                         .map(row -> row.ranges().get(0)));
     }
 
-    private Optional<ConsecutiveMessageRange> lastBelow(int topicId, int queueId, long offset) {
-        return lastRowBelow(topicId, queueId, offset).map(row -> row.lastBelow(offset));
+    private Optional<ConsecutiveMessageRange> lastRangeBelow(int topicId, int queueId, long offset) {
+        return lastRowBelow(topicId, queueId, offset).map(row -> row.lastRangeBelow(offset));
     }
 
     /** Returns the first index row that starts at or after the offset. */
@@ -492,12 +493,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * every trim. It reads nothing if the trim has not reached the queue, and otherwise scans forward from the previous
      * result, because each step of a binary search is a backward seek in the store.
      */
-    private Optional<MessagePosition> firstLive(int topicId, int queueId, long floor, long max, TrimPoint point) {
+    private Optional<MessagePosition> firstRetained(int topicId, int queueId, long floor, long max, TrimPoint point) {
         if (floor >= max) {
             return Optional.empty();
         }
         RetentionBoundary boundary = boundary(topicId, queueId, point);
-        Optional<MessagePosition> previous = cachedFirst(topicId, queueId).filter(first -> first.offset() <= floor);
+        Optional<MessagePosition> previous =
+                cachedFirstMessage(topicId, queueId).filter(first -> first.offset() <= floor);
         if (previous.isPresent() && previous.get().offset() == floor && boundary.retains(previous.get())) {
             return previous;
         }
@@ -506,12 +508,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         if (slots != null
                 && slots.blockGeneration.getAndAccumulate(block, point.generation, Math::max) < point.generation) {
             cacheFirstMessages(slots, topicId, block * BLOCK_QUEUES, point);
-            return firstLive(topicId, queueId, slots.minOffsets.get(queueId), max, point);
+            return firstRetained(topicId, queueId, slots.minOffsets.get(queueId), max, point);
         }
         List<MessagePosition> found = new ArrayList<>(1);
         int[] rowsLeft = {SCANNED_ROWS_MAX};
         scanRows(topicId, queueId, previous.map(MessagePosition::rowOffset).orElse(0L), max, row -> {
-            row.first(floor, max, boundary::retains).ifPresent(found::add);
+            row.firstMatching(floor, max, boundary::retains).ifPresent(found::add);
             return found.isEmpty() && --rowsLeft[0] > 0;
         });
         return rowsLeft[0] > 0
@@ -539,11 +541,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             Optional<MessagePosition> first = Optional.empty();
             for (int i = 0; floor < max && first.isEmpty() && i < rows.size(); i++) {
                 if (i + 1 == rows.size() || rows.get(i + 1).baseOffset() > floor) {
-                    first = rows.get(i).first(floor, max, boundary::retains);
+                    first = rows.get(i).firstMatching(floor, max, boundary::retains);
                 }
             }
             first.ifPresent(position -> {
-                slots.first.set(queueId, position);
+                slots.firstMessages.set(queueId, position);
                 slots.minOffsets.accumulateAndGet(queueId, position.offset(), Math::max);
             });
         });
@@ -579,7 +581,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * messages).
      */
     private long retainedSince(int topicId, TrimPoint point) {
-        return topics.stored(topicId)
+        return topics.topicOrDeleted(topicId)
                 .map(topic -> expiryFloors.retainedSince(topic, point.timeMillis))
                 .orElse(Long.MIN_VALUE);
     }
@@ -634,7 +636,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         long bytesBefore = addBytes(topic, queueId, logIndex, sizeBytes);
         saved.onAppended(topic.topicId(), queueId, logIndex);
         buffer.close(topic.topicId(), queueId, logIndex);
-        pending.put(
+        pendingWrites.put(
                 key(topic.topicId(), queueId, base),
                 ConsecutiveMessageRange.encode(
                         logIndex, firstOrdinal, count, timestampMillis, tags, groups, sizeBytes, bytesBefore));
@@ -670,12 +672,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private long assignOffsets(TopicView topic, int queueId, int count) {
         TopicOffsets slots = offsetsOf(topic);
         long base = nextOffset(topic, queueId);
-        if (!slots.touched[queueId]) {
-            slots.touched[queueId] = true;
-            touch(topic.topicId(), queueId);
+        if (!slots.dirty[queueId]) {
+            slots.dirty[queueId] = true;
+            markDirty(topic.topicId(), queueId);
         }
-        slots.next[queueId] = Math.addExact(base, count);
-        appended.add(count);
+        slots.nextOffsets[queueId] = Math.addExact(base, count);
+        appendedCount.add(count);
         return base;
     }
 
@@ -694,36 +696,36 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      *
      * @param sizeBytes see {@link EntryShares}
      */
-    public void countUnqueued(int topicId, long logIndex, int sizeBytes) {
+    public void countUnindexedEntry(int topicId, long logIndex, int sizeBytes) {
         logBytes.add(topicId, logIndex, sizeBytes);
     }
 
     /** Returns the offset that the next message appended to the queue will get. */
     public long nextOffset(TopicView topic, int queueId) {
         TopicOffsets slots = offsetsOf(topic);
-        if (slots.next[queueId] == UNKNOWN) {
-            slots.next[queueId] = maxOffset(topic.topicId(), queueId);
+        if (slots.nextOffsets[queueId] == UNKNOWN) {
+            slots.nextOffsets[queueId] = maxOffset(topic.topicId(), queueId);
             slots.nextBytes[queueId] = endBytes(topic.topicId(), queueId);
         }
-        return slots.next[queueId];
+        return slots.nextOffsets[queueId];
     }
 
     @Override
     public void reload(StateStore source) {
-        pending.clear();
-        touchedCount = 0;
+        pendingWrites.clear();
+        dirtyCount = 0;
         trimChanged = false;
         cleaner.schedulePass();
         logBytes.reload(source);
         saved.reload();
         expiryFloors = new ExpiryFloors(source);
-        buffer = storedBuffer(source, topics, bufferLimits, pending);
-        TrimPoint stored = storedTrim(source, trim.generation + 1);
+        buffer = loadWriteBuffer(source, topics, bufferLimits, pendingWrites);
+        TrimPoint stored = loadTrimPoint(source, trim.generation + 1);
         synchronized (this) {
             byTopicId = new @Nullable TopicOffsets[16];
         }
         trim = stored;
-        sequencedTrim = stored;
+        appliedTrim = stored;
     }
 
     @Override
@@ -737,30 +739,28 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         if (kind == Command.Kind.SAVE) {
             SaveMessages save = SaveMessages.decode(payload);
             save.queues().stream()
-                    .filter(part -> topics.stored(part.topicId()).isPresent())
-                    .forEach(part -> countUnqueued(part.topicId(), entry.index(), part.sizeBytes()));
-            return saved.save(save, sequencedTrim.logIndex, this::nextOffsetOf);
+                    .filter(part -> topics.topicOrDeleted(part.topicId()).isPresent())
+                    .forEach(part -> countUnindexedEntry(part.topicId(), entry.index(), part.sizeBytes()));
+            return saved.save(save, appliedTrim.logIndex, this::nextOffsetOf);
         }
         if (kind == Command.Kind.RELEASE_SAVED) {
             saved.release(ReleaseSavedMessages.decode(payload));
             // Minimum offsets may have risen. A new generation makes readers compute them again.
-            sequencedTrim =
-                    new TrimPoint(sequencedTrim.logIndex, sequencedTrim.timeMillis, sequencedTrim.generation + 1);
+            appliedTrim = new TrimPoint(appliedTrim.logIndex, appliedTrim.timeMillis, appliedTrim.generation + 1);
             trimChanged = true;
             return NO_RESULT;
         }
         TrimLog command = TrimLog.decode(payload);
         // Delete the log no further than this TRIM_LOG command's own index, so that messages stored after the command
         // are never deleted.
-        long wanted = saved.trimmable(Math.min(command.upToIndex(), entry.index()));
-        long upTo = trimmable.applyAsLong(sequencedTrim.logIndex, wanted);
-        trimListener.onTrimmed(sequencedTrim.logIndex, upTo, entryTimeMillis);
+        long wanted = saved.maxTrimIndex(Math.min(command.upToIndex(), entry.index()));
+        long upTo = trimLimiter.applyAsLong(appliedTrim.logIndex, wanted);
+        trimListener.onTrimmed(appliedTrim.logIndex, upTo, entryTimeMillis);
         logBytes.trim(upTo);
         // The entry time can be later than the time for which the leader has dead-lettered the unacknowledged messages.
         long expiryMillis = expiryMillisAfter(
-                sequencedTrim, exactExpiry.getAsBoolean() ? command.timestampMillis() : entryTimeMillis);
-        sequencedTrim =
-                new TrimPoint(Math.max(sequencedTrim.logIndex, upTo), expiryMillis, sequencedTrim.generation + 1);
+                appliedTrim, exactExpiry.getAsBoolean() ? command.timestampMillis() : entryTimeMillis);
+        appliedTrim = new TrimPoint(Math.max(appliedTrim.logIndex, upTo), expiryMillis, appliedTrim.generation + 1);
         trimChanged = true;
         return NO_RESULT;
     }
@@ -773,35 +773,35 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private void recordExpiryFloor(TopicView topic) {
         if (exactExpiry.getAsBoolean()) {
-            expiryFloors.record(topic, sequencedTrim.timeMillis);
+            expiryFloors.record(topic, appliedTrim.timeMillis);
         }
     }
 
     private OptionalLong nextOffsetOf(int topicId, int queueId) {
-        return topics.stored(topicId).filter(topic -> topic.hasQueue(queueId)).stream()
+        return topics.topicOrDeleted(topicId).filter(topic -> topic.hasQueue(queueId)).stream()
                 .mapToLong(topic -> nextOffset(topic, queueId))
                 .findFirst();
     }
 
-    private void topicDeleted(int topicId) {
-        saved.topicDeleted(topicId);
-        expiryFloors.topicDeleted(topicId);
+    private void onTopicDeleted(int topicId) {
+        saved.onTopicDeleted(topicId);
+        expiryFloors.onTopicDeleted(topicId);
         dropOffsets(topicId);
-        buffer.topicDeleted(topicId);
-        pending.deleteRange(key(topicId, 0, 0), key(topicId + 1, 0, 0));
+        buffer.onTopicDeleted(topicId);
+        pendingWrites.deleteRange(key(topicId, 0, 0), key(topicId + 1, 0, 0));
     }
 
     @Override
     public void index(StateStore.Batch batch) {
-        pending.drainTo(batch);
+        pendingWrites.drainTo(batch);
         saved.index(batch);
         if (trimChanged) {
             batch.put(
                     Family.META,
                     TRIM_KEY,
                     ByteBuffer.allocate(16)
-                            .putLong(sequencedTrim.logIndex)
-                            .putLong(sequencedTrim.timeMillis)
+                            .putLong(appliedTrim.logIndex)
+                            .putLong(appliedTrim.timeMillis)
                             .array());
         }
         logBytes.writeTo(batch);
@@ -813,39 +813,39 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     public void publishChanges() {
         saved.visible(); // Readers must see that messages are saved before they see the trim of their entries.
         buffer.publish(); // Readers must see the new index rows before the end offsets that refer to them.
-        for (int i = 0; i < touchedCount; i += 2) {
-            int topicId = touched[i];
-            int queueId = touched[i + 1];
+        for (int i = 0; i < dirtyCount; i += 2) {
+            int topicId = dirtyQueues[i];
+            int queueId = dirtyQueues[i + 1];
             TopicOffsets slots = byTopicId[topicId];
             if (slots == null) {
                 continue; // A later log entry in the batch being applied has deleted this topic.
             }
-            slots.touched[queueId] = false;
-            long end = slots.next[queueId];
+            slots.dirty[queueId] = false;
+            long end = slots.nextOffsets[queueId];
             slots.visibleBytes.setRelease(queueId, slots.nextBytes[queueId]);
             slots.visibleEnds.set(queueId, end);
             for (QueueAppendListener listener : listeners) {
                 listener.onAppended(topicId, queueId, end);
             }
         }
-        touchedCount = 0;
+        dirtyCount = 0;
         if (trimChanged) {
             // Show readers the queues' new end offsets first, and only then the boundary up to which retention has
             // deleted messages. Retention may have deleted messages that were appended just now. A reader that saw the
             // boundary but not those messages would cache too low a minimum offset, and the replicas could then
             // disagree.
             trimChanged = false;
-            trim = sequencedTrim;
+            trim = appliedTrim;
             cleaner.schedulePass();
         }
     }
 
-    private void touch(int topicId, int queueId) {
-        if (touchedCount == touched.length) {
-            touched = Arrays.copyOf(touched, touched.length * 2);
+    private void markDirty(int topicId, int queueId) {
+        if (dirtyCount == dirtyQueues.length) {
+            dirtyQueues = Arrays.copyOf(dirtyQueues, dirtyQueues.length * 2);
         }
-        touched[touchedCount++] = topicId;
-        touched[touchedCount++] = queueId;
+        dirtyQueues[dirtyCount++] = topicId;
+        dirtyQueues[dirtyCount++] = queueId;
     }
 
     // The following code maintains the in-memory cache of each queue's first and end offsets.
@@ -876,19 +876,19 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         final AtomicLongArray blockGeneration;
 
         /** For each queue, a message that is or was the first retained one; null if none is known. */
-        final AtomicReferenceArray<@Nullable MessagePosition> first;
+        final AtomicReferenceArray<@Nullable MessagePosition> firstMessages;
 
         /**
          * The offset after the last applied message, including messages that readers cannot see yet; applier thread
          * only. Invariant: {@code next >= visible}.
          */
-        final long[] next;
+        final long[] nextOffsets;
 
-        /** For each queue, the total size of the messages below {@link #next}; valid whenever that offset is known. */
+        /** For each queue, the total size of the messages below {@link #nextOffsets}; valid whenever that offset is known. */
         final long[] nextBytes;
 
         /** For each queue, whether the batch of log entries that is being applied has appended to it. */
-        final boolean[] touched;
+        final boolean[] dirty;
 
         /**
          * Creates the offset cache for a topic with the given number of queues.
@@ -901,12 +901,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             minOffsets = new AtomicLongArray(queueCount);
             floorGeneration = new AtomicLongArray(queueCount);
             blockGeneration = new AtomicLongArray(queueCount / BLOCK_QUEUES + 1);
-            first = new AtomicReferenceArray<>(queueCount);
+            firstMessages = new AtomicReferenceArray<>(queueCount);
             visibleBytes = new AtomicLongArray(queueCount);
-            next = new long[queueCount];
+            nextOffsets = new long[queueCount];
             nextBytes = new long[queueCount];
-            touched = new boolean[queueCount];
-            Arrays.fill(next, end);
+            dirty = new boolean[queueCount];
+            Arrays.fill(nextOffsets, end);
             for (int i = 0; i < queueCount; i++) {
                 visibleEnds.set(i, end);
                 visibleBytes.set(i, end);
@@ -917,16 +917,16 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
          * Returns a copy of these cached offsets with room for more queues. Applier thread only. Concurrent updates by
          * other threads may be lost, which is harmless because those values can be reloaded from the store.
          */
-        TopicOffsets grown(int queueCount) {
+        TopicOffsets resizedCopy(int queueCount) {
             TopicOffsets more = new TopicOffsets(queueCount, UNKNOWN);
-            for (int i = 0; i < next.length; i++) {
+            for (int i = 0; i < nextOffsets.length; i++) {
                 more.visibleEnds.set(i, visibleEnds.get(i));
                 more.visibleBytes.set(i, visibleBytes.get(i));
                 more.nextBytes[i] = nextBytes[i];
                 more.minOffsets.set(i, minOffsets.get(i));
                 more.floorGeneration.set(i, floorGeneration.get(i));
-                more.next[i] = next[i];
-                more.touched[i] = touched[i];
+                more.nextOffsets[i] = nextOffsets[i];
+                more.dirty[i] = dirty[i];
             }
             more.appendedBytes.set(appendedBytes.get());
             return more;
@@ -935,7 +935,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the cached offsets of the queue's topic, or null if the queue does not exist. */
     private @Nullable TopicOffsets offsets(int topicId, int queueId) {
-        Optional<TopicView> topic = topics.stored(topicId);
+        Optional<TopicView> topic = topics.topicOrDeleted(topicId);
         if (topic.isEmpty() || !topic.get().hasQueue(queueId)) {
             return null;
         }
@@ -973,13 +973,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * Enlarges a topic's offset cache after queues were added. Readers may safely keep using the old cache, because it
      * holds only values that are also in the store.
      */
-    private synchronized void topicGrows(TopicView topic) {
+    private synchronized void onQueuesAdded(TopicView topic) {
         @Nullable TopicOffsets[] slots = byTopicId;
         TopicOffsets known = topic.topicId() < slots.length ? slots[topic.topicId()] : null;
         if (known == null) {
             newOffsets(topic);
         } else {
-            slots[topic.topicId()] = known.grown(topic.queueCount());
+            slots[topic.topicId()] = known.resizedCopy(topic.queueCount());
             byTopicId = slots;
         }
     }

@@ -33,10 +33,10 @@ final class QueueIndexCleaner {
     private static final int SKIPPED_KEYS_MAX = 8;
 
     /** The length of the key prefix that holds the topic id and queue id. */
-    private static final int QUEUE_BYTES = 8;
+    private static final int QUEUE_PREFIX_BYTES = 8;
 
-    private static final byte[] FIRST = QueueIndex.key(0, 0, 0);
-    private static final byte[] BEHIND_ALL = QueueIndex.key(Integer.MAX_VALUE, 0, 0);
+    private static final byte[] FIRST_KEY = QueueIndex.key(0, 0, 0);
+    private static final byte[] END_KEY = QueueIndex.key(Integer.MAX_VALUE, 0, 0);
 
     /** Tests whether retention has deleted all messages of a range in the queue index. */
     interface TrimPredicate {
@@ -62,7 +62,7 @@ final class QueueIndexCleaner {
      */
     void schedulePass() {
         anotherPassDue = position.isPresent();
-        position = position.or(() -> Optional.of(FIRST));
+        position = position.or(() -> Optional.of(FIRST_KEY));
     }
 
     /**
@@ -74,25 +74,25 @@ final class QueueIndexCleaner {
     void run(StateStore store, StateStore.Batch batch) {
         for (int looksLeft = VISITS_PER_BATCH; looksLeft > 0 && position.isPresent(); ) {
             Scan scan = new Scan(looksLeft);
-            store.scan(Family.QUEUE_INDEX, position.get(), BEHIND_ALL, scan);
-            scan.earlier.forEach(look -> look.removeKeys(batch));
+            store.scan(Family.QUEUE_INDEX, position.get(), END_KEY, scan);
+            scan.finishedVisits.forEach(look -> look.removeKeys(batch));
             scan.visit.removeKeys(batch);
             looksLeft = scan.visitsLeft;
-            position = scan.visit.next.or(() -> anotherPassDue ? Optional.of(FIRST) : Optional.empty());
-            anotherPassDue &= scan.visit.next.isPresent();
+            position = scan.visit.nextKey.or(() -> anotherPassDue ? Optional.of(FIRST_KEY) : Optional.empty());
+            anotherPassDue &= scan.visit.nextKey.isPresent();
         }
     }
 
     /** One scan of the store that collects the obsolete index keys of several consecutive queues. */
     private final class Scan implements BiPredicate<byte[], byte[]> {
 
-        private final List<QueueVisit> earlier = new ArrayList<>();
+        private final List<QueueVisit> finishedVisits = new ArrayList<>();
         /** The number of further queues that this scan may examine after the current one. */
         private int visitsLeft;
 
         private QueueVisit visit = new QueueVisit();
         private boolean visitEnded;
-        private int skipped;
+        private int skippedKeys;
 
         Scan(int looks) {
             this.visitsLeft = looks - 1;
@@ -105,14 +105,14 @@ final class QueueIndexCleaner {
                 if (visitsLeft == 0) {
                     return false;
                 }
-                if (Arrays.compareUnsigned(key, visit.next.orElseThrow()) < 0) {
-                    return ++skipped <= SKIPPED_KEYS_MAX;
+                if (Arrays.compareUnsigned(key, visit.nextKey.orElseThrow()) < 0) {
+                    return ++skippedKeys <= SKIPPED_KEYS_MAX;
                 }
-                earlier.add(visit);
+                finishedVisits.add(visit);
                 visit = new QueueVisit();
                 visitsLeft--;
                 visitEnded = false;
-                skipped = 0;
+                skippedKeys = 0;
             }
             return true;
         }
@@ -130,29 +130,29 @@ final class QueueIndexCleaner {
          */
         private final List<byte[]> keysToDelete = new ArrayList<>();
 
-        private byte @Nullable [] newest;
-        private Optional<byte[]> next = Optional.empty();
+        private byte @Nullable [] newestKey;
+        private Optional<byte[]> nextKey = Optional.empty();
 
         @Override
         public boolean test(byte[] key, byte[] value) {
             ByteBuffer place = ByteBuffer.wrap(key);
-            if (newest != null) {
-                if (!Arrays.equals(newest, 0, QUEUE_BYTES, key, 0, QUEUE_BYTES)) {
-                    next = Optional.of(key);
+            if (newestKey != null) {
+                if (!Arrays.equals(newestKey, 0, QUEUE_PREFIX_BYTES, key, 0, QUEUE_PREFIX_BYTES)) {
+                    nextKey = Optional.of(key);
                     return false;
                 }
-                keysToDelete.add(newest);
+                keysToDelete.add(newestKey);
             }
             int topicId = place.getInt(0);
             int queueId = place.getInt(Integer.BYTES);
-            if (!trimmed.test(topicId, queueId, QueueIndexRow.of(key, value).lastBelow(Long.MAX_VALUE))) {
-                newest = null;
-                next = Optional.of(QueueIndex.key(topicId, queueId + 1, 0));
+            if (!trimmed.test(topicId, queueId, QueueIndexRow.of(key, value).lastRangeBelow(Long.MAX_VALUE))) {
+                newestKey = null;
+                nextKey = Optional.of(QueueIndex.key(topicId, queueId + 1, 0));
                 return false;
             }
-            newest = key;
-            next = keysToDelete.size() < KEYS_PER_VISIT ? Optional.empty() : Optional.of(key);
-            return next.isEmpty();
+            newestKey = key;
+            nextKey = keysToDelete.size() < KEYS_PER_VISIT ? Optional.empty() : Optional.of(key);
+            return nextKey.isEmpty();
         }
 
         void removeKeys(StateStore.Batch batch) {

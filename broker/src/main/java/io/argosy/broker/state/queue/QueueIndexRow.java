@@ -39,10 +39,10 @@ record QueueIndexRow(long baseOffset, byte[] value) {
     }
 
     /** Returns the row's first message in [from, to) whose range passes the test. The interval must not be empty. */
-    Optional<MessagePosition> first(long from, long to, Predicate<ConsecutiveMessageRange> passes) {
+    Optional<MessagePosition> firstMatching(long from, long to, Predicate<ConsecutiveMessageRange> passes) {
         for (ConsecutiveMessageRange range : ranges()) {
             if (range.endOffset() > from && range.baseOffset() < to && passes.test(range)) {
-                return Optional.of(MessagePosition.of(this, range.between(from, to)));
+                return Optional.of(MessagePosition.of(this, range.subRange(from, to)));
             }
         }
         return Optional.empty();
@@ -52,7 +52,7 @@ record QueueIndexRow(long baseOffset, byte[] value) {
      * Returns the row's last message range that starts below the given offset. That offset must be greater than the
      * row's first offset.
      */
-    ConsecutiveMessageRange lastBelow(long offset) {
+    ConsecutiveMessageRange lastRangeBelow(long offset) {
         List<ConsecutiveMessageRange> ranges = ranges();
         int last = ranges.size() - 1;
         while (ranges.get(last).baseOffset() >= offset) {

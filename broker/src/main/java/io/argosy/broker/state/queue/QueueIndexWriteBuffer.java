@@ -26,8 +26,8 @@ import java.util.function.IntPredicate;
  *
  * <p>The journal is in {@link Family#QUEUE_INDEX}, big endian, with sizes in bytes. A key is -1 (4), log index (8),
  * topic id (4) and the queue id of the first record (4). The value is a list of records, each starting with a queue id
- * (4) and a type (1). {@link #OPEN} is followed by the base offset (8) and an encoded {@link ConsecutiveMessageRange},
- * {@link #APPEND} by an encoded range, and {@link #CLOSE} by nothing.
+ * (4) and a type (1). {@link #OP_OPEN} is followed by the base offset (8) and an encoded {@link ConsecutiveMessageRange},
+ * {@link #OP_APPEND} by an encoded range, and {@link #OP_CLOSE} by nothing.
  *
  * <p>Any thread may call {@link #openRow}; everything else runs on the applier thread.
  */
@@ -50,9 +50,9 @@ final class QueueIndexWriteBuffer {
         static final Limits DEFAULT = new Limits(512, 16 << 20, 1 << 17);
     }
 
-    private static final byte OPEN = 1;
-    private static final byte APPEND = 2;
-    private static final byte CLOSE = 3;
+    private static final byte OP_OPEN = 1;
+    private static final byte OP_APPEND = 2;
+    private static final byte OP_CLOSE = 3;
 
     private static final int RECORD_HEAD_BYTES = Integer.BYTES + 1 + Long.BYTES;
     private static final int KEY_BYTES = 20;
@@ -114,7 +114,7 @@ final class QueueIndexWriteBuffer {
             }
         }
 
-        synchronized Optional<QueueIndexRow> visible() {
+        synchronized Optional<QueueIndexRow> visibleRow() {
             return visibleLength == 0
                     ? Optional.empty()
                     : Optional.of(new QueueIndexRow(visibleBaseOffset, Arrays.copyOf(visibleBytes, visibleLength)));
@@ -133,7 +133,7 @@ final class QueueIndexWriteBuffer {
     private final Limits limits;
     private final StoreWriteBuffer writes;
     private final Map<Long, OpenRow> queues = new ConcurrentHashMap<>();
-    private final List<OpenRow> changed = new ArrayList<>();
+    private final List<OpenRow> dirtyRows = new ArrayList<>();
     private final Deque<JournalRow> journal = new ArrayDeque<>();
     private long journalBytes;
     private int openRows;
@@ -169,18 +169,18 @@ final class QueueIndexWriteBuffer {
         while (rest.hasRemaining()) {
             OpenRow queue = queue(topicId, rest.getInt());
             byte type = rest.get();
-            if (type == OPEN) {
+            if (type == OP_OPEN) {
                 drop(queue);
-                open(queue, rest.getLong(), nextRun(value, rest));
-            } else if (type == APPEND) {
-                byte[] run = nextRun(value, rest);
+                open(queue, rest.getLong(), readRange(value, rest));
+            } else if (type == OP_APPEND) {
+                byte[] run = readRange(value, rest);
                 // While replaying the recovery journal, append this record to the queue's buffered index row. If no row
                 // is buffered, the complete row is already in the store, so skip the record.
                 if (queue.isOpen()) {
                     queue.add(run);
                 }
-                changed.add(queue);
-            } else if (type == CLOSE) {
+                dirtyRows.add(queue);
+            } else if (type == OP_CLOSE) {
                 drop(queue);
             } else {
                 throw new IllegalStateException("the journal of the queue index has a record of unknown type " + type);
@@ -188,7 +188,7 @@ final class QueueIndexWriteBuffer {
         }
     }
 
-    private static byte[] nextRun(byte[] value, ByteBuffer rest) {
+    private static byte[] readRange(byte[] value, ByteBuffer rest) {
         byte[] run = new byte[ConsecutiveMessageRange.encodedBytes(value, rest.position())];
         rest.get(run);
         return run;
@@ -197,7 +197,7 @@ final class QueueIndexWriteBuffer {
     /** Returns the newest index row of the queue if it is still buffered. All earlier rows are in the store. */
     Optional<QueueIndexRow> openRow(int topicId, int queueId) {
         OpenRow queue = queues.get(id(topicId, queueId));
-        return queue == null ? Optional.empty() : queue.visible();
+        return queue == null ? Optional.empty() : queue.visibleRow();
     }
 
     /**
@@ -209,13 +209,13 @@ final class QueueIndexWriteBuffer {
     void append(int topicId, int queueId, long baseOffset, long bytesBefore, byte[] run) {
         OpenRow queue = queue(topicId, queueId);
         if (queue.isOpen() && queue.length + run.length <= limits.rowBytes) {
-            record(queueId, APPEND, run.length).put(run);
+            record(queueId, OP_APPEND, run.length).put(run);
             queue.add(run);
-            changed.add(queue);
+            dirtyRows.add(queue);
         } else {
             write(queue);
             byte[] first = ConsecutiveMessageRange.withBytesBefore(run, bytesBefore);
-            record(queueId, OPEN, first.length).putLong(baseOffset).put(first);
+            record(queueId, OP_OPEN, first.length).putLong(baseOffset).put(first);
             open(queue, baseOffset, first);
         }
     }
@@ -228,7 +228,7 @@ final class QueueIndexWriteBuffer {
         OpenRow queue = queues.get(id(topicId, queueId));
         if (queue != null && queue.isOpen()) {
             write(queue);
-            record(queueId, CLOSE, 0);
+            record(queueId, OP_CLOSE, 0);
             endEntry(topicId, logIndex);
         }
     }
@@ -269,7 +269,7 @@ final class QueueIndexWriteBuffer {
         }
     }
 
-    void topicDeleted(int topicId) {
+    void onTopicDeleted(int topicId) {
         for (OpenRow queue : queues.values()) {
             if (queue.topicId == topicId) {
                 drop(queue);
@@ -282,13 +282,13 @@ final class QueueIndexWriteBuffer {
      * in the store.
      */
     void publish() {
-        for (OpenRow queue : changed) {
+        for (OpenRow queue : dirtyRows) {
             queue.publish();
             if (!queue.isOpen()) {
                 queues.remove(id(queue.topicId, queue.queueId));
             }
         }
-        changed.clear();
+        dirtyRows.clear();
     }
 
     private OpenRow queue(int topicId, int queueId) {
@@ -305,7 +305,7 @@ final class QueueIndexWriteBuffer {
         queue.baseOffset = baseOffset;
         queue.add(run);
         openRows++;
-        changed.add(queue);
+        dirtyRows.add(queue);
         opened.add(new OpenedRow(queue, baseOffset));
     }
 
@@ -321,7 +321,7 @@ final class QueueIndexWriteBuffer {
     private void drop(OpenRow queue) {
         openRows -= queue.isOpen() ? 1 : 0;
         queue.clear();
-        changed.add(queue);
+        dirtyRows.add(queue);
     }
 
     private ByteBuffer record(int queueId, byte type, int runBytes) {

@@ -27,11 +27,11 @@ import java.util.function.IntFunction;
 public final class QueueReader {
 
     /** The maximum distance, in log entries, between two message ranges that are fetched with one disk read. */
-    private static final long NEAR_ENTRIES = 256;
+    private static final long ENTRY_GAP_MAX = 256;
 
     /**
      * For log entries that hold batches of many queues: the maximum distance, in entries, between two message ranges
-     * that are fetched with one disk read. It is lower than the usual limit, {@link #NEAR_ENTRIES}, because most bytes
+     * that are fetched with one disk read. It is lower than the usual limit, {@link #ENTRY_GAP_MAX}, because most bytes
      * of such an entry belong to other queues.
      */
     private static final long NEAR_MULTI_ENTRIES = 8;
@@ -50,11 +50,11 @@ public final class QueueReader {
 
     // Caches of recently read log entries and of their decompressed bodies. Consumers without batch support take a few
     // messages at a time, so each request would otherwise read and decompress the whole batch again.
-    private final LogIndexLruCache<LogEntry> read =
+    private final LogIndexLruCache<LogEntry> entryCache =
             new LogIndexLruCache<>(READ_BYTES_MAX, entry -> entry.payloadBytes() + CACHE_OVERHEAD_BYTES);
-    private final LogIndexLruCache<SavedRow> readSaved =
+    private final LogIndexLruCache<SavedRow> savedRowCache =
             new LogIndexLruCache<>(READ_BYTES_MAX, row -> row.payload().sizeBytes() + CACHE_OVERHEAD_BYTES);
-    private final LogIndexLruCache<ByteBuffer> decompressed =
+    private final LogIndexLruCache<ByteBuffer> bodyCache =
             new LogIndexLruCache<>(OPEN_BYTES_MAX, bodies -> bodies.remaining() + CACHE_OVERHEAD_BYTES);
 
     /**
@@ -79,7 +79,7 @@ public final class QueueReader {
      */
     public CompletableFuture<List<StoredMessage>> read(
             int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesMax) {
-        return new ReadOperation(topicId, queueId, ranges, bytesMax).proceed(List.of());
+        return new ReadOperation(topicId, queueId, ranges, bytesMax).continueRead(List.of());
     }
 
     private final class ReadOperation {
@@ -91,7 +91,7 @@ public final class QueueReader {
         private final long bytesMax;
         private final List<StoredMessage> messages = new ArrayList<>();
         private long bytes;
-        private int next;
+        private int nextIndex;
 
         ReadOperation(int topicId, int queueId, List<ConsecutiveMessageRange> ranges, long bytesMax) {
             this.topicId = topicId;
@@ -105,25 +105,25 @@ public final class QueueReader {
          * Continues the read with the given log entries, which were just read from disk, and with cached entries. If an
          * entry is in neither, starts an asynchronous disk read that calls this method again.
          */
-        CompletableFuture<List<StoredMessage>> proceed(List<LogEntry> fetched) {
-            while (next < ranges.size() && (messages.isEmpty() || bytes < bytesMax)) {
-                ConsecutiveMessageRange range = ranges.get(next);
-                Optional<MessageEntry> payload = fetched(fetched, range.logIndex())
-                        .or(() -> log.cached(range.logIndex()))
-                        .or(() -> read.get(range.logIndex()))
+        CompletableFuture<List<StoredMessage>> continueRead(List<LogEntry> fetched) {
+            while (nextIndex < ranges.size() && (messages.isEmpty() || bytes < bytesMax)) {
+                ConsecutiveMessageRange range = ranges.get(nextIndex);
+                Optional<MessageEntry> payload = fetchedEntry(fetched, range.logIndex())
+                        .or(() -> log.cachedEntry(range.logIndex()))
+                        .or(() -> entryCache.get(range.logIndex()))
                         .map(entry -> MessageEntry.of(entry, range.firstOrdinal()))
                         .map(found -> found.isLost() ? savedPayload(range).orElse(found) : found)
                         .or(() -> savedPayload(range));
                 if (payload.isEmpty()) {
                     return fetch(range);
                 }
-                take(range, payload.get());
-                next++;
+                collectMessages(range, payload.get());
+                nextIndex++;
             }
             return CompletableFuture.completedFuture(messages);
         }
 
-        private Optional<LogEntry> fetched(List<LogEntry> entries, long index) {
+        private Optional<LogEntry> fetchedEntry(List<LogEntry> entries, long index) {
             if (entries.isEmpty()) {
                 return Optional.empty();
             }
@@ -135,28 +135,29 @@ public final class QueueReader {
             if (!saved.contains(topicId, queueId, range.baseOffset())) {
                 return Optional.empty();
             }
-            Optional<SavedRow> row = readSaved
+            Optional<SavedRow> row = savedRowCache
                     .get(range.logIndex())
                     .filter(cached -> cached.contains(topicId, queueId, range.baseOffset()))
                     .or(() -> savedRows.rowOf(range));
             // Cache only a row that this read may leave unfinished.
             row.filter(found -> found.endOffset() - found.firstOffset() > 1)
-                    .ifPresent(found -> readSaved.put(range.logIndex(), found));
+                    .ifPresent(found -> savedRowCache.put(range.logIndex(), found));
             return row.map(found -> MessageEntry.of(found.payload()));
         }
 
         private CompletableFuture<List<StoredMessage>> fetch(ConsecutiveMessageRange range) {
             long index = range.logIndex();
-            long near = range.sharesEntry() ? NEAR_MULTI_ENTRIES : NEAR_ENTRIES;
-            boolean nearby = next + 1 < ranges.size() && ranges.get(next + 1).logIndex() - index <= near;
+            long near = range.isMultiQueue() ? NEAR_MULTI_ENTRIES : ENTRY_GAP_MAX;
+            boolean nearby =
+                    nextIndex + 1 < ranges.size() && ranges.get(nextIndex + 1).logIndex() - index <= near;
             return log.read(index, nearby ? DISK_READ_BYTES : 1)
                     .thenCompose(found -> {
                         // Copy each log entry out of the shared read buffer. Otherwise one message would keep the whole
                         // buffer alive, while only its own size counts against the memory limits.
                         List<LogEntry> entries =
                                 found.stream().map(LogEntry::detached).toList();
-                        entries.forEach(entry -> read.put(entry.index(), entry));
-                        return proceed(entries);
+                        entries.forEach(entry -> entryCache.put(entry.index(), entry));
+                        return continueRead(entries);
                     })
                     .exceptionallyCompose(failure -> {
                         if (!isMissing(failure)) {
@@ -164,7 +165,7 @@ public final class QueueReader {
                         }
                         if (messages.isEmpty()) {
                             // The messages may have been saved and their entry trimmed while the read was waiting.
-                            savedPayload(range).ifPresent(payload -> take(range, payload));
+                            savedPayload(range).ifPresent(payload -> collectMessages(range, payload));
                         }
                         return messages.isEmpty()
                                 ? CompletableFuture.failedFuture(failure)
@@ -177,7 +178,7 @@ public final class QueueReader {
             return cause instanceof CorruptEntryException || cause instanceof TrimmedException;
         }
 
-        private void take(ConsecutiveMessageRange range, MessageEntry entry) {
+        private void collectMessages(ConsecutiveMessageRange range, MessageEntry entry) {
             Optional<String> targetGroup = entry.targetGroup();
             Optional<IntFunction<ByteBuffer>> byOrdinal = entry.messages(batch -> expander(range, batch));
             for (int i = 0;
@@ -198,7 +199,7 @@ public final class QueueReader {
 
         /** Returns empty if the topic was deleted permanently or the bodies cannot be decompressed. */
         private Optional<CompactBatchExpander> expander(ConsecutiveMessageRange range, CompactBatch batch) {
-            return topics.stored(batch.topicId())
+            return topics.topicOrDeleted(batch.topicId())
                     .flatMap(topic ->
                             bodies(range, batch).map(bodies -> new CompactBatchExpander(batch, bodies, topic.name())));
         }
@@ -206,13 +207,13 @@ public final class QueueReader {
         private Optional<ByteBuffer> bodies(ConsecutiveMessageRange range, CompactBatch batch) {
             // Skip the cache of decompressed bodies if the batch is uncompressed or shares its log entry with other
             // batches. The cache holds only one batch per log entry, and batches that share an entry are small.
-            if (batch.codec() == BodyCompressionCodec.NONE || range.sharesEntry()) {
-                return batch.openBodies();
+            if (batch.codec() == BodyCompressionCodec.NONE || range.isMultiQueue()) {
+                return batch.decompressBodies();
             }
             long logIndex = range.logIndex();
-            return decompressed.get(logIndex).or(() -> {
-                Optional<ByteBuffer> bodies = batch.openBodies();
-                bodies.ifPresent(found -> decompressed.put(logIndex, found));
+            return bodyCache.get(logIndex).or(() -> {
+                Optional<ByteBuffer> bodies = batch.decompressBodies();
+                bodies.ifPresent(found -> bodyCache.put(logIndex, found));
                 return bodies;
             });
         }

@@ -15,7 +15,7 @@ public final class SavedRowCursor {
     private final long readBytes;
 
     private List<SavedRow> rows = List.of();
-    private int next;
+    private int nextIndex;
 
     /**
      * @param ranges the message ranges that the response may contain, in offset order
@@ -35,9 +35,9 @@ public final class SavedRowCursor {
      * on disk I/O.
      */
     public Optional<SavedRow> rowOf(ConsecutiveMessageRange range) {
-        for (; next < rows.size(); next++) {
-            if (rows.get(next).contains(topicId, queueId, range.baseOffset())) {
-                return Optional.of(rows.get(next));
+        for (; nextIndex < rows.size(); nextIndex++) {
+            if (rows.get(nextIndex).contains(topicId, queueId, range.baseOffset())) {
+                return Optional.of(rows.get(nextIndex));
             }
         }
         if (!saved.contains(topicId, queueId, range.baseOffset())) {
@@ -49,7 +49,7 @@ public final class SavedRowCursor {
                 range.baseOffset(),
                 ranges.get(ranges.size() - 1).endOffset(),
                 readBytes);
-        next = 0;
+        nextIndex = 0;
         return rows.stream().findFirst();
     }
 }

@@ -21,7 +21,7 @@ public record StoredMessage(
     }
 
     /** Returns whether the message may be delivered to the consumer group. */
-    public boolean isFor(String group) {
+    public boolean isVisibleTo(String group) {
         return !isLost() && (targetGroup.isEmpty() || targetGroup.get().equals(group));
     }
 }

@@ -52,7 +52,7 @@ final class TopicLogBytes {
         long firstIndex;
         long lastIndex;
         /** Whether the next write must store this row. */
-        boolean unwritten;
+        boolean dirty;
 
         Row(long number, boolean isSection, int topicsMax, long firstIndex, long lastIndex) {
             this.number = number;
@@ -113,8 +113,8 @@ final class TopicLogBytes {
     private volatile AtomicLongArray byTopicId = new AtomicLongArray(0);
 
     // The changes that are not yet written to the store.
-    private final List<Row> changed = new ArrayList<>();
-    private final List<Row> removed = new ArrayList<>();
+    private final List<Row> dirtyRows = new ArrayList<>();
+    private final List<Row> removedRows = new ArrayList<>();
 
     TopicLogBytes(StateStore store) {
         reload(store);
@@ -123,8 +123,8 @@ final class TopicLogBytes {
     void reload(StateStore store) {
         sections.clear();
         pages.clear();
-        changed.clear();
-        removed.clear();
+        dirtyRows.clear();
+        removedRows.clear();
         pagesBytes = 0;
         totalBytes = 0;
         byTopicId = new AtomicLongArray(0);
@@ -191,17 +191,17 @@ final class TopicLogBytes {
 
     /** Adds the changed rows to the batch. Deletions come first, because a new row may reuse a deleted row's key. */
     void writeTo(StateStore.Batch batch) {
-        for (Row row : removed) {
+        for (Row row : removedRows) {
             batch.delete(Family.META, key(row.number));
         }
-        for (Row row : changed) {
-            if (row.unwritten) {
+        for (Row row : dirtyRows) {
+            if (row.dirty) {
                 batch.put(Family.META, key(row.number), row.encode());
-                row.unwritten = false;
+                row.dirty = false;
             }
         }
-        removed.clear();
-        changed.clear();
+        removedRows.clear();
+        dirtyRows.clear();
     }
 
     private void mergePages() {
@@ -236,15 +236,15 @@ final class TopicLogBytes {
     }
 
     private void markChanged(Row row) {
-        if (!row.unwritten) {
-            row.unwritten = true;
-            changed.add(row);
+        if (!row.dirty) {
+            row.dirty = true;
+            dirtyRows.add(row);
         }
     }
 
     private void markRemoved(Row row) {
-        row.unwritten = false;
-        removed.add(row);
+        row.dirty = false;
+        removedRows.add(row);
     }
 
     private static byte[] key(long number) {

@@ -55,10 +55,10 @@ public record ConditionalEnqueueApplier(
     /**
      * The result of an atomic send, which publishes to several queues and acknowledges input messages in one step.
      *
-     * @param slots the queue and offset of each message, whether stored now or by an earlier attempt; empty unless the
+     * @param locations the queue and offset of each message, whether stored now or by an earlier attempt; empty unless the
      *     outcome is DONE
      */
-    public record AtomicSendResult(Outcome outcome, List<MessageLocation> slots) {}
+    public record AtomicSendResult(Outcome outcome, List<MessageLocation> locations) {}
 
     @Override
     public Set<Command.Kind> kinds() {
@@ -75,7 +75,8 @@ public record ConditionalEnqueueApplier(
         if (release.cause() instanceof ConditionalEnqueue.AtomicSend together) {
             return atomicSend(together, batch, entry, entryTimeMillis);
         }
-        Optional<TopicView> topic = topics.stored(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
+        Optional<TopicView> topic =
+                topics.topicOrDeleted(batch.topicId()).filter(found -> found.hasQueue(batch.queueId()));
         if (release.cause() instanceof ConditionalEnqueue.PendingDue due) {
             return deliver(due, batch, topic, entry, entryTimeMillis);
         }
@@ -104,7 +105,7 @@ public record ConditionalEnqueueApplier(
         if (!before.isEmpty()) {
             return new AtomicSendResult(Outcome.SOME_STORED, List.of());
         }
-        if (!together.targets().stream().allMatch(this::exists)) {
+        if (!together.targets().stream().allMatch(this::queueExists)) {
             return new AtomicSendResult(Outcome.NO_SUCH_QUEUE, List.of());
         }
         if (!together.acked().stream().allMatch(progress::hasLease)) {
@@ -115,7 +116,7 @@ public record ConditionalEnqueueApplier(
                 Outcome.DONE, publishApplier.storeAtomic(batch, together.targets(), entry, entryTimeMillis));
     }
 
-    private boolean exists(ConditionalEnqueue.QueueTarget place) {
+    private boolean queueExists(ConditionalEnqueue.QueueTarget place) {
         return topics.topic(place.topicId())
                 .filter(topic -> topic.hasQueue(place.queueId()))
                 .isPresent();

@@ -56,7 +56,7 @@ public final class SavedMessageTable {
     /** The saved queues by topic id and queue id, including changes that are not written to the store yet. */
     private final Map<Integer, Map<Integer, SavedQueue>> current = new HashMap<>();
 
-    private final Set<QueueKey> changed = new HashSet<>();
+    private final Set<QueueKey> dirtyQueues = new HashSet<>();
     private final StoreWriteBuffer rows = new StoreWriteBuffer(Family.SAVED);
 
     public SavedMessageTable(StateStore store) {
@@ -220,7 +220,7 @@ public final class SavedMessageTable {
             queues.remove(queueId);
             return queues.isEmpty() ? null : queues;
         });
-        changed.add(new QueueKey(topicId, queueId));
+        dirtyQueues.add(new QueueKey(topicId, queueId));
     }
 
     /** Records that a log entry has appended messages to a queue. */
@@ -236,7 +236,7 @@ public final class SavedMessageTable {
      * Returns the highest index, at most {@code wantedIndex}, up to which the log may be trimmed without leaving a gap
      * after the saved messages of any queue.
      */
-    public long trimmable(long wantedIndex) {
+    public long maxTrimIndex(long wantedIndex) {
         long index = wantedIndex;
         for (Map<Integer, SavedQueue> queues : current.values()) {
             for (SavedQueue queue : queues.values()) {
@@ -247,10 +247,10 @@ public final class SavedMessageTable {
     }
 
     /** Deletes the saved messages of a purged topic. */
-    public void topicDeleted(int topicId) {
+    public void onTopicDeleted(int topicId) {
         Map<Integer, SavedQueue> queues = current.remove(topicId);
         if (queues != null) {
-            queues.keySet().forEach(queueId -> changed.add(new QueueKey(topicId, queueId)));
+            queues.keySet().forEach(queueId -> dirtyQueues.add(new QueueKey(topicId, queueId)));
             rows.deleteRange(SavedRow.key(topicId, 0, 0), SavedRow.key(topicId + 1, 0, 0));
         }
     }
@@ -262,13 +262,13 @@ public final class SavedMessageTable {
 
     private void put(SavedQueue queue) {
         current.computeIfAbsent(queue.topicId(), id -> new HashMap<>()).put(queue.queueId(), queue);
-        changed.add(new QueueKey(queue.topicId(), queue.queueId()));
+        dirtyQueues.add(new QueueKey(queue.topicId(), queue.queueId()));
     }
 
     /** Adds the changes since the last call of {@link #visible} to the store's write batch. */
     public void index(StateStore.Batch batch) {
         rows.drainTo(batch);
-        for (QueueKey key : changed) {
+        for (QueueKey key : dirtyQueues) {
             byte[] storeKey = SavedQueue.key(key.topicId, key.queueId);
             current(key.topicId, key.queueId)
                     .ifPresentOrElse(
@@ -279,9 +279,9 @@ public final class SavedMessageTable {
 
     /** Shows the changes to readers, once they are in the store. */
     public void visible() {
-        if (!changed.isEmpty()) {
-            changed.forEach(key -> visible.set(key, current(key.topicId, key.queueId)));
-            changed.clear();
+        if (!dirtyQueues.isEmpty()) {
+            dirtyQueues.forEach(key -> visible.set(key, current(key.topicId, key.queueId)));
+            dirtyQueues.clear();
         }
     }
 
@@ -296,7 +296,7 @@ public final class SavedMessageTable {
             loaded.set(new QueueKey(queue.topicId(), queue.queueId()), Optional.of(queue));
             return true;
         });
-        changed.clear();
+        dirtyQueues.clear();
         visible = loaded;
     }
 }

@@ -63,7 +63,7 @@ public final class ClusterSettingsApplier implements CommandApplier {
     public Object sequence(LogEntry entry, ByteBuffer payload, long entryTimeMillis) {
         ReplaceClusterSettings next = ReplaceClusterSettings.decode(payload);
         long known = current.map(settings -> settings.version().version()).orElse(0L);
-        if ((next.baseVersion() != ReplaceClusterSettings.COPY && next.baseVersion() != known)
+        if ((next.baseVersion() != ReplaceClusterSettings.NO_BASE_VERSION && next.baseVersion() != known)
                 || (current.isPresent()
                         && !next.version().isNewerThan(current.get().version()))) {
             return Outcome.OUTDATED;

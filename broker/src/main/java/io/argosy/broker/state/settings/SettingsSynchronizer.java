@@ -26,14 +26,14 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
      */
     public static final int PAGE_BYTES_MAX = 8 << 20;
 
-    static final int PAGE = 2000;
+    static final int PAGE_SIZE = 2000;
 
     /**
      * One page of settings, as commands that copy them to another broker group.
      *
-     * @param next the cursor for the next page; empty on the last page
+     * @param nextCursor the cursor for the next page; empty on the last page
      */
-    public record Page(List<Command> copies, String next) {}
+    public record Page(List<Command> copies, String nextCursor) {}
 
     /**
      * Returns a counter that changes whenever the settings of a topic or consumer group change; it is not persisted.
@@ -56,7 +56,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                 .map(name -> new ConfigureConsumerGroup(0, name, groups.settings(name), true))
                 .filter(copy -> !copy.settings().equals(ConsumerGroupSettings.NONE))
                 .map(copy -> Map.entry("group " + copy.name(), copy));
-        Stream<Map.Entry<String, Command>> ofTopics = topics.changed().stream()
+        Stream<Map.Entry<String, Command>> ofTopics = topics.topicsToSync().stream()
                 .map(topic -> Map.entry(
                         "topic " + topic.name(),
                         new ConfigureTopic(
@@ -68,11 +68,11 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                                 true)));
         List<Map.Entry<String, Command>> page = Stream.concat(ofGroups, ofTopics)
                 .filter(entry -> entry.getKey().compareTo(after) > 0)
-                .limit(PAGE)
+                .limit(PAGE_SIZE)
                 .toList();
         return new Page(
                 page.stream().map(Map.Entry::getValue).toList(),
-                page.size() < PAGE ? "" : page.get(PAGE - 1).getKey());
+                page.size() < PAGE_SIZE ? "" : page.get(PAGE_SIZE - 1).getKey());
     }
 
     /**
@@ -93,7 +93,7 @@ public record SettingsSynchronizer(TopicTable topics, ConsumerGroupTable groups)
                     .map(own -> new ConfigureTopic(nowMillis, theirs.name(), settings, true));
         }
         ConfigureConsumerGroup theirs = ConfigureConsumerGroup.decode(copy);
-        return groups.shouldCopy(theirs.name(), theirs.settings(), nowMillis)
+        return groups.shouldSyncSettings(theirs.name(), theirs.settings(), nowMillis)
                 ? Optional.of(new ConfigureConsumerGroup(nowMillis, theirs.name(), theirs.settings(), true))
                 : Optional.empty();
     }

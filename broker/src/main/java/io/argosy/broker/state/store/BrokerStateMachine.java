@@ -39,13 +39,13 @@ public final class BrokerStateMachine implements StateMachine {
     private final Map<Command.Kind, CommandApplier> byKind = new EnumMap<>(Command.Kind.class);
     private final List<Consumer<RoleChange>> roleListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<List<LogEntry>>> applyListeners = new CopyOnWriteArrayList<>();
-    private volatile LongSupplier readFrom = () -> Long.MAX_VALUE;
+    private volatile LongSupplier oldestNeededIndex = () -> Long.MAX_VALUE;
 
     // Only the applier thread uses the following fields.
     private long appliedIndex;
     private long storedTimeMillis;
     /** How many of the entries that were passed to {@link #apply} are applied in memory. */
-    private int sequenced;
+    private int appliedInMemoryCount;
 
     private boolean batchEnded;
     private final ApplyBatchResults results = new ApplyBatchResults();
@@ -53,7 +53,7 @@ public final class BrokerStateMachine implements StateMachine {
      * The store changes from the latest batch of log entries, until they are written. If the disk is full, they are
      * kept so that the write can be retried.
      */
-    private Optional<StateStore.Batch> unwritten = Optional.empty();
+    private Optional<StateStore.Batch> pendingBatch = Optional.empty();
 
     private volatile boolean diskFull;
     private volatile long entryTimeMillis;
@@ -94,8 +94,8 @@ public final class BrokerStateMachine implements StateMachine {
     @Override
     public void restore(Path directory) throws IOException {
         store.restore(directory);
-        unwritten.ifPresent(StateStore.Batch::close);
-        unwritten = Optional.empty();
+        pendingBatch.ifPresent(StateStore.Batch::close);
+        pendingBatch = Optional.empty();
         loadPosition();
         subtractFlushed(unflushedBytes);
         for (CommandApplier applier : appliers) {
@@ -141,10 +141,10 @@ public final class BrokerStateMachine implements StateMachine {
         try {
             store.flush();
         } catch (NoSpaceException e) {
-            becameFull(e);
+            onDiskFull(e);
             return;
         }
-        spaceRecovered();
+        onSpaceRecovered();
         subtractFlushed(flushing);
     }
 
@@ -167,7 +167,7 @@ public final class BrokerStateMachine implements StateMachine {
                 || kind == Command.Kind.RELEASE_SAVED.code();
     }
 
-    private void becameFull(NoSpaceException failure) {
+    private void onDiskFull(NoSpaceException failure) {
         if (!diskFull) {
             diskFull = true;
             log.error(
@@ -177,7 +177,7 @@ public final class BrokerStateMachine implements StateMachine {
         }
     }
 
-    private void spaceRecovered() {
+    private void onSpaceRecovered() {
         if (diskFull) {
             diskFull = false;
             log.warn("the disk has free space again; state writes have resumed");
@@ -194,27 +194,27 @@ public final class BrokerStateMachine implements StateMachine {
 
     @Override
     public void apply(List<LogEntry> entries) {
-        if (unwritten.isEmpty()) {
+        if (pendingBatch.isEmpty()) {
             results.startBatch(appliedIndex + 1);
-            sequenced = 0;
+            appliedInMemoryCount = 0;
         }
         do {
-            write(unwritten.orElseGet(() -> changesOf(entries)));
-        } while (sequenced < entries.size());
+            write(pendingBatch.orElseGet(() -> applyInMemory(entries)));
+        } while (appliedInMemoryCount < entries.size());
         addUnflushed(entries.stream().mapToLong(LogEntry::frameBytes).sum());
         applyListeners.forEach(listener -> listener.accept(entries));
     }
 
     private void write(StateStore.Batch changes) {
-        unwritten = Optional.of(changes);
+        pendingBatch = Optional.of(changes);
         try {
             store.write(changes, appliedIndex);
         } catch (NoSpaceException e) {
-            becameFull(e);
+            onDiskFull(e);
             throw e;
         }
-        spaceRecovered();
-        unwritten = Optional.empty();
+        onSpaceRecovered();
+        pendingBatch = Optional.empty();
         changes.close();
         for (CommandApplier applier : appliers) {
             applier.publishChanges();
@@ -225,10 +225,10 @@ public final class BrokerStateMachine implements StateMachine {
      * Applies the remaining entries in memory, up to one that {@linkplain CommandApplier#endsBatch ends the batch}, and
      * collects the resulting store changes. This runs once per entry, even if the store write is retried.
      */
-    private StateStore.Batch changesOf(List<LogEntry> entries) {
+    private StateStore.Batch applyInMemory(List<LogEntry> entries) {
         batchEnded = false;
-        while (sequenced < entries.size() && !batchEnded) {
-            LogEntry entry = entries.get(sequenced++);
+        while (appliedInMemoryCount < entries.size() && !batchEnded) {
+            LogEntry entry = entries.get(appliedInMemoryCount++);
             if (entry.index() != appliedIndex + 1) {
                 throw new IllegalStateException(
                         "entry " + entry.index() + " does not follow applied index " + appliedIndex);
@@ -292,15 +292,15 @@ public final class BrokerStateMachine implements StateMachine {
 
     /**
      * Sets the function that returns the index of the oldest applied log entry that is still needed for reading.
-     * {@link #neededFromIndex} reports that index to Raft. By default, no applied entry is needed.
+     * {@link #firstNeededIndex} reports that index to Raft. By default, no applied entry is needed.
      */
-    public void readsFrom(LongSupplier index) {
-        readFrom = index;
+    public void setOldestNeededIndex(LongSupplier index) {
+        oldestNeededIndex = index;
     }
 
     @Override
-    public long neededFromIndex() {
-        return readFrom.getAsLong();
+    public long firstNeededIndex() {
+        return oldestNeededIndex.getAsLong();
     }
 
     /** Registers a listener for Raft role changes. It runs on the Raft loop and must not block. */

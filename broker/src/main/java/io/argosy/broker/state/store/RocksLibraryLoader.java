@@ -16,7 +16,7 @@ import org.rocksdb.RocksDB;
  */
 final class RocksLibraryLoader {
 
-    private final List<String> reasons = new ArrayList<>();
+    private final List<String> failureReasons = new ArrayList<>();
     private boolean diskFull;
 
     private RocksLibraryLoader() {}
@@ -43,9 +43,9 @@ final class RocksLibraryLoader {
             return true;
         } catch (IOException e) {
             diskFull |= FileSystemDisk.isFull(e, directory);
-            reasons.add("from " + directory + " (" + e.getMessage() + ")");
+            failureReasons.add("from " + directory + " (" + e.getMessage() + ")");
         } catch (UnsatisfiedLinkError e) {
-            reasons.add("from " + directory + " (" + e.getMessage() + ")");
+            failureReasons.add("from " + directory + " (" + e.getMessage() + ")");
         }
         return false;
     }
@@ -59,15 +59,16 @@ final class RocksLibraryLoader {
             StateDirectory.deleteAll(directory);
             return loaded;
         } catch (IOException e) {
-            reasons.add("from " + System.getProperty("java.io.tmpdir") + " (" + e.getMessage() + ")");
+            failureReasons.add("from " + System.getProperty("java.io.tmpdir") + " (" + e.getMessage() + ")");
             return false;
         }
     }
 
     private void fail() {
-        String message = "cannot load the native library of the state store, neither " + String.join(", nor ", reasons)
-                + ". One of these directories needs 20 MB of free space and a mount without noexec; use"
-                + " -Djava.io.tmpdir=DIR to choose another temporary directory";
+        String message =
+                "cannot load the native library of the state store, neither " + String.join(", nor ", failureReasons)
+                        + ". One of these directories needs 20 MB of free space and a mount without noexec; use"
+                        + " -Djava.io.tmpdir=DIR to choose another temporary directory";
         if (diskFull) {
             throw new NoSpaceException(message);
         }

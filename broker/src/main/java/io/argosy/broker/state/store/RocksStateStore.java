@@ -110,15 +110,15 @@ public final class RocksStateStore implements StateStore {
 
     private static final Logger log = LoggerFactory.getLogger(RocksStateStore.class);
 
-    private final List<RocksObject> owned = new ArrayList<>();
+    private final List<RocksObject> ownedResources = new ArrayList<>();
     private final StateDirectory files;
     private final StateCorruptionPolicy corruptionPolicy;
-    private final AtomicBoolean damageReported = new AtomicBoolean();
+    private final AtomicBoolean corruptionReported = new AtomicBoolean();
     private final FlushListener flushListener = new FlushListener();
     private final DBOptions dbOptions;
     private final ColumnFamilyOptions familyOptions;
-    private final ColumnFamilyOptions savedOptions;
-    private final RateLimiter compactionPace;
+    private final ColumnFamilyOptions savedFamilyOptions;
+    private final RateLimiter compactionLimiter;
 
     private final StoreCloseGuard guard = new StoreCloseGuard();
 
@@ -131,7 +131,7 @@ public final class RocksStateStore implements StateStore {
      * Keeps a column family from being created during a flush or a checkpoint. Either would omit that family, and could
      * still make an applied index durable that covers writes to it.
      */
-    private final Object familyCreation = new Object();
+    private final Object familyCreationLock = new Object();
 
     private final WriteOptions writeOptions;
     private final ReadOptions readOptions;
@@ -145,9 +145,9 @@ public final class RocksStateStore implements StateStore {
         Cache cache = closeLater(new LRUCache(memoryBytes, 2));
         WriteBufferManager writeBuffers = closeLater(new WriteBufferManager(memoryBytes / 2, cache));
         // Lower the CPU priority of RocksDB's compaction threads, so that they do not delay requests. See also
-        // paceCompactions().
+        // adjustCompactionRate().
         Env.getDefault().lowerThreadPoolCPUPriority(Priority.LOW);
-        this.compactionPace = closeLater(new RateLimiter(UNPACED_BYTES_PER_SECOND, COMPACTION_REFILL_MICROS));
+        this.compactionLimiter = closeLater(new RateLimiter(UNPACED_BYTES_PER_SECOND, COMPACTION_REFILL_MICROS));
         this.dbOptions = closeLater(new DBOptions())
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
@@ -162,7 +162,7 @@ public final class RocksStateStore implements StateStore {
                 .setStatsDumpPeriodSec(0)
                 .setStatsPersistPeriodSec(0)
                 .setBytesPerSync(1 << 20)
-                .setRateLimiter(compactionPace)
+                .setRateLimiter(compactionLimiter)
                 .setWritableFileMaxBufferSize(COMPACTION_STEP_BYTES)
                 // Set the rate of throttled writes explicitly. RocksDB would otherwise use the rate limit meant for
                 // compactions.
@@ -180,7 +180,7 @@ public final class RocksStateStore implements StateStore {
                 .setArenaBlockSize(256 << 10)
                 .setMaxWriteBufferNumber(4)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION);
-        this.savedOptions = closeLater(new ColumnFamilyOptions(familyOptions))
+        this.savedFamilyOptions = closeLater(new ColumnFamilyOptions(familyOptions))
                 .setTableFormatConfig(new BlockBasedTableConfig()
                         .setBlockCache(closeLater(new LRUCache(SAVED_CACHE_BYTES, 0)))
                         .setCacheIndexAndFilterBlocks(true)
@@ -244,7 +244,8 @@ public final class RocksStateStore implements StateStore {
 
     private ColumnFamilyDescriptor descriptor(Family family) {
         return new ColumnFamilyDescriptor(
-                family.label().getBytes(StandardCharsets.UTF_8), family == Family.SAVED ? savedOptions : familyOptions);
+                family.label().getBytes(StandardCharsets.UTF_8),
+                family == Family.SAVED ? savedFamilyOptions : familyOptions);
     }
 
     /**
@@ -267,13 +268,13 @@ public final class RocksStateStore implements StateStore {
 
         @Override
         public void onFlushBegin(RocksDB flushing, FlushJobInfo info) {
-            compactionPace.setBytesPerSecond(UNPACED_BYTES_PER_SECOND);
+            compactionLimiter.setBytesPerSecond(UNPACED_BYTES_PER_SECOND);
             beforeFlush.run();
         }
 
         @Override
         public void onFlushCompleted(RocksDB flushing, FlushJobInfo info) {
-            paceCompactions(flushing);
+            adjustCompactionRate(flushing);
         }
     }
 
@@ -395,14 +396,14 @@ public final class RocksStateStore implements StateStore {
     }
 
     private void report(StateStoreException found) {
-        if (!damageReported.compareAndSet(false, true)) {
+        if (!corruptionReported.compareAndSet(false, true)) {
             return;
         }
         boolean rebuilt = corruptionPolicy.canBeRebuilt().getAsBoolean();
         log.error(
                 "state store files are corrupt: this replica stops itself on purpose, with exit code {}."
                         + " {} directory={}",
-                FatalErrorHandler.STATE_DAMAGED,
+                FatalErrorHandler.EXIT_STATE_CORRUPT,
                 rebuilt
                         ? "Start it again: it moves the files aside and rebuilds the state from its log or from"
                                 + " another replica"
@@ -421,7 +422,7 @@ public final class RocksStateStore implements StateStore {
     }
 
     private <T extends RocksObject> T closeLater(T resource) {
-        owned.add(resource);
+        ownedResources.add(resource);
         return resource;
     }
 
@@ -501,7 +502,7 @@ public final class RocksStateStore implements StateStore {
                         iterator.prev();
                     }
                 }
-                checkEnd(family, iterator);
+                checkIteratorStatus(family, iterator);
                 return null;
             }
         } finally {
@@ -510,7 +511,7 @@ public final class RocksStateStore implements StateStore {
     }
 
     /** Throws if the iterator stopped because of an error, which otherwise looks like the end of the range. */
-    private void checkEnd(Family family, RocksIterator iterator) {
+    private void checkIteratorStatus(Family family, RocksIterator iterator) {
         try {
             iterator.status();
         } catch (RocksDBException e) {
@@ -555,7 +556,7 @@ public final class RocksStateStore implements StateStore {
     public void flush() {
         guard.enter();
         try (FlushOptions wait = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
-            synchronized (familyCreation) {
+            synchronized (familyCreationLock) {
                 db.flush(wait, List.copyOf(handles.values()));
             }
         } catch (RocksDBException e) {
@@ -570,7 +571,7 @@ public final class RocksStateStore implements StateStore {
      * compact at the same time, so unthrottled compactions would starve requests of CPU for seconds. A low thread
      * priority alone is not enough when Linux autogroup scheduling is enabled.
      */
-    private void paceCompactions(RocksDB database) {
+    private void adjustCompactionRate(RocksDB database) {
         long pendingBytes;
         try {
             pendingBytes = database.getAggregatedLongProperty("rocksdb.estimate-pending-compaction-bytes");
@@ -578,14 +579,15 @@ public final class RocksStateStore implements StateStore {
             log.warn("cannot change the compaction rate of the state store: {}", e.getMessage());
             return;
         }
-        compactionPace.setBytesPerSecond(Math.max(COMPACTION_BYTES_PER_SECOND_MIN, pendingBytes / COMPACTION_SECONDS));
+        compactionLimiter.setBytesPerSecond(
+                Math.max(COMPACTION_BYTES_PER_SECOND_MIN, pendingBytes / COMPACTION_SECONDS));
     }
 
     /** Returns the current rate limit of flushes and compactions. */
     long paceBytesPerSecond() {
         guard.enter();
         try {
-            return compactionPace.getBytesPerSecond();
+            return compactionLimiter.getBytesPerSecond();
         } finally {
             guard.exit();
         }
@@ -680,7 +682,7 @@ public final class RocksStateStore implements StateStore {
     public long snapshot(Path target) throws IOException {
         guard.enter();
         try (Checkpoint checkpoint = Checkpoint.create(db)) {
-            synchronized (familyCreation) {
+            synchronized (familyCreationLock) {
                 checkpoint.createCheckpoint(target.toString());
             }
         } catch (RocksDBException e) {
@@ -801,8 +803,8 @@ public final class RocksStateStore implements StateStore {
     }
 
     private void closeOwned() {
-        for (int i = owned.size() - 1; i >= 0; i--) {
-            owned.get(i).close();
+        for (int i = ownedResources.size() - 1; i >= 0; i--) {
+            ownedResources.get(i).close();
         }
         flushListener.close();
     }
@@ -825,7 +827,7 @@ public final class RocksStateStore implements StateStore {
          * The changes to {@link Family#SAVED} while that family does not exist. Creating it waits for the write, because
          * only a write may fail for lack of disk space and be retried.
          */
-        private final List<Change> deferred = new ArrayList<>();
+        private final List<Change> deferredChanges = new ArrayList<>();
 
         private WriteBatch changes() {
             if (!changes.isOwningHandle()) {
@@ -857,7 +859,7 @@ public final class RocksStateStore implements StateStore {
                 if (handles.containsKey(family)) {
                     change.addTo(handle(family));
                 } else {
-                    deferred.add(change);
+                    deferredChanges.add(change);
                 }
             } catch (RocksDBException e) {
                 throw new StateStoreException("batch rejected a change to " + family.label(), e);
@@ -868,18 +870,18 @@ public final class RocksStateStore implements StateStore {
 
         /** Creates {@link Family#SAVED} if this batch is the first to change it. The caller holds the guard. */
         private void addDeferred() throws RocksDBException {
-            if (deferred.isEmpty()) {
+            if (deferredChanges.isEmpty()) {
                 return;
             }
-            synchronized (familyCreation) {
+            synchronized (familyCreationLock) {
                 if (!handles.containsKey(Family.SAVED)) {
                     handles.put(Family.SAVED, db.createColumnFamily(descriptor(Family.SAVED)));
                 }
             }
-            for (Change change : deferred) {
+            for (Change change : deferredChanges) {
                 change.addTo(handle(Family.SAVED));
             }
-            deferred.clear();
+            deferredChanges.clear();
         }
 
         @Override

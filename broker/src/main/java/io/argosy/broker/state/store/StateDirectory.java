@@ -40,7 +40,7 @@ final class StateDirectory {
     /** A hook that is called after each file system step, so that tests can simulate a crash there. */
     @FunctionalInterface
     interface StepListener {
-        void done(String step) throws IOException;
+        void onStep(String step) throws IOException;
     }
 
     StateDirectory(Path directory, StepListener steps) {
@@ -101,12 +101,12 @@ final class StateDirectory {
         }
         Path aside = directory.resolveSibling(name(directory) + QUARANTINE_SUFFIX + TIME.format(now));
         Files.move(directory, aside, StandardCopyOption.ATOMIC_MOVE);
-        steps.done("set aside");
+        steps.onStep("set aside");
         Files.createDirectories(directory);
         sync(parent);
         Files.deleteIfExists(corruptionMarker);
         sync(parent);
-        steps.done("begun anew");
+        steps.onStep("begun anew");
         return aside;
     }
 
@@ -128,27 +128,27 @@ final class StateDirectory {
             Files.createFile(restoreMarker);
         }
         sync(parent);
-        steps.done("marked");
+        steps.onStep("marked");
         clear();
         for (Path file : filesOf(source)) {
             linkOrCopy(file, directory.resolve(name(file)));
-            steps.done("brought " + name(file));
+            steps.onStep("brought " + name(file));
         }
         sync(directory);
-        steps.done("synced");
+        steps.onStep("synced");
     }
 
     void onReplaced() throws IOException {
-        steps.done("opened");
+        steps.onStep("opened");
         Files.delete(restoreMarker);
         sync(parent);
-        steps.done("unmarked");
+        steps.onStep("unmarked");
     }
 
     private void clear() throws IOException {
         for (Path file : filesOf(directory)) {
             Files.delete(file);
-            steps.done("deleted " + name(file));
+            steps.onStep("deleted " + name(file));
         }
     }
 

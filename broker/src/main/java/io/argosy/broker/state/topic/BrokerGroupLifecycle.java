@@ -21,16 +21,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 public final class BrokerGroupLifecycle {
     private static final byte[] KEY = "stage".getBytes(StandardCharsets.US_ASCII);
-    private static final SetBrokerGroupStage FIRST = new SetBrokerGroupStage(0, BrokerGroupStage.SERVING, 0);
+    private static final SetBrokerGroupStage INITIAL_STAGE = new SetBrokerGroupStage(0, BrokerGroupStage.SERVING, 0);
 
     /**
      * The time until all clients learn that a broker group has started or stopped draining. Clients refresh their
      * routes every 30 s. The extra 5 s let the other brokers, which also serve routes, learn of the change.
      */
-    private static final long ROUTES_MILLIS = Duration.ofSeconds(35).toMillis();
+    private static final long ROUTE_PROPAGATION_MILLIS = Duration.ofSeconds(35).toMillis();
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-    private volatile SetBrokerGroupStage last = FIRST;
+    private volatile SetBrokerGroupStage lastChange = INITIAL_STAGE;
 
     // Whether the last stage change must still be persisted and announced. Applier thread only.
     private boolean changed;
@@ -38,7 +38,7 @@ public final class BrokerGroupLifecycle {
     BrokerGroupLifecycle() {}
 
     public BrokerGroupStage current() {
-        return last.stage();
+        return lastChange.stage();
     }
 
     /**
@@ -46,7 +46,7 @@ public final class BrokerGroupLifecycle {
      * removed), in epoch milliseconds. Clients learn of it when they refresh their routes.
      */
     public long propagatedMillis() {
-        return last.timestampMillis() + ROUTES_MILLIS;
+        return lastChange.timestampMillis() + ROUTE_PROPAGATION_MILLIS;
     }
 
     /**
@@ -58,32 +58,32 @@ public final class BrokerGroupLifecycle {
     }
 
     void load(StateStore store) {
-        SetBrokerGroupStage before = last;
-        last = store.get(Family.META, KEY)
+        SetBrokerGroupStage before = lastChange;
+        lastChange = store.get(Family.META, KEY)
                 .map(bytes -> SetBrokerGroupStage.decode(ByteBuffer.wrap(bytes)))
-                .orElse(FIRST);
-        changed = !last.equals(before);
+                .orElse(INITIAL_STAGE);
+        changed = !lastChange.equals(before);
     }
 
     /**
      * Moves the broker group to the command's lifecycle stage if that transition is allowed, and returns whether the
      * stage changed.
      */
-    boolean change(SetBrokerGroupStage command, long logIndex) {
+    boolean changeStage(SetBrokerGroupStage command, long logIndex) {
         boolean mayGo = current() == BrokerGroupStage.LEAVING && logIndex == command.emptyAtIndex() + 1;
         if (current() == BrokerGroupStage.GONE
                 || current() == command.stage()
                 || (command.stage() == BrokerGroupStage.GONE && !mayGo)) {
             return false;
         }
-        last = command;
+        lastChange = command;
         changed = true;
         return true;
     }
 
     void index(StateStore.Batch batch) {
         if (changed) {
-            batch.put(Family.META, KEY, last.encode().array());
+            batch.put(Family.META, KEY, lastChange.encode().array());
         }
     }
 

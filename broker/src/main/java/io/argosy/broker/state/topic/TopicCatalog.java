@@ -18,7 +18,7 @@ public interface TopicCatalog {
     }
 
     /** Looks up a topic by id, including soft-deleted topics. */
-    default Optional<TopicView> stored(int topicId) {
+    default Optional<TopicView> topicOrDeleted(int topicId) {
         return topic(topicId);
     }
 

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * The topics of the broker group. The applier thread writes; any thread may read. Topic ids start at 1 and are never
  * reused, so leftover data of a deleted topic cannot be mistaken for a new topic's.
  *
- * <p>A soft-deleted topic keeps its row and its queues. Only {@link #stored}, {@link #deleted} and {@link #retentions}
+ * <p>A soft-deleted topic keeps its row and its queues. Only {@link #topicOrDeleted}, {@link #deleted} and {@link #retentions}
  * include it; all other methods treat it as nonexistent.
  *
  * <p>A topic is stored in {@link Family#TOPICS} under its id (4, big endian): version 1 (1), queue count (4), retention
@@ -86,8 +86,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private int nextId = 1;
     private long queues;
     private int deletedCount;
-    private long sequencedVersion;
-    private final List<Change> pending = new ArrayList<>();
+    private long appliedVersion;
+    private final List<Change> pendingChanges = new ArrayList<>();
     /**
      * The ids of the topics that have changed in memory, and whose rows the next store write must rewrite or delete.
      */
@@ -97,7 +97,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private final List<IntConsumer> deleteListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<TopicView>> growListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<TopicView>> retentionListeners = new CopyOnWriteArrayList<>();
-    private final List<SpreadListener> spreadListeners = new CopyOnWriteArrayList<>();
+    private final List<ExtendListener> spreadListeners = new CopyOnWriteArrayList<>();
     private final List<RestoreListener> restoreListeners = new CopyOnWriteArrayList<>();
 
     public TopicTable(StateStore store) {
@@ -108,11 +108,11 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private void load(StateStore store) {
         store.get(Family.META, COUNTERS_KEY).map(ByteBuffer::wrap).ifPresent(counters -> {
             nextId = counters.getInt();
-            sequencedVersion = counters.getLong();
+            appliedVersion = counters.getLong();
             queues = counters.getLong();
         });
         stage.load(store);
-        version = sequencedVersion;
+        version = appliedVersion;
         loadedIdsEnd = nextId;
         store.scan(Family.TOPICS, FIRST_KEY, END_KEY, (key, value) -> {
             put(decode(ByteBuffer.wrap(key).getInt(), value));
@@ -134,7 +134,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     @Override
-    public Optional<TopicView> stored(int topicId) {
+    public Optional<TopicView> topicOrDeleted(int topicId) {
         return Optional.ofNullable(topicOrNull(topicId));
     }
 
@@ -179,7 +179,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     public record RetentionRange(Duration minRetention, Duration maxRetention) {}
 
     /** Returns the topics that have a reserve, in no particular order. Scans all topics. */
-    public List<TopicView> withReserve() {
+    public List<TopicView> topicsWithReserve() {
         return matching(topic -> topic.reserveBytes() > 0);
     }
 
@@ -201,7 +201,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     /** Returns the sum of the topics' reserves for each {@link Namespaces#prefixOf prefix}. Scans all topics. */
     public Map<String, Long> reservedByPrefix() {
-        return withReserve().stream()
+        return topicsWithReserve().stream()
                 .collect(Collectors.toMap(
                         topic -> Namespaces.prefixOf(topic.name()), TopicView::reserveBytes, Long::sum));
     }
@@ -241,7 +241,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      * Returns the topics whose settings must be synchronized with other broker groups, sorted by name. These are the
      * topics whose settings have a modification time. Scans all topics.
      */
-    public List<TopicView> changed() {
+    public List<TopicView> topicsToSync() {
         return byName.values().stream()
                 .filter(topic -> topic.changedMillis() != 0)
                 .sorted(Comparator.comparing(TopicView::name))
@@ -293,7 +293,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      * Registers a listener for each topic whose queue count increases. The listener receives the updated topic on the
      * applier thread, before readers can see the new queues. Register it before the first log entry is applied.
      */
-    public void onGrow(Consumer<TopicView> listener) {
+    public void onQueuesAdded(Consumer<TopicView> listener) {
         growListeners.add(listener);
     }
 
@@ -304,8 +304,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     /** A listener that is notified when a topic that other broker groups already host is added to this broker group. */
     @FunctionalInterface
-    public interface SpreadListener {
-        void created(
+    public interface ExtendListener {
+        void onExtended(
                 int topicId, int queueCount, List<ExtendTopicToBrokerGroup.Subscriber> readers, long entryTimeMillis);
     }
 
@@ -314,14 +314,14 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      * listener runs on the applier thread while the log entry is applied in memory. Register it before the first entry
      * is applied.
      */
-    public void onSpread(SpreadListener listener) {
+    public void onTopicExtended(ExtendListener listener) {
         spreadListeners.add(listener);
     }
 
     /** A listener for a soft-deleted topic that is restored. */
     @FunctionalInterface
     public interface RestoreListener {
-        void restored(int topicId, boolean renamed, long entryTimeMillis);
+        void onRestored(int topicId, boolean renamed, long entryTimeMillis);
     }
 
     /**
@@ -344,8 +344,8 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         nextId = 1;
         queues = 0;
         deletedCount = 0;
-        sequencedVersion = 0;
-        pending.clear();
+        appliedVersion = 0;
+        pendingChanges.clear();
         dirtyIds.clear();
         deleted.clear();
         byName.clear();
@@ -378,11 +378,11 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         }
         if (kind == Kind.CREATE_TOPIC) {
             return ExtendTopicToBrokerGroup.matches(payload)
-                    ? spread(ExtendTopicToBrokerGroup.decode(payload), entryTimeMillis)
+                    ? extendTopic(ExtendTopicToBrokerGroup.decode(payload), entryTimeMillis)
                     : create(CreateTopic.decode(payload));
         }
         if (kind == Kind.CONFIGURE && SetBrokerGroupStage.matches(payload)) {
-            return change(SetBrokerGroupStage.decode(payload), entry.index());
+            return changeStage(SetBrokerGroupStage.decode(payload), entry.index());
         }
         return kind == Kind.CONFIGURE
                 ? alter(ConfigureTopic.decode(payload), entryTimeMillis)
@@ -393,13 +393,13 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
      * Applies a change of the broker group's lifecycle stage (serving, draining or removed). Removal permanently
      * deletes all topics, so that no later message is stored and acknowledged.
      */
-    private BrokerGroupStage change(SetBrokerGroupStage command, long logIndex) {
-        if (stage.change(command, logIndex)) {
+    private BrokerGroupStage changeStage(SetBrokerGroupStage command, long logIndex) {
+        if (stage.changeStage(command, logIndex)) {
             if (stage.current() == BrokerGroupStage.GONE) {
                 all().forEach(topic -> delete(new DeleteTopic(command.timestampMillis(), topic.name())));
                 List.copyOf(deleted).forEach(this::purge);
             }
-            sequencedVersion++;
+            appliedVersion++;
         }
         return stage.current();
     }
@@ -422,7 +422,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 command.reserve());
     }
 
-    private TopicCommandOutcome spread(ExtendTopicToBrokerGroup command, long entryTimeMillis) {
+    private TopicCommandOutcome extendTopic(ExtendTopicToBrokerGroup command, long entryTimeMillis) {
         TopicSettings settings = command.settings();
         TopicView topic = new TopicView(
                 command.name(),
@@ -440,7 +440,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         TopicCommandOutcome outcome = create(topic, settings.reserve());
         if (outcome instanceof TopicCommandOutcome.Created) {
             spreadListeners.forEach(listener ->
-                    listener.created(topic.topicId(), topic.queueCount(), command.readers(), entryTimeMillis));
+                    listener.onExtended(topic.topicId(), topic.queueCount(), command.subscribers(), entryTimeMillis));
         }
         return outcome;
     }
@@ -469,7 +469,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private void publish(TopicView topic) {
         put(topic);
         dirtyIds.add(topic.topicId());
-        pending.add(new Change.Created(topic, ++sequencedVersion));
+        pendingChanges.add(new Change.Created(topic, ++appliedVersion));
     }
 
     /**
@@ -494,7 +494,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return new TopicCommandOutcome.Missing(command.name());
         }
         TopicSettings settings = command.settings();
-        if (command.copy() && !settings.isNewerThan(before.sharedSettings())) {
+        if (command.syncedCopy() && !settings.isNewerThan(before.sharedSettings())) {
             return new TopicCommandOutcome.Altered(before);
         }
         Optional<TopicCommandOutcome> tooLarge =
@@ -503,9 +503,9 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return tooLarge.get();
         }
         long changedMillis = before.changedMillis();
-        if (command.copy()) {
+        if (command.syncedCopy()) {
             changedMillis = settings.changedMillis();
-        } else if (settings.hasShared()) {
+        } else if (settings.hasSharedSettings()) {
             changedMillis = SettingsTimestamp.after(changedMillis, settings.changedMillis(), entryTimeMillis);
         }
         int more = Math.max(0, settings.queueCount().orElse(0) - before.queueCount());
@@ -513,7 +513,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
             return new TopicCommandOutcome.TooManyQueues();
         }
         TopicType type = settings.type().orElse(before.type());
-        int groupQueues = more > 0 && before.groupQueues() == 0 ? before.queueCount() : before.groupQueues();
+        int groupQueues = more > 0 && before.fifoQueues() == 0 ? before.queueCount() : before.fifoQueues();
         TopicView after = new TopicView(
                 before.name(),
                 before.topicId(),
@@ -540,7 +540,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         settingsChanges.incrementAndGet();
         dirtyIds.add(after.topicId());
         if (changesRoute(before, after)) {
-            pending.add(new Change.Altered(after, ++sequencedVersion));
+            pendingChanges.add(new Change.Altered(after, ++appliedVersion));
         }
         return new TopicCommandOutcome.Altered(after);
     }
@@ -556,7 +556,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (topic == null) {
             return new TopicCommandOutcome.Missing(command.name());
         }
-        pending.add(new Change.Deleted(topic.name(), ++sequencedVersion));
+        pendingChanges.add(new Change.Deleted(topic.name(), ++appliedVersion));
         if (command.untilMillis() == 0) {
             purge(topic);
         } else {
@@ -571,14 +571,14 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     /** Deletes the topic permanently. */
     private void purge(TopicView topic) {
-        unlist(topic);
+        removeFromDeleted(topic);
         byId[topic.topicId()] = null;
         queues -= topic.queueCount();
         dirtyIds.add(topic.topicId());
         deleteListeners.forEach(listener -> listener.accept(topic.topicId()));
     }
 
-    private void unlist(TopicView topic) {
+    private void removeFromDeleted(TopicView topic) {
         if (deleted.remove(topic)) {
             deletedCount--;
         }
@@ -589,7 +589,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         if (topic == null || !topic.isDeleted()) {
             return topic != null && topic.name().equals(command.name()) ? Result.DONE : Result.MISSING;
         }
-        if (command.step() != UndoWindow.Action.GONE) {
+        if (command.action() != UndoWindow.Action.GONE) {
             return restore(topic, command, entryTimeMillis);
         }
         if (topic.deletedUntilMillis() != command.untilMillis()) {
@@ -601,18 +601,18 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     private Result restore(TopicView topic, RestoreOrPurgeDeleted command, long entryTimeMillis) {
         TopicView other = byName.get(command.name());
-        if (other != null && command.step() == UndoWindow.Action.BACK) {
+        if (other != null && command.action() == UndoWindow.Action.BACK) {
             return Result.NAME_TAKEN;
         }
-        unlist(topic);
+        removeFromDeleted(topic);
         long changedMillis = topic.changedMillis();
-        if (command.step() == UndoWindow.Action.REPLACE) {
+        if (command.action() == UndoWindow.Action.REPLACE) {
             changedMillis = SettingsTimestamp.ofReplacement(
                     changedMillis, other == null ? 0 : other.changedMillis(), command.stamp());
             delete(new DeleteTopic(command.timestampMillis(), command.name(), command.untilMillis()));
         }
         boolean renamed = !topic.name().equals(command.name());
-        restoreListeners.forEach(listener -> listener.restored(topic.topicId(), renamed, entryTimeMillis));
+        restoreListeners.forEach(listener -> listener.onRestored(topic.topicId(), renamed, entryTimeMillis));
         publish(topic.restoredAs(command.name(), changedMillis));
         settingsChanges.incrementAndGet();
         return Result.DONE;
@@ -634,12 +634,12 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     }
 
     private void writeCounters(StateStore.Batch batch) {
-        if (version == sequencedVersion && dirtyIds.isEmpty()) {
+        if (version == appliedVersion && dirtyIds.isEmpty()) {
             return;
         }
         byte[] counterBytes = ByteBuffer.allocate(20)
                 .putInt(nextId)
-                .putLong(sequencedVersion)
+                .putLong(appliedVersion)
                 .putLong(queues)
                 .array();
         batch.put(Family.META, COUNTERS_KEY, counterBytes);
@@ -647,14 +647,14 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     @Override
     public void publishChanges() {
-        if (version == sequencedVersion) {
+        if (version == appliedVersion) {
             return;
         }
-        version = sequencedVersion;
-        for (Change change : pending) {
+        version = appliedVersion;
+        for (Change change : pendingChanges) {
             listeners.forEach(listener -> listener.accept(change));
         }
-        pending.clear();
+        pendingChanges.clear();
         stage.publishChanges();
     }
 
@@ -699,7 +699,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 Optional.of(topic.type()).filter(value -> value != TopicType.NORMAL),
                 Optional.of(topic.permission()).filter(value -> value != TopicPermission.READ_WRITE),
                 OptionalInt.empty(),
-                topic.groupQueues() == 0 ? OptionalInt.empty() : OptionalInt.of(topic.groupQueues()),
+                topic.fifoQueues() == 0 ? OptionalInt.empty() : OptionalInt.of(topic.fifoQueues()),
                 topic.changedMillis(),
                 topic.deletedUntilMillis(),
                 topic.oldRetention(),
@@ -724,7 +724,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.flatMap(TopicSettings::whenFull).orElse(FullLogPolicy.DELETE_OLDEST),
                 settings.flatMap(TopicSettings::type).orElse(TopicType.NORMAL),
                 settings.flatMap(TopicSettings::permission).orElse(TopicPermission.READ_WRITE),
-                settings.map(said -> said.groupQueues().orElse(0)).orElse(0),
+                settings.map(said -> said.fifoQueues().orElse(0)).orElse(0),
                 settings.map(TopicSettings::changedMillis).orElse(0L),
                 settings.map(TopicSettings::oldRetention).orElse(RetentionGracePeriod.NONE),
                 settings.map(TopicSettings::deletedUntilMillis).orElse(0L),

@@ -18,7 +18,7 @@ import java.util.OptionalInt;
  * @param topicId the id assigned at creation, which is never reused in the broker group
  * @param retention the minimum time for which messages are retained
  * @param whenFull the policy for when the log is full and the topic has unread messages
- * @param groupQueues the number of queues that message groups are hashed over, or 0 for all. A message group never
+ * @param fifoQueues the number of queues that message groups are hashed over, or 0 for all. A message group never
  *     moves to an added queue, because new messages could then overtake its older ones
  * @param changedMillis the modification time of the {@link #sharedSettings} settings; see
  *     {@link io.argosy.broker.state.command.SettingsTimestamp}
@@ -34,7 +34,7 @@ public record TopicView(
         FullLogPolicy whenFull,
         TopicType type,
         TopicPermission permission,
-        int groupQueues,
+        int fifoQueues,
         long changedMillis,
         RetentionGracePeriod oldRetention,
         long deletedUntilMillis,
@@ -97,7 +97,7 @@ public record TopicView(
     }
 
     /** Returns a copy with other values for the settings that decide how much space the topic takes. */
-    public TopicView withSpace(int newQueueCount, FullLogPolicy newWhenFull, long newReserveBytes) {
+    public TopicView withStorageSettings(int newQueueCount, FullLogPolicy newWhenFull, long newReserveBytes) {
         return new TopicView(
                 name,
                 topicId,
@@ -106,7 +106,7 @@ public record TopicView(
                 newWhenFull,
                 type,
                 permission,
-                groupQueues,
+                fifoQueues,
                 changedMillis,
                 oldRetention,
                 deletedUntilMillis,
@@ -130,7 +130,7 @@ public record TopicView(
                 whenFull,
                 type,
                 permission,
-                groupQueues,
+                fifoQueues,
                 changed,
                 oldRetention,
                 deletedUntil,
@@ -148,11 +148,11 @@ public record TopicView(
 
     /** Returns the id of the queue that stores all messages whose message group (ordering key) has the given hash. */
     public int queueOfGroup(int groupHash) {
-        return MessageGroupPartitioner.queueOf(groupHash, queuesOfGroups());
+        return MessageGroupPartitioner.queueOf(groupHash, effectiveFifoQueues());
     }
 
     /** Returns the number of queues over which message groups (ordering keys) are distributed by hash. */
-    public int queuesOfGroups() {
-        return groupQueues == 0 ? queueCount : groupQueues;
+    public int effectiveFifoQueues() {
+        return fifoQueues == 0 ? queueCount : fifoQueues;
     }
 }

@@ -35,11 +35,11 @@ class AccessAuditorTest {
 
     @Test
     void topicReadsAreAuditedOnceAnHour() {
-        auditor.read(operator("anna"), "orders");
-        auditor.read(operator("anna"), "orders");
-        auditor.read(operator("bob"), "orders");
-        auditor.read(operator(""), "orders");
-        auditor.read(operator("anna"), "salaries");
+        auditor.recordRead(operator("anna"), "orders");
+        auditor.recordRead(operator("anna"), "orders");
+        auditor.recordRead(operator("bob"), "orders");
+        auditor.recordRead(operator(""), "orders");
+        auditor.recordRead(operator("anna"), "salaries");
         assertThat(texts())
                 .containsExactly(
                         "anna read messages topic:orders",
@@ -48,10 +48,10 @@ class AccessAuditorTest {
                         "anna read messages topic:salaries");
 
         now = now.plus(Duration.ofMinutes(59));
-        auditor.read(operator("anna"), "orders");
+        auditor.recordRead(operator("anna"), "orders");
         assertThat(texts()).isEmpty();
         now = now.plus(Duration.ofMinutes(1));
-        auditor.read(operator("anna"), "orders");
+        auditor.recordRead(operator("anna"), "orders");
         assertThat(texts()).containsExactly("anna read messages topic:orders");
     }
 
@@ -79,7 +79,7 @@ class AccessAuditorTest {
                         "anna alter topic topic:b",
                         "anna delete topic topic:b");
 
-        for (int i = 0; i < 5 * AccessAuditor.MAX; i++) {
+        for (int i = 0; i < 5 * AccessAuditor.EVENTS_MAX; i++) {
             auditor.recordDenial(operator("anna"), "AlterTopic", "topic:" + i, "no");
         }
         assertThat(notes).hasSize(AccessAuditor.MAX_OF_ONE - 4);
@@ -87,24 +87,24 @@ class AccessAuditorTest {
 
     @Test
     void unauthenticatedCallersCannotFloodTheAuditLog() {
-        for (int i = 0; i < 5 * AccessAuditor.MAX; i++) {
-            auditor.failedLogin("10.0.0.1:" + i, "user-" + i, "no");
+        for (int i = 0; i < 5 * AccessAuditor.EVENTS_MAX; i++) {
+            auditor.recordFailedLogin("10.0.0.1:" + i, "user-" + i, "no");
         }
         assertThat(notes).hasSize(AccessAuditor.MAX_OF_ONE);
         assertThat(notes.get(AccessAuditor.MAX_OF_ONE - 1).getDetails()).contains("more of this is not noted");
 
-        for (int i = 0; i < 5 * AccessAuditor.MAX; i++) {
-            auditor.failedLogin("10.0." + i + ".1:4711", "x".repeat(1000), "no");
+        for (int i = 0; i < 5 * AccessAuditor.EVENTS_MAX; i++) {
+            auditor.recordFailedLogin("10.0." + i + ".1:4711", "x".repeat(1000), "no");
         }
-        assertThat(notes).hasSize(AccessAuditor.MAX + 1).allMatch(note -> note.getSerializedSize() < 300);
-        assertThat(notes.get(AccessAuditor.MAX).getAction())
+        assertThat(notes).hasSize(AccessAuditor.EVENTS_MAX + 1).allMatch(note -> note.getSerializedSize() < 300);
+        assertThat(notes.get(AccessAuditor.EVENTS_MAX).getAction())
                 .as("that some are left out is noted itself")
                 .isEqualTo("leave out notes");
-        auditor.read(operator("anna"), "orders");
-        assertThat(notes).hasSize(AccessAuditor.MAX + 2);
+        auditor.recordRead(operator("anna"), "orders");
+        assertThat(notes).hasSize(AccessAuditor.EVENTS_MAX + 2);
 
         now = now.plus(Duration.ofHours(1));
-        auditor.failedLogin("10.0.0.9:1", "anna", "no");
-        assertThat(notes.get(AccessAuditor.MAX + 2).getAction()).isEqualTo("log in");
+        auditor.recordFailedLogin("10.0.0.9:1", "anna", "no");
+        assertThat(notes.get(AccessAuditor.EVENTS_MAX + 2).getAction()).isEqualTo("log in");
     }
 }

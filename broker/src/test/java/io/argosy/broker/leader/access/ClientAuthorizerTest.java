@@ -35,14 +35,14 @@ class ClientAuthorizerTest {
 
     private static final ClusterSecret CLUSTER = ClusterSecret.of("0123456789abcdef".getBytes(UTF_8));
     private static final String SECRET = "s3cret";
-    private static final String SIGNED = "20260131T120000Z";
+    private static final String SIGNED_TEXT = "20260131T120000Z";
 
-    private static ClientAuthorizer inMode(AccessMode mode) {
+    private static ClientAuthorizer authorizerIn(AccessMode mode) {
         SecureRandom random = new SecureRandom();
         UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
         ClusterSettings content = ClusterSettings.newBuilder()
                 .setAccess(mode)
-                .addAllLockedKeys(cipher.wrappedWith(CLUSTER, random))
+                .addAllLockedKeys(cipher.wrapKey(CLUSTER, random))
                 .addUsers(User.newBuilder().setName("shop").addSecrets(cipher.encrypt(SECRET.getBytes(UTF_8), random)))
                 .build();
         ByteBuffer payload = new ReplaceClusterSettings(
@@ -58,13 +58,13 @@ class ClientAuthorizerTest {
     private static byte[] signature(String secret) throws GeneralSecurityException {
         Mac mac = Mac.getInstance("HmacSHA1");
         mac.init(new SecretKeySpec(secret.getBytes(UTF_8), "HmacSHA1"));
-        return mac.doFinal(SIGNED.getBytes(UTF_8));
+        return mac.doFinal(SIGNED_TEXT.getBytes(UTF_8));
     }
 
     private static AuthenticationResult identifyGrpc(ClientAuthorizer authorizer, String secret)
             throws GeneralSecurityException {
         Metadata headers = new Metadata();
-        headers.put(Metadata.Key.of("x-mq-date-time", Metadata.ASCII_STRING_MARSHALLER), SIGNED);
+        headers.put(Metadata.Key.of("x-mq-date-time", Metadata.ASCII_STRING_MARSHALLER), SIGNED_TEXT);
         headers.put(
                 Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
                 "MQv2-HMAC-SHA1 Credential=shop, Signature=" + HexFormat.of().formatHex(signature(secret)));
@@ -74,13 +74,13 @@ class ClientAuthorizerTest {
     private static AuthenticationResult identifyRemoting(ClientAuthorizer authorizer, String secret, boolean operator)
             throws GeneralSecurityException {
         return authorizer.identify(
-                "shop", copyFromUtf8(SIGNED), Base64.getEncoder().encodeToString(signature(secret)), operator);
+                "shop", copyFromUtf8(SIGNED_TEXT), Base64.getEncoder().encodeToString(signature(secret)), operator);
     }
 
     /** A call that waits for messages is judged again when one comes, and access control may be on by then. */
     @Test
-    void validKeyNamesItsUserWhileAccessControlIsOff() throws Exception {
-        ClientAuthorizer authorizer = inMode(AccessMode.ACCESS_MODE_OFF);
+    void validAccessKeyIdentifiesItsUserWhileAccessControlIsOff() throws Exception {
+        ClientAuthorizer authorizer = authorizerIn(AccessMode.ACCESS_MODE_OFF);
 
         assertThat(identifyGrpc(authorizer, SECRET).user()).isEqualTo("shop");
         assertThat(identifyRemoting(authorizer, SECRET, false).user()).isEqualTo("shop");
@@ -89,7 +89,7 @@ class ClientAuthorizerTest {
     @ParameterizedTest
     @EnumSource(names = {"ACCESS_MODE_OFF", "ACCESS_MODE_LOG"})
     void wrongKeyRejectsAdminRequestsButNotRemotingClients(AccessMode mode) throws Exception {
-        ClientAuthorizer authorizer = inMode(mode);
+        ClientAuthorizer authorizer = authorizerIn(mode);
 
         assertThat(identifyRemoting(authorizer, "wrong", false)).isEqualTo(AuthenticationResult.NONE);
         assertThat(identifyRemoting(authorizer, "wrong", true).isUnknownKey()).isTrue();
@@ -97,7 +97,7 @@ class ClientAuthorizerTest {
 
     @Test
     void wrongKeyOfARemotingClientIsReportedOnceAccessControlIsOn() throws Exception {
-        assertThat(identifyRemoting(inMode(AccessMode.ACCESS_MODE_ON), "wrong", false)
+        assertThat(identifyRemoting(authorizerIn(AccessMode.ACCESS_MODE_ON), "wrong", false)
                         .isUnknownKey())
                 .isTrue();
     }

@@ -8,7 +8,7 @@ class FailedLoginCounterTest {
 
     private final FailedLoginCounter counter = new FailedLoginCounter();
 
-    private void guess(int times) {
+    private void failLogins(int times) {
         for (int i = 0; i < times; i++) {
             assertThat(counter.onFailure("10.0.0.1", "anna")).isEmpty();
         }
@@ -16,7 +16,7 @@ class FailedLoginCounterTest {
 
     @Test
     void fiveConsecutiveWrongSecretsReturnAdvice() {
-        guess(5);
+        failLogins(5);
 
         assertThat(counter.onFailure("10.0.0.1", "anna").orElse("")).contains("after 5 consecutive wrong secrets");
         assertThat(counter.onFailure("10.0.0.1", "anna")).isPresent();
@@ -26,8 +26,8 @@ class FailedLoginCounterTest {
 
     @Test
     void correctSecretResetsTheCount() {
-        guess(5);
+        failLogins(5);
         counter.onSuccess("10.0.0.1", "anna");
-        guess(5);
+        failLogins(5);
     }
 }

@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Test;
 
 class MissingPermissionTrackerTest {
 
-    private static final int ROOM = MissingPermissionTracker.MAX;
+    private static final int CAPACITY = MissingPermissionTracker.ENTRIES_MAX;
 
     private record Client(String clientId, AuthenticationResult identity, String address) implements Caller {}
 
     private final MissingPermissionTracker missing = new MissingPermissionTracker(InstantSource.system());
 
-    private void use(String group) {
+    private void recordAccess(String group) {
         missing.add(
                 new Client("client", AuthenticationResult.NONE, "127.0.0.1:4711"),
                 AccessPermission.to(Action.SUBSCRIBE, Resource.GROUP, group));
@@ -32,23 +32,23 @@ class MissingPermissionTrackerTest {
 
     @Test
     void overflowIsReportedUntilTheCountIsReset() {
-        for (int i = 0; i < ROOM; i++) {
-            use("random-" + i);
+        for (int i = 0; i < CAPACITY; i++) {
+            recordAccess("random-" + i);
         }
-        use("random-0");
+        recordAccess("random-0");
         assertThat(missing.isIncomplete()).isFalse();
 
-        use("billing");
+        recordAccess("billing");
 
         assertThat(missing.isIncomplete()).isTrue();
-        assertThat(missing.list()).hasSize(ROOM);
+        assertThat(missing.list()).hasSize(CAPACITY);
         missing.reset();
         assertThat(missing.isIncomplete()).isFalse();
-        use("billing");
+        recordAccess("billing");
         assertThat(missing.list()).hasSize(1);
     }
 
-    private void useKey(String user, String address, String group) {
+    private void recordUnknownKey(String user, String address, String group) {
         missing.add(
                 new Client(
                         "client",
@@ -59,18 +59,18 @@ class MissingPermissionTrackerTest {
 
     @Test
     void unknownAccessKeysShareOneEntryPerAddress() {
-        for (int i = 0; i < 2 * ROOM; i++) {
-            useKey("user-" + i, "10.0.0.1:" + i, "group-" + i);
+        for (int i = 0; i < 2 * CAPACITY; i++) {
+            recordUnknownKey("user-" + i, "10.0.0.1:" + i, "group-" + i);
         }
-        useKey("one", "10.0.0.2:4711", "billing");
+        recordUnknownKey("one", "10.0.0.2:4711", "billing");
 
         assertThat(missing.list()).hasSize(2);
-        assertThat(missing.list().get(0).count()).isEqualTo(2 * ROOM);
-        assertThat(missing.list().get(0).identity().problem()).contains("user-" + (2 * ROOM - 1));
+        assertThat(missing.list().get(0).count()).isEqualTo(2 * CAPACITY);
+        assertThat(missing.list().get(0).identity().problem()).contains("user-" + (2 * CAPACITY - 1));
         assertThat(missing.isIncomplete()).isFalse();
 
         for (int i = 0; i < 2 * MissingPermissionTracker.ADDRESSES_MAX; i++) {
-            useKey("one", "10.0." + i + ".1:4711", "billing");
+            recordUnknownKey("one", "10.0." + i + ".1:4711", "billing");
         }
         assertThat(missing.list()).hasSize(MissingPermissionTracker.ADDRESSES_MAX);
         assertThat(missing.isIncomplete()).isFalse();
@@ -85,10 +85,10 @@ class MissingPermissionTrackerTest {
                 .addUsers(User.newBuilder().setName("shop"))
                 .build();
         missing.setTable(AccessTable.ofPermissions(without));
-        missing.addRoute(shop, AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "orders"));
+        missing.recordRouteLookup(shop, AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "orders"));
         assertThat(missing.list())
                 .singleElement()
-                .satisfies(entry -> assertThat(entry.onlyRoute()).isTrue());
+                .satisfies(entry -> assertThat(entry.routeLookupOnly()).isTrue());
 
         missing.setTable(AccessTable.ofPermissions(without.toBuilder()
                 .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))

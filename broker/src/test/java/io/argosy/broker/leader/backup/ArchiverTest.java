@@ -39,8 +39,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The cases of the archiver that the simulator does not reach: other writers, recoveries, limits and long times. */
 final class ArchiverTest {
 
-    private static final Duration SETTLE = ofSeconds(12);
-    private static final FaultPolicy DOWN = (operation, key) -> Fault.DROP_REQUEST;
+    private static final Duration SETTLE_TIME = ofSeconds(12);
+    private static final FaultPolicy STORE_DOWN = (operation, key) -> Fault.DROP_REQUEST;
 
     @TempDir
     private Path directory;
@@ -54,20 +54,20 @@ final class ArchiverTest {
 
     private static ArchivingReplica enable(ArchivingReplica replica) {
         replica.configure(Action.ENABLE, ofDays(2));
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
         assertThat(replica.status().getState())
                 .as(replica.status().getProblem())
                 .isEqualTo(State.ARCHIVING);
         return replica;
     }
 
-    private ArchivingReplica archiving() {
+    private ArchivingReplica startWithBackup() {
         return enable(start(List.of(), 0));
     }
 
     private static void write(ArchivingReplica replica) {
-        replica.commit(replica.change(10));
-        replica.run(SETTLE);
+        replica.commit(replica.dataCommand(10));
+        replica.run(SETTLE_TIME);
     }
 
     private Timeline timelineOf(ArchivingReplica replica) throws IOException {
@@ -84,7 +84,7 @@ final class ArchiverTest {
         assertThat(replica.hasScheduledTasks()).isFalse();
 
         enable(replica).configure(Action.DISABLE, Duration.ZERO);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(replica.hasScheduledTasks()).isFalse();
         assertThat(directory).isEmptyDirectory();
@@ -99,7 +99,7 @@ final class ArchiverTest {
         replica.configure(Action.DISABLE, Duration.ZERO);
         List<String> keys = store.keys();
         replica.run(ofMinutes(2));
-        store.setFaults(DOWN);
+        store.setFaults(STORE_DOWN);
         replica.run(ofMinutes(2));
         store.setFaults(FaultPolicy.NONE);
         assertThat(store.keys()).isEqualTo(keys);
@@ -108,18 +108,18 @@ final class ArchiverTest {
         assertThat(replica.status().getLagMillis()).isZero();
 
         archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
-        replica.run(ofMinutes(1).plus(SETTLE));
+        replica.run(ofMinutes(1).plus(SETTLE_TIME));
 
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
     }
 
     @Test
-    void resetThatPassedItsCheckJustBeforeATakeOverDoesNotEscapeTheFence() throws IOException {
-        ArchivingReplica replica = archiving();
+    void backupResetThatRacesWithATakeOverIsStillFenced() throws IOException {
+        ArchivingReplica replica = startWithBackup();
         takeOver(replica);
 
         replica.configure(Action.RESET, Duration.ZERO);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
         assertThat(archive.timelines()).hasSize(1);
@@ -127,7 +127,7 @@ final class ArchiverTest {
 
     @Test
     void takeOverFencesTheGroupWhileAResetIsSealingTheTimeline() throws IOException {
-        ArchivingReplica replica = archiving();
+        ArchivingReplica replica = startWithBackup();
         UUID timeline = timelineOf(replica).id();
         store.setFaults((operation, key) -> {
             if (operation == Operation.CREATE) {
@@ -141,20 +141,20 @@ final class ArchiverTest {
         });
 
         replica.configure(Action.RESET, Duration.ZERO);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
         assertThat(archive.timelines()).hasSize(1);
     }
 
     @Test
-    void sealThatOnlyTheExpiryReadsClosesTheFenceAtOnce() throws IOException {
-        ArchivingReplica replica = archiving();
+    void sealDetectedDuringExpiryFencesTheGroupImmediately() throws IOException {
+        ArchivingReplica replica = startWithBackup();
         UUID timeline = timelineOf(replica).id();
         // Only the search for expired timelines lists the broker group's directory. No task starts after it.
         store.setFaults((operation, key) -> {
             if (key.equals("g1/")) {
-                replica.stalled = true;
+                replica.ioStalled = true;
                 try {
                     archive.seal(timeline, new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), replica.millis()));
                 } catch (IOException e) {
@@ -164,16 +164,16 @@ final class ArchiverTest {
             return Fault.NONE;
         });
 
-        replica.skip(Duration.ofHours(2));
+        replica.skipTime(Duration.ofHours(2));
         replica.run(Duration.ofMinutes(1));
 
-        assertThat(replica.stalled).isTrue();
+        assertThat(replica.ioStalled).isTrue();
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
     }
 
     @Test
     void idleGroupWritesOneJournalRecordAMinute() throws IOException {
-        ArchivingReplica replica = archiving();
+        ArchivingReplica replica = startWithBackup();
         long before = timelineOf(replica).head().number();
 
         replica.run(ofMinutes(10));
@@ -184,14 +184,14 @@ final class ArchiverTest {
 
     @Test
     void lagGrowsWhileTheStoreIsDownAndEndsAfterwards() {
-        ArchivingReplica replica = archiving();
-        store.setFaults(DOWN);
-        replica.commit(replica.change(1_000));
+        ArchivingReplica replica = startWithBackup();
+        store.setFaults(STORE_DOWN);
+        replica.commit(replica.dataCommand(1_000));
 
         replica.run(ofSeconds(40));
         var failing = replica.status();
         store.setFaults(FaultPolicy.NONE);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(failing.getState()).isEqualTo(State.FAILING);
         assertThat(failing.getProblem()).contains("injected fault");
@@ -203,8 +203,8 @@ final class ArchiverTest {
     }
 
     @Test
-    void readsNoMoreChunksThanItMayHoldWhileUploadsFail() {
-        ArchivingReplica replica = archiving();
+    void bufferedChunksAreBoundedWhileUploadsFail() {
+        ArchivingReplica replica = startWithBackup();
         List<String> attempted = new ArrayList<>();
         store.setFaults((operation, key) -> {
             attempted.add(key);
@@ -224,9 +224,9 @@ final class ArchiverTest {
         BackupConfig slow = new BackupConfig(
                 Optional.empty(), Optional.empty(), ofSeconds(1), ofHours(1), 1_000, BackupConfig.S3.DEFAULT);
         ArchivingReplica replica = enable(new ArchivingReplica(store, slow, directory, List.of(), 0));
-        replica.commit(replica.change(30_000));
+        replica.commit(replica.dataCommand(30_000));
         replica.run(ofSeconds(2));
-        replica.commit(replica.change(10));
+        replica.commit(replica.dataCommand(10));
         long index = replica.raft.status().appliedIndex();
 
         replica.run(ofSeconds(25));
@@ -239,15 +239,15 @@ final class ArchiverTest {
 
     @Test
     void corruptLocalEntryIsNotUploadedUntilItIsRepaired() {
-        ArchivingReplica replica = archiving();
-        replica.commit(replica.change(10));
+        ArchivingReplica replica = startWithBackup();
+        replica.commit(replica.dataCommand(10));
         long index = replica.raft.status().appliedIndex();
-        replica.raft.loseUpTo(index);
+        replica.raft.makeUnreadableUpTo(index);
 
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
         var waiting = replica.status();
-        replica.raft.loseUpTo(0);
-        replica.run(SETTLE);
+        replica.raft.makeUnreadableUpTo(0);
+        replica.run(SETTLE_TIME);
 
         assertThat(waiting.getProblem()).contains("cannot read log entry " + index);
         assertThat(waiting.getArchivedIndex()).isLessThan(index);
@@ -256,34 +256,34 @@ final class ArchiverTest {
 
     @Test
     void resumesAfterAGapWithANewCheckpoint() throws IOException {
-        ArchivingReplica replica = archiving();
-        replica.commit(replica.change(10));
+        ArchivingReplica replica = startWithBackup();
+        replica.commit(replica.dataCommand(10));
         replica.commit(new TrimLog(replica.millis(), replica.raft.status().appliedIndex()));
 
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         JournalHead head = timelineOf(replica).head();
         assertThat(head.gaps()).hasSize(1);
-        assertThat(head.periods()).hasSize(2);
+        assertThat(head.restorablePeriods()).hasSize(2);
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
         assertThat(replica.status().getGapsList()).singleElement().satisfies(gap -> {
             assertThat(gap.getUntilMillis())
-                    .isEqualTo(head.periods().get(1).from().timeMillis());
+                    .isEqualTo(head.restorablePeriods().get(1).from().timeMillis());
             assertThat(gap.getRecent()).isTrue();
         });
-        replica.skip(ofHours(25));
+        replica.skipTime(ofHours(25));
         assertThat(replica.status().getGaps(0).getRecent()).isFalse();
     }
 
     @Test
     void cloneOfTheGroupStopsArchivingAndKeepsServing() {
-        ArchivingReplica original = archiving();
+        ArchivingReplica original = startWithBackup();
         List<LogEntry> copied = original.raft.entries();
         write(original);
 
         ArchivingReplica clone = start(copied, 0);
         for (int i = 0; i < 5; i++) {
-            clone.commit(clone.change(20));
+            clone.commit(clone.dataCommand(20));
         }
         write(clone);
         write(original);
@@ -295,18 +295,18 @@ final class ArchiverTest {
     }
 
     @Test
-    void resetAfterADivergenceLeavesOneOpenTimelineAndFencesNobody() throws IOException {
-        ArchivingReplica other = archiving();
+    void resetAfterDivergenceLeavesOneOpenTimelineAndFencesNoGroup() throws IOException {
+        ArchivingReplica other = startWithBackup();
         List<LogEntry> older = other.raft.entries();
         write(other);
         write(other);
         ArchivingReplica replica = start(older, 0);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
 
         replica.configure(Action.RESET, Duration.ZERO);
-        replica.run(SETTLE);
-        other.run(SETTLE);
+        replica.run(SETTLE_TIME);
+        other.run(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
         assertThat(archive.currentTimeline().orElseThrow().id())
@@ -317,34 +317,34 @@ final class ArchiverTest {
 
     @Test
     void takeOverFencesADivergedGroup() throws IOException {
-        ArchivingReplica other = archiving();
+        ArchivingReplica other = startWithBackup();
         List<LogEntry> older = other.raft.entries();
         write(other);
         write(other);
         ArchivingReplica replica = start(older, 0);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
         write(other);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
 
         takeOver(replica);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.TAKEN_OVER);
     }
 
     @Test
-    void resetByACopyDoesNotFenceADivergedGroup() throws IOException {
-        ArchivingReplica other = archiving();
+    void backupResetByACloneDoesNotFenceADivergedGroup() throws IOException {
+        ArchivingReplica other = startWithBackup();
         List<LogEntry> older = other.raft.entries();
         write(other);
         write(other);
         ArchivingReplica replica = start(older, 0);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         other.configure(Action.RESET, Duration.ZERO);
-        other.run(SETTLE);
-        replica.run(SETTLE);
+        other.run(SETTLE_TIME);
+        replica.run(SETTLE_TIME);
 
         assertThat(timelineOf(replica).head().seal()).isPresent();
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
@@ -352,11 +352,11 @@ final class ArchiverTest {
 
     @Test
     void emptiedStoreIsReportedInsteadOfFilledAgain() {
-        ArchivingReplica before = archiving();
+        ArchivingReplica before = startWithBackup();
 
         var replica =
                 new ArchivingReplica(new InMemoryStore(), BackupConfig.DEFAULT, directory, before.raft.entries(), 0);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
         assertThat(replica.status().getProblem()).contains("the store has no journal");
@@ -364,7 +364,7 @@ final class ArchiverTest {
 
     @Test
     void backupContinuesOnceItsDirectoryIsMounted() throws IOException {
-        ArchivingReplica before = archiving();
+        ArchivingReplica before = startWithBackup();
         Map<String, byte[]> unmounted = emptyStore();
         ArchivingReplica replica = start(before.raft.entries(), 0);
         write(replica);
@@ -373,7 +373,7 @@ final class ArchiverTest {
         long index = replica.raft.status().appliedIndex();
 
         unmounted.forEach(store::overwrite);
-        replica.run(SETTLE.multipliedBy(2));
+        replica.run(SETTLE_TIME.multipliedBy(2));
 
         assertThat(replica.status().getProblem()).isEmpty();
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
@@ -392,7 +392,7 @@ final class ArchiverTest {
 
     @Test
     void directoryThatIsUnmountedUnderAWritingLeaderIsReportedUntilItIsMountedAgain() throws IOException {
-        ArchivingReplica replica = archiving();
+        ArchivingReplica replica = startWithBackup();
         long archivedIndex = replica.status().getArchivedIndex();
         Map<String, byte[]> unmounted = emptyStore();
 
@@ -404,7 +404,7 @@ final class ArchiverTest {
         long index = replica.raft.status().appliedIndex();
         emptyStore();
         unmounted.forEach(store::overwrite);
-        replica.run(SETTLE.multipliedBy(2));
+        replica.run(SETTLE_TIME.multipliedBy(2));
 
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
         assertThat(timelineOf(replica).head().isRestorable(index)).isTrue();
@@ -413,21 +413,21 @@ final class ArchiverTest {
 
     @Test
     void storeThatIsEmptiedUnderAnIdleLeaderIsReportedUntilTheBackupIsReset() throws IOException {
-        ArchivingReplica replica = archiving();
+        ArchivingReplica replica = startWithBackup();
         emptyStore();
 
-        replica.run(ofMinutes(1).plus(SETTLE));
+        replica.run(ofMinutes(1).plus(SETTLE_TIME));
         assertThat(replica.status().getState()).isEqualTo(State.DIVERGED);
         assertThat(replica.status().getDamage()).isEmpty();
 
         replica.configure(Action.RESET, Duration.ZERO);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
     }
 
     @Test
-    void deletionThatMissesTheNewestRecordsIsReportedAsDamageWithinAMinute() throws IOException {
-        ArchivingReplica replica = archiving();
+    void deletionOfOlderBackupObjectsIsReportedAsCorruptionWithinAMinute() throws IOException {
+        ArchivingReplica replica = startWithBackup();
         List<String> listed = store.keys();
         write(replica);
         for (String key : listed) {
@@ -440,11 +440,11 @@ final class ArchiverTest {
     }
 
     @Test
-    void expiredJournalRecordsAreNoDamage() {
-        ArchivingReplica replica = archiving();
+    void expiredJournalRecordsAreNotReportedAsCorruption() {
+        ArchivingReplica replica = startWithBackup();
         for (int day = 0; day < 5; day++) {
             replica.commit(new TrimLog(replica.millis(), replica.status().getArchivedIndex()));
-            replica.skip(ofDays(1));
+            replica.skipTime(ofDays(1));
             write(replica);
             replica.run(ofMinutes(2));
             assertThat(replica.status().getDamage()).isEmpty();
@@ -456,13 +456,13 @@ final class ArchiverTest {
 
     @Test
     void recoveredGroupForksTheTimelineAndFencesTheOldEpoch() throws IOException {
-        ArchivingReplica lost = archiving();
+        ArchivingReplica lost = startWithBackup();
         List<LogEntry> survived = lost.raft.entries();
         write(lost);
 
         ArchivingReplica recovered = start(survived, 1);
-        recovered.run(SETTLE);
-        lost.run(SETTLE);
+        recovered.run(SETTLE_TIME);
+        lost.run(SETTLE_TIME);
 
         JournalHead head = timelineOf(recovered).head();
         assertThat(recovered.status().getState()).isEqualTo(State.ARCHIVING);
@@ -475,36 +475,36 @@ final class ArchiverTest {
 
     @Test
     void recoveryDoesNotUndoATakeOver() throws IOException {
-        ArchivingReplica lost = archiving();
+        ArchivingReplica lost = startWithBackup();
         takeOver(lost);
 
         ArchivingReplica recovered = start(lost.raft.entries(), 1);
-        recovered.run(SETTLE);
+        recovered.run(SETTLE_TIME);
 
         assertThat(recovered.status().getState()).isEqualTo(State.TAKEN_OVER);
     }
 
     @Test
-    void handOverWaitsForAProposalThatPassedTheFenceBeforeItClosed() {
-        ArchivingReplica replica = archiving();
+    void handOverWaitsForAProposalAdmittedBeforeFencing() {
+        ArchivingReplica replica = startWithBackup();
         List<Long> acknowledged = new ArrayList<>();
-        replica.raft.hold();
+        replica.raft.pauseCommits();
         replica.configure(Action.HAND_OVER, Duration.ZERO);
         // The fence is applied, while the proposal behind it is still waiting for its commit.
         replica.state.backup().onChange(() -> {
             if (acknowledged.isEmpty()) {
-                replica.raft.hold();
+                replica.raft.pauseCommits();
             }
         });
         replica.proposer.propose(
-                replica.change(10),
+                replica.dataCommand(10),
                 outcome -> acknowledged.add(replica.raft.status().appliedIndex()));
-        replica.raft.release();
+        replica.raft.resumeCommits();
 
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
         State early = replica.status().getState();
-        replica.raft.release();
-        replica.run(SETTLE);
+        replica.raft.resumeCommits();
+        replica.run(SETTLE_TIME);
 
         assertThat(early).isEqualTo(State.HANDING_OVER);
         assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
@@ -513,36 +513,36 @@ final class ArchiverTest {
 
     @Test
     void secondHandOverDoesNotRelyOnTheFirst() {
-        ArchivingReplica replica = archiving();
+        ArchivingReplica replica = startWithBackup();
         replica.configure(Action.HAND_OVER, Duration.ZERO);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
         assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
 
-        replica.stalled = true;
+        replica.ioStalled = true;
         replica.configure(Action.CANCEL_HAND_OVER, Duration.ZERO);
-        replica.commit(replica.change(10));
+        replica.commit(replica.dataCommand(10));
         replica.configure(Action.HAND_OVER, Duration.ZERO);
         State atOnce = replica.status().getState();
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(atOnce).isEqualTo(State.HANDING_OVER);
         assertThat(replica.status().getState()).isEqualTo(State.HANDING_OVER);
     }
 
     @Test
-    void expiresOnlyWithAClockThatWasChecked() {
-        ArchivingReplica replica = archiving();
+    void backupExpiryRequiresAVerifiedClock() {
+        ArchivingReplica replica = startWithBackup();
         long firstMillis = replica.status().getRestorableFromMillis();
         replica.clockChecked = false;
         for (int day = 0; day < 5; day++) {
-            replica.skip(ofDays(1));
+            replica.skipTime(ofDays(1));
             write(replica);
         }
-        replica.skip(ofHours(1));
+        replica.skipTime(ofHours(1));
         long uncheckedMillis = replica.status().getRestorableFromMillis();
 
         replica.clockChecked = true;
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(uncheckedMillis).isEqualTo(firstMillis);
         assertThat(replica.millis() - replica.status().getRestorableFromMillis())
@@ -551,20 +551,20 @@ final class ArchiverTest {
 
     @Test
     void dailyVerificationReportsAMissingObjectUntilTheBackupIsReset() throws IOException {
-        ArchivingReplica replica = archiving();
+        ArchivingReplica replica = startWithBackup();
         String chunk = store.keys().stream()
                 .filter(key -> key.contains("/log/"))
                 .findFirst()
                 .orElseThrow();
         store.delete(chunk);
 
-        replica.skip(ofDays(1));
-        replica.run(SETTLE);
-        String damage = replica.state.backup().current().progress().damage();
+        replica.skipTime(ofDays(1));
+        replica.run(SETTLE_TIME);
+        String damage = replica.state.backup().current().progress().corruption();
         replica.configure(Action.RESET, Duration.ZERO);
-        replica.run(SETTLE);
-        replica.skip(ofDays(1));
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
+        replica.skipTime(ofDays(1));
+        replica.run(SETTLE_TIME);
 
         assertThat(damage).contains(chunk);
         assertThat(replica.status().getDamage()).isEmpty();
@@ -585,20 +585,20 @@ final class ArchiverTest {
         bytes[bytes.length - 1] ^= 1;
         store.overwrite(piece, bytes);
 
-        replica.skip(ofDays(1));
+        replica.skipTime(ofDays(1));
         write(replica);
         assertThat(replica.status().getDamage()).contains(piece);
 
-        replica.skip(ofHours(2));
+        replica.skipTime(ofHours(2));
         write(replica);
         var verified = archive.verify(true, VerificationProgress.NONE);
         assertThat(verified.timelines().get(0).periods()).hasSize(1);
-        assertThat(replica.status().getVerifiedMillis()).isGreaterThan(replica.millis() - 2 * SETTLE.toMillis());
+        assertThat(replica.status().getVerifiedMillis()).isGreaterThan(replica.millis() - 2 * SETTLE_TIME.toMillis());
         assertThat(replica.status().getDamage()).contains(piece);
 
-        replica.skip(ofDays(3));
+        replica.skipTime(ofDays(3));
         write(replica);
-        replica.skip(ofHours(1));
+        replica.skipTime(ofHours(1));
         write(replica);
         assertThat(replica.status().getDamage()).isEmpty();
     }
@@ -616,17 +616,17 @@ final class ArchiverTest {
             }
             return Fault.NONE;
         });
-        replica.skip(ofDays(1));
-        replica.run(SETTLE);
+        replica.skipTime(ofDays(1));
+        replica.run(SETTLE_TIME);
     }
 
     @Test
     void slowVerificationDoesNotDelayCheckpoints() {
-        ArchivingReplica replica = archiving();
+        ArchivingReplica replica = startWithBackup();
         List<Boolean> overdue = new ArrayList<>();
 
         duringVerification(replica, () -> {
-            replica.skip(ofHours(4));
+            replica.skipTime(ofHours(4));
             write(replica);
             overdue.add(replica.status().getCheckpointOverdue());
         });
@@ -636,12 +636,12 @@ final class ArchiverTest {
 
     @Test
     void verificationEndsWithItsSession() {
-        ArchivingReplica replica = archiving();
+        ArchivingReplica replica = startWithBackup();
         List<String> laterRequests = new ArrayList<>();
 
         duringVerification(replica, () -> {
             replica.configure(Action.DISABLE, Duration.ZERO);
-            replica.run(SETTLE);
+            replica.run(SETTLE_TIME);
             store.setFaults((operation, key) -> {
                 laterRequests.add(key);
                 return Fault.NONE;
@@ -654,11 +654,11 @@ final class ArchiverTest {
 
     @Test
     void failedExpiryIsReportedButLeavesTheBackupReadyForAHandOver() {
-        ArchivingReplica replica = archiving();
+        ArchivingReplica replica = startWithBackup();
         store.setFaults((operation, key) ->
                 operation == Operation.LIST && key.endsWith("/manifest/") ? Fault.DROP_REQUEST : Fault.NONE);
 
-        replica.skip(ofHours(2));
+        replica.skipTime(ofHours(2));
         write(replica);
 
         assertThat(replica.status().getProblem()).contains("cannot delete expired objects");
@@ -671,21 +671,21 @@ final class ArchiverTest {
         store.setFaults((operation, key) -> key.contains("/state/") ? Fault.DROP_REQUEST : Fault.NONE);
 
         replica.configure(Action.ENABLE, ofDays(2));
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.FAILING);
     }
 
     @Test
     void checkpointIsOverdueAfterThreeIntervals() {
-        ArchivingReplica replica = archiving();
+        ArchivingReplica replica = startWithBackup();
         store.setFaults((operation, key) ->
                 operation == Operation.CREATE && key.contains("/state/") ? Fault.DROP_REQUEST : Fault.NONE);
 
-        replica.skip(ofHours(2));
+        replica.skipTime(ofHours(2));
         write(replica);
         boolean early = replica.status().getCheckpointOverdue();
-        replica.skip(ofHours(2));
+        replica.skipTime(ofHours(2));
         write(replica);
 
         assertThat(early).isFalse();
@@ -695,7 +695,7 @@ final class ArchiverTest {
 
     @Test
     void probeRejectsOnlyTheFencedGroupBeforeItsSuccessorHasBegunATimeline() throws IOException {
-        ArchivingReplica leader = archiving();
+        ArchivingReplica leader = startWithBackup();
         takeOver(leader);
         StoreProbe probe = leader.archiver.probe();
 
@@ -709,7 +709,7 @@ final class ArchiverTest {
 
     @Test
     void probeFindsAReplicaWithAnotherStoreAndTheBackupOfAnotherCluster() {
-        ArchivingReplica leader = archiving();
+        ArchivingReplica leader = startWithBackup();
         var elsewhere = new ArchivingReplica(new InMemoryStore(), BackupConfig.DEFAULT, directory, List.of(), 0);
         List<String> keys = store.keys();
         UUID groupUuid = leader.raft.status().groupUuid().orElseThrow();

@@ -43,7 +43,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
     final Archiver archiver;
 
     /** Whether new I/O tasks never run. */
-    boolean stalled;
+    boolean ioStalled;
 
     long term = 1;
     boolean clockChecked = true;
@@ -52,7 +52,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
     boolean constantSnapshots;
 
     /** How often an upload has paused. */
-    int pauses;
+    int uploadPauseCount;
 
     private final PriorityQueue<Task> tasks =
             new PriorityQueue<>(Comparator.comparingLong(Task::atMillis).thenComparingLong(Task::order));
@@ -78,11 +78,11 @@ final class ArchivingReplica implements ScheduledTaskThread {
                 },
                 directory,
                 task -> {
-                    if (!stalled) {
+                    if (!ioStalled) {
                         execute(task);
                     }
                 },
-                () -> pauses++,
+                () -> uploadPauseCount++,
                 () -> recoveryEpoch,
                 UUID::randomUUID);
         LeadershipView leading = new LeadershipView() {
@@ -111,7 +111,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
                         () -> nowMillis * 1_000_000),
                 this);
         // A new leader begins with an entry of its own.
-        commit(new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW, ByteBuffer.allocate(0)));
+        commit(new RecordAuditEvent(nowMillis, RecordAuditEvent.NEW_EVENT, ByteBuffer.allocate(0)));
         leadershipListeners.forEach(Runnable::run);
     }
 
@@ -138,7 +138,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
     }
 
     /** Returns a command of about the given size, at most 60,000 bytes, that a closed fence rejects. */
-    Command change(int bytes) {
+    Command dataCommand(int bytes) {
         return new UpdateConsumerMetadata(
                 nowMillis, List.of(new UpdateConsumerMetadata.Change("x".repeat(bytes), new UUID(1, 1), ++order)));
     }
@@ -159,7 +159,7 @@ final class ArchivingReplica implements ScheduledTaskThread {
     }
 
     /** Advances the time without running a task. */
-    void skip(Duration time) {
+    void skipTime(Duration time) {
         nowMillis += time.toMillis();
     }
 

@@ -41,8 +41,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The rules that keep an operator's mistake from causing two primaries or deleting history. */
 final class BackupSafeguardsTest {
 
-    private static final Duration SETTLE = ofSeconds(12);
-    private static final FaultPolicy DOWN = (operation, key) -> Fault.DROP_REQUEST;
+    private static final Duration SETTLE_TIME = ofSeconds(12);
+    private static final FaultPolicy STORE_DOWN = (operation, key) -> Fault.DROP_REQUEST;
     private static final UUID OTHER = new UUID(7, 7);
     private static final Seal TAKE_OVER = new Seal(Seal.Reason.TAKE_OVER, OTHER, 1);
 
@@ -50,8 +50,8 @@ final class BackupSafeguardsTest {
     private Path directory;
 
     private final InMemoryStore store = new InMemoryStore();
-    private final InMemoryStore reliable = store.withFaults(FaultPolicy.NONE);
-    private final Archive archive = new Archive(reliable, ArchiveKeys.NONE, "g1");
+    private final InMemoryStore reliableStore = store.withFaults(FaultPolicy.NONE);
+    private final Archive archive = new Archive(reliableStore, ArchiveKeys.NONE, "g1");
     private ArchivingReplica replica;
     private UUID timeline;
 
@@ -74,7 +74,7 @@ final class BackupSafeguardsTest {
     /** Runs a change, and returns its error or an empty string. */
     private String rejection(Action action, boolean acceptTwoPrimaries) {
         var outcome = replica.request(action, acceptTwoPrimaries);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
         assertThat(outcome).isCompleted();
         return ((Outcome.Done<Optional<String>>) outcome.join()).result().orElse("");
     }
@@ -93,26 +93,26 @@ final class BackupSafeguardsTest {
         return archive.timeline(timeline).orElseThrow().head();
     }
 
-    private boolean serves() {
+    private boolean acceptsWrites() {
         return replica.proposer.fence().problem().isEmpty();
     }
 
     /** Lets the time pass and takes a checkpoint. Returns the earliest time that is then restorable. */
     private long restorableAfter(Duration time) {
-        replica.skip(time);
-        replica.commit(replica.change(10));
-        replica.run(SETTLE);
+        replica.skipTime(time);
+        replica.commit(replica.dataCommand(10));
+        replica.run(SETTLE_TIME);
         return replica.status().getRestorableFromMillis();
     }
 
     @Test
-    void markCoversEveryAcknowledgedEntryAndSurvivesARestartAndARepetition() throws IOException {
-        replica.commit(replica.change(10));
+    void handOverMarkCoversAllAckedEntriesAndSurvivesARestartAndARetry() throws IOException {
+        replica.commit(replica.dataCommand(10));
         long acknowledged = replica.raft.status().appliedIndex();
         HandOverMark mark = handOver();
 
         replica = start(store, replica.raft.entries());
-        assertThat(serves()).isFalse();
+        assertThat(acceptsWrites()).isFalse();
         assertThat(rejection(Action.DISABLE, true)).contains("is being handed over");
         assertThat(rejection(Action.ENABLE, true)).contains("is being handed over");
 
@@ -122,49 +122,49 @@ final class BackupSafeguardsTest {
     }
 
     @Test
-    void belowTheFeatureLevelThereIsNoMarkButACancellationStillNeedsTheStore() throws IOException {
+    void belowTheFeatureLevelHandOverWritesNoMarkButCancellingItNeedsTheStore() throws IOException {
         rejection(Action.HAND_OVER, false);
         assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
         assertThat(head().handOverIndex()).isEmpty();
 
-        store.setFaults(DOWN);
+        store.setFaults(STORE_DOWN);
         assertThat(rejection(Action.CANCEL_HAND_OVER, false)).contains("keeps rejecting clients");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"CANCEL_HAND_OVER", "RESET"})
-    void markStaysWithdrawnWhileTheCommandThatLiftsTheFenceIsInFlight(Action action) throws IOException {
+    void handOverMarkStaysWithdrawnWhileUnfencingIsInFlight(Action action) throws IOException {
         handOver();
-        replica.raft.hold();
+        replica.raft.pauseCommits();
         var unused = replica.request(action, false);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
         assertThat(head().handOverIndex()).isEmpty();
-        assertThat(serves()).isFalse();
+        assertThat(acceptsWrites()).isFalse();
 
-        replica.raft.release();
-        replica.run(SETTLE);
+        replica.raft.resumeCommits();
+        replica.run(SETTLE_TIME);
         assertThat(replica.status().getState()).isEqualTo(State.ARCHIVING);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"CANCEL_HAND_OVER", "RESET"})
-    void fenceStaysWithAReadOnlyStoreAnUnresponsiveStoreOrAnotherStore(Action action) {
+    void groupStaysFencedIfTheStoreIsReadOnlyUnresponsiveOrDifferent(Action action) {
         handOver();
         store.setFaults((operation, key) -> operation == Operation.CREATE ? Fault.DROP_REQUEST : Fault.NONE);
         assertThat(rejection(action, false)).contains("injected fault");
-        replica.stalled = true;
+        replica.ioStalled = true;
         assertThat(rejection(action, false)).contains("did not respond");
         replica = start(new InMemoryStore(), replica.raft.entries());
         assertThat(rejection(action, false)).contains("lacks that timeline", "--accept-two-primaries");
-        assertThat(serves()).isFalse();
+        assertThat(acceptsWrites()).isFalse();
 
         assertThat(rejection(action, true)).isEmpty();
-        assertThat(serves()).isTrue();
+        assertThat(acceptsWrites()).isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"CANCEL_HAND_OVER", "RESET"})
-    void takeOverThatWasNotNoticedYetDefeatsTheChange(Action action) throws IOException {
+    void backupChangeFailsAfterAPreviouslyUndetectedTakeOver(Action action) throws IOException {
         archive.sealAtMark(handOver(), TAKE_OVER);
 
         assertThat(rejection(action, true)).contains("taken over");
@@ -172,23 +172,23 @@ final class BackupSafeguardsTest {
     }
 
     @Test
-    void markIsWithdrawnWhenTheStoreReturnsAfterAForcedCancellation() throws IOException {
+    void handOverMarkIsWithdrawnWhenTheStoreRecoversAfterAForcedCancellation() throws IOException {
         handOver();
-        store.setFaults(DOWN);
+        store.setFaults(STORE_DOWN);
         assertThat(rejection(Action.CANCEL_HAND_OVER, true)).isEmpty();
 
         store.setFaults(FaultPolicy.NONE);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(head().handOverIndex()).isEmpty();
     }
 
     @Test
-    void cancellationThatOutlivesItsTermLeavesTheFenceAndANewMark() throws IOException {
+    void termChangeDuringHandOverCancellationKeepsTheFenceAndWritesANewMark() throws IOException {
         handOver();
         var outcome = replica.request(Action.CANCEL_HAND_OVER, false);
         replica.term += 2;
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(outcome).isCompletedWithValueMatching(Outcome.NotLeader.class::isInstance);
         assertThat(mark().isActiveIn(head())).isTrue();
@@ -202,17 +202,17 @@ final class BackupSafeguardsTest {
         String rejection = rejection(Action.HAND_OVER, false);
 
         assertThat(reset).isCompleted();
-        assertThat(serves()).isEqualTo(!rejection.isEmpty());
+        assertThat(acceptsWrites()).isEqualTo(!rejection.isEmpty());
     }
 
     @Test
-    void sealFencesBeforeItIsReplicated() throws IOException {
+    void timelineSealFencesWritesBeforeItIsReplicated() throws IOException {
         archive.seal(timeline, TAKE_OVER);
         replica.raft.rejectWith(new ProposeResult.Busy("the log is full"));
 
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
-        assertThat(serves()).isFalse();
+        assertThat(acceptsWrites()).isFalse();
     }
 
     @Test
@@ -234,7 +234,7 @@ final class BackupSafeguardsTest {
         replica.commit(new MarkRestored(replica.millis(), 1 << 20, Optional.of(timeline)));
 
         replica = start(foreign, replica.raft.entries());
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.FAILING);
         assertThat(replica.status().getProblem()).contains("another cluster");
@@ -242,11 +242,11 @@ final class BackupSafeguardsTest {
     }
 
     @Test
-    void storeThatBeginsToOverwriteIsFailingWithinADayAndAtTheNextLeader() {
+    void lossOfConditionalWritesIsDetectedWithinADayAndByANewLeader() {
         store.setFaults((operation, key) -> {
             try {
                 if (operation == Operation.CREATE) {
-                    reliable.delete(key);
+                    reliableStore.delete(key);
                 }
                 return Fault.NONE;
             } catch (IOException e) {
@@ -257,7 +257,7 @@ final class BackupSafeguardsTest {
         assertThat(replica.status().getState()).isEqualTo(State.FAILING);
 
         replica = start(store, replica.raft.entries());
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
         assertThat(rejection(Action.HAND_OVER, false)).contains("backup.s3.createOnlyHeader");
     }
 

@@ -38,15 +38,15 @@ final class BackupScrubberTest {
                 0);
     }
 
-    private ArchivingReplica archiving(long rate, int level) {
+    private ArchivingReplica startWithBackup(long rate, int level) {
         ArchivingReplica replica = start(rate, List.of());
         replica.commit(new RaiseFeatureLevel(replica.millis(), level));
         replica.configure(ConfigureBackup.Action.ENABLE, ofDays(2));
         for (int i = 0; i < 30; i++) {
-            replica.commit(replica.change(10));
+            replica.commit(replica.dataCommand(10));
             replica.run(ofSeconds(6));
         }
-        replica.skip(ofHours(1));
+        replica.skipTime(ofHours(1));
         return replica;
     }
 
@@ -54,7 +54,7 @@ final class BackupScrubberTest {
         return start(rate, replica.raft.entries());
     }
 
-    private String damageOldestChunk() throws IOException {
+    private String corruptOldestChunk() throws IOException {
         String key = store.keys().stream()
                 .filter(each -> each.contains("/log/"))
                 .findFirst()
@@ -72,10 +72,10 @@ final class BackupScrubberTest {
     }
 
     @Test
-    void leadersContinueThePassAtItsRateAndUploadADamagedChunkAgain() throws IOException {
+    void rateLimitedScrubResumesAfterFailoverAndReuploadsACorruptChunk() throws IOException {
         long oneObjectPerSecond = 64 << 10;
-        ArchivingReplica replica = archiving(oneObjectPerSecond, Feature.SALVAGE.level());
-        damageOldestChunk();
+        ArchivingReplica replica = startWithBackup(oneObjectPerSecond, Feature.SALVAGE.level());
+        corruptOldestChunk();
         replica.run(ofSeconds(35));
         assertThat(isIntact()).isFalse();
 
@@ -91,8 +91,8 @@ final class BackupScrubberTest {
 
     @Test
     void damageIsReportedAcrossLeadersUntilItIsRepaired() throws IOException {
-        ArchivingReplica replica = archiving(1 << 20, Feature.SALVAGE.level() - 1);
-        String chunk = damageOldestChunk();
+        ArchivingReplica replica = startWithBackup(1 << 20, Feature.SALVAGE.level() - 1);
+        String chunk = corruptOldestChunk();
         store.setFaults((operation, key) -> operation == InMemoryStore.Operation.DELETE && key.equals(chunk)
                 ? InMemoryStore.Fault.DROP_REQUEST
                 : InMemoryStore.Fault.NONE);
@@ -101,13 +101,13 @@ final class BackupScrubberTest {
 
         store.setFaults(InMemoryStore.FaultPolicy.NONE);
         replica = nextLeader(replica, 0);
-        replica.skip(ofHours(2));
+        replica.skipTime(ofHours(2));
         replica.run(ofSeconds(20));
         assertThat(replica.status().getDamage()).contains(chunk, "affects entries");
 
         replica = nextLeader(replica, 1 << 20);
         replica.run(ofSeconds(20));
-        replica.skip(ofHours(2));
+        replica.skipTime(ofHours(2));
         replica.run(ofSeconds(20));
         assertThat(replica.status().getDamage()).isEmpty();
         assertThat(store.keys()).as("below the feature level").noneMatch(key -> key.contains("/scrub/"));

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The backup of a broker group whose log is full or grows quickly. */
 final class BusyLogBackupTest {
 
-    private static final Duration SETTLE = ofSeconds(12);
+    private static final Duration SETTLE_TIME = ofSeconds(12);
     private static final int ENTRY_BYTES = 50_000;
 
     private final InMemoryStore store = new InMemoryStore();
@@ -53,20 +53,20 @@ final class BusyLogBackupTest {
 
     private void enable() {
         replica.configure(Action.ENABLE, ofDays(2));
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
     }
 
     @Test
     void becomesRestorableWithoutAGapIfRetentionOvertakesTheFirstUpload() throws IOException {
         long oldIndex = write(1);
         // The oldest entries stay unreadable until retention has deleted them.
-        replica.raft.loseUpTo(oldIndex);
+        replica.raft.makeUnreadableUpTo(oldIndex);
         enable();
         replica.commit(new TrimLog(replica.millis(), oldIndex));
-        replica.raft.loseUpTo(0);
+        replica.raft.makeUnreadableUpTo(0);
 
         long newIndex = write(1);
-        replica.run(SETTLE.multipliedBy(2));
+        replica.run(SETTLE_TIME.multipliedBy(2));
 
         JournalHead head = new Archive(store, ArchiveKeys.NONE, "g1")
                 .currentTimeline()
@@ -76,7 +76,7 @@ final class BusyLogBackupTest {
         assertThat(replica.status().getGapsList()).isEmpty();
         assertThat(head.gaps()).hasSize(1);
         assertThat(head.interruptions()).isEmpty();
-        assertThat(head.periods())
+        assertThat(head.restorablePeriods())
                 .singleElement()
                 .satisfies(period -> assertThat(period.to().index()).isGreaterThanOrEqualTo(newIndex));
     }
@@ -86,10 +86,10 @@ final class BusyLogBackupTest {
         enable();
 
         long index = write(1_000_000);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
-        assertThat(replica.pauses)
+        assertThat(replica.uploadPauseCount)
                 .as("three while hashing, three while writing")
                 .isEqualTo(6);
     }
@@ -100,10 +100,12 @@ final class BusyLogBackupTest {
 
         // Two full chunks, and a rest that is too small for a pause.
         long index = write(16_900_000);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(replica.status().getArchivedIndex()).isGreaterThanOrEqualTo(index);
-        assertThat(replica.pauses).as("the pauses of the second chunk").isEqualTo(64);
+        assertThat(replica.uploadPauseCount)
+                .as("the pauses of the second chunk")
+                .isEqualTo(64);
     }
 
     @Test
@@ -116,7 +118,7 @@ final class BusyLogBackupTest {
                 (operation, key) -> key.contains("/log/") && failedOnce.add(key) ? Fault.DROP_REQUEST : Fault.NONE);
 
         long lastIndex = write((ChunkPipeline.UPLOADS_MAX + 2) * ChunkBuilder.TARGET_BYTES);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(replica.raft.readBufferCount()).isEqualTo(ChunkPipeline.UPLOADS_MAX);
         EntryReader backup = new Archive(store, ArchiveKeys.NONE, "g1")
@@ -163,9 +165,9 @@ final class BusyLogBackupTest {
 
         write(1_000_000);
         replica.configure(Action.HAND_OVER, Duration.ZERO);
-        replica.run(SETTLE);
+        replica.run(SETTLE_TIME);
 
         assertThat(replica.status().getState()).isEqualTo(State.HANDED_OVER);
-        assertThat(replica.pauses).isZero();
+        assertThat(replica.uploadPauseCount).isZero();
     }
 }

@@ -61,7 +61,7 @@ class AtomicSendLeaseExtenderTest extends ConsumerGroupFixture {
         Claim.Held held = claim(order);
 
         assertThat(store(held, "a")).isEqualTo(Outcome.DONE);
-        change(order, 30, "grpc-java");
+        changeInvisibility(order, 30, "grpc-java");
         held.onAcked().run();
         loop.runUntilIdle();
         advanceTime(31);
@@ -83,7 +83,7 @@ class AtomicSendLeaseExtenderTest extends ConsumerGroupFixture {
 
     @Test
     void atomicSendIsRejectedAfterRedeliveryAlthoughALateAcknowledgementIsAccepted() {
-        ackTimeout(30);
+        setAckTimeout(30);
         Message order = receive(true).messages().get(0);
         advanceTime(31);
         assertThat(receive(true).messages()).hasSize(1);

@@ -17,11 +17,11 @@ class BacklogReadThrottleTest {
             new BacklogReadThrottle(() -> cpuLoad, newMessages::get, () -> readers, nowNanos::get);
 
     /** Until the load has been that high for a while. */
-    private long restAfter(long came, long left, double load) {
+    private long pauseAtLoad(long came, long left, double load) {
         cpuLoad = load;
         for (int i = 0; i < 40; i++) {
             newMessages.addAndGet(came);
-            throttle.sent(left);
+            throttle.recordSent(left);
             nowNanos.addAndGet(BacklogReadThrottle.WINDOW_NANOS);
             throttle.pauseNanos(WORK_NANOS);
         }
@@ -30,38 +30,38 @@ class BacklogReadThrottleTest {
 
     @Test
     void pausesGrowWithCpuLoadWhilePublishing() {
-        assertThat(restAfter(10, 1000, 0.3)).isZero();
-        long busy = restAfter(10, 1000, 0.6);
-        long full = restAfter(10, 1000, 1);
+        assertThat(pauseAtLoad(10, 1000, 0.3)).isZero();
+        long busy = pauseAtLoad(10, 1000, 0.6);
+        long full = pauseAtLoad(10, 1000, 1);
 
         assertThat(busy).isBetween(5 * WORK_NANOS, 15 * WORK_NANOS);
         assertThat(full).isBetween(29 * WORK_NANOS, 30 * WORK_NANOS);
-        assertThat(restAfter(10, 1000, 0.1)).isZero();
+        assertThat(pauseAtLoad(10, 1000, 0.1)).isZero();
     }
 
     @Test
     void doesNotThrottleWithoutPublishers() {
-        assertThat(restAfter(0, 1000, 1)).isZero();
+        assertThat(pauseAtLoad(0, 1000, 1)).isZero();
     }
 
     @Test
     void throttledReaderKeepsUpWithPublishers() {
-        assertThat(restAfter(1000, 3999, 1)).isZero();
-        assertThat(restAfter(1000, 4000, 1)).isPositive();
+        assertThat(pauseAtLoad(1000, 3999, 1)).isZero();
+        assertThat(pauseAtLoad(1000, 4000, 1)).isPositive();
 
         readers = 3;
-        assertThat(restAfter(1000, 11_999, 1)).isZero();
-        assertThat(restAfter(1000, 12_000, 1)).isPositive();
+        assertThat(pauseAtLoad(1000, 11_999, 1)).isZero();
+        assertThat(pauseAtLoad(1000, 12_000, 1)).isPositive();
     }
 
     @Test
     void unknownCpuLoadCountsAsIdle() {
-        assertThat(restAfter(10, 1000, -1)).isZero();
+        assertThat(pauseAtLoad(10, 1000, -1)).isZero();
     }
 
     @Test
     void slowReadDoesNotCauseALongPause() {
-        restAfter(10, 1000, 1);
+        pauseAtLoad(10, 1000, 1);
 
         assertThat(throttle.pauseNanos(1_000_000_000)).isEqualTo(BacklogReadThrottle.WINDOW_NANOS / 2);
     }

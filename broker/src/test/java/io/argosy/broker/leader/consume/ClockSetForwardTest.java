@@ -18,7 +18,7 @@ class ClockSetForwardTest {
         f.call("c1", push("g"));
         f.loop.setClockForward(Duration.ofHours(1));
 
-        f.clientGone("c1");
+        f.expireClient("c1");
         f.advanceTime(5_000);
 
         assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0", "M0-1");
@@ -34,7 +34,7 @@ class ClockSetForwardTest {
         ConsumingFixture.Sink waiting = f.call("c2", receive("g").setLongPollingTimeout(seconds(20)));
         Duration almost = Duration.ofSeconds(3_599);
 
-        var unused = f.consumeService.skipTime(almost, () -> f.loop.setClockForward(almost));
+        var unused = f.consumeService.advanceTime(almost, () -> f.loop.setClockForward(almost));
         f.advanceTime(900);
         assertThat(waiting.answered()).isFalse();
         f.advanceTime(200);
@@ -52,7 +52,7 @@ class ClockSetForwardTest {
         f.call("c1", push("g"));
         f.loop.setClockForward(Duration.ofHours(1));
 
-        f.connectionBreaks("c1");
+        f.disconnectClient("c1");
         f.advanceTime(31_000);
 
         assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0", "M0-1");

@@ -82,13 +82,13 @@ class ConsumeServiceTest {
 
     @Test
     void longPollContinuesAtTheNextLeader() {
-        Sink waiting = f.call(f.client("c1").afterWaiting(3_000_000_000L), receive("g"));
+        Sink waiting = f.call(f.client("c1").withWaitTime(3_000_000_000L), receive("g"));
 
         f.advanceTime(1_999);
         assertThat(waiting.answered()).isFalse();
         f.advanceTime(1);
         assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
-        assertThat(f.call(f.client("c1").afterWaiting(6_000_000_000L), receive("g"))
+        assertThat(f.call(f.client("c1").withWaitTime(6_000_000_000L), receive("g"))
                         .receiveCode())
                 .isEqualTo(Code.MESSAGE_NOT_FOUND);
     }
@@ -122,7 +122,7 @@ class ConsumeServiceTest {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
 
-        assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.OK);
 
         f.loop.advance(Duration.ofMinutes(1));
         Sink again = f.call("c1", receive("g"));
@@ -132,12 +132,12 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void acknowledgingTwiceIsFine() {
+    void duplicateAckSucceeds() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
-        f.acked("g", received.handle(0));
+        f.ackCode("g", received.handle(0));
 
-        assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.OK);
     }
 
     @Test
@@ -159,7 +159,7 @@ class ConsumeServiceTest {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
 
-        assertThat(f.acked("other", received.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("other", received.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }
 
     @Test
@@ -174,18 +174,18 @@ class ConsumeServiceTest {
 
         assertThat(second.ids()).containsExactly("M0-0");
         assertThat(second.attempt(0)).isEqualTo(2);
-        assertThat(f.acked("g", first.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
-        assertThat(f.acked("g", second.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", first.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("g", second.handle(0))).isEqualTo(Code.OK);
     }
 
     @Test
-    void expiredHandleIsInvalidEvenIfNobodyElseGotTheMessage() {
+    void expiredReceiptHandleIsInvalidEvenBeforeRedelivery() {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
 
         f.advanceTime(10_000);
 
-        assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }
 
     // ---- visibility ----
@@ -195,12 +195,12 @@ class ConsumeServiceTest {
         f.publish(0, 1);
         Sink received = f.call("c1", receive("g"));
 
-        Sink changed = f.change("g", received.handle(0), 30);
+        Sink changed = f.changeInvisibility("g", received.handle(0), 30);
 
         assertThat(changed.changeResponse().getStatus().getCode()).isEqualTo(Code.OK);
         f.advanceTime(20_000);
-        assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
-        assertThat(f.acked("g", changed.changeResponse().getReceiptHandle())).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("g", changed.changeResponse().getReceiptHandle())).isEqualTo(Code.OK);
     }
 
     @Test
@@ -209,14 +209,14 @@ class ConsumeServiceTest {
         Sink received = f.call("c1", receive("g"));
         Sink waiting = f.call("c2", receive("g"));
 
-        f.change("g", received.handle(0), 0);
+        f.changeInvisibility("g", received.handle(0), 0);
 
         assertThat(waiting.attempt(0)).isEqualTo(2);
     }
 
     @Test
-    void failedChangeReturnsTheOldHandle() {
-        Sink changed = f.change("g", "nonsense", 30);
+    void failedInvisibleDurationChangeReturnsTheOldHandle() {
+        Sink changed = f.changeInvisibility("g", "nonsense", 30);
 
         assertThat(changed.changeResponse().getStatus().getCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(changed.changeResponse().getReceiptHandle()).isEqualTo("nonsense");
@@ -227,8 +227,8 @@ class ConsumeServiceTest {
         f.publish(0, 1);
         Sink received = f.call("c1", push("g"));
 
-        f.change("g", received.handle(0), 10);
-        Sink repeated = f.change("g", received.handle(0), 10);
+        f.changeInvisibility("g", received.handle(0), 10);
+        Sink repeated = f.changeInvisibility("g", received.handle(0), 10);
 
         assertThat(repeated.changeResponse().getStatus().getCode()).isEqualTo(Code.OK);
         Sink waiting = f.call("c2", push("g").setLongPollingTimeout(seconds(15)));
@@ -237,7 +237,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void messagesThatComeWhileAGroupIsOpenedAreDeliveredAtOnce() {
+    void messagesPublishedDuringGroupInitializationAreDeliveredImmediately() {
         f.publish(0, 1);
         f.onOffsetLookup = () -> {
             f.publish(0, 1);
@@ -248,13 +248,13 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void pushConsumerKeepsItsMessageWhileItLives() {
+    void pushConsumerKeepsItsLeaseWhileItIsAlive() {
         f.publish(0, 1);
         Sink received = f.call("c1", push("g"));
 
         f.loop.advance(Duration.ofHours(2));
 
-        assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.OK);
     }
 
     @Test
@@ -263,7 +263,7 @@ class ConsumeServiceTest {
         f.call("c1", push("g"));
         Sink waiting = f.call("c2", push("g"));
 
-        f.clientGone("c1");
+        f.expireClient("c1");
         f.advanceTime(999);
         assertThat(waiting.answered()).isFalse();
         f.advanceTime(1);
@@ -278,7 +278,7 @@ class ConsumeServiceTest {
         f.call("c1", push("g"));
         f.advanceTime(100);
         f.restart();
-        f.clientFallsSilent("c1");
+        f.makeClientUnresponsive("c1");
 
         Sink waiting = f.call("c2", push("g").setLongPollingTimeout(seconds(10)));
         f.advanceTime(7_000);
@@ -289,7 +289,7 @@ class ConsumeServiceTest {
     // ---- attempt ids ----
 
     @Test
-    void receiveWithTheSameAttemptIdGetsTheSameMessagesUncounted() {
+    void retriedReceiveReturnsTheSameMessagesWithoutCountingAnAttempt() {
         f.publish(0, 5);
         ReceiveMessageRequest.Builder request = push("g").setAttemptId("a1").setBatchSize(2);
         Sink lost = f.call("c1", request);
@@ -300,7 +300,7 @@ class ConsumeServiceTest {
         assertThat(again.ids()).isEqualTo(lost.ids());
         assertThat(again.attempt(0)).isEqualTo(1);
         assertThat(other.ids()).containsExactly("M0-2", "M0-3");
-        assertThat(f.acked("g", again.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", again.handle(0))).isEqualTo(Code.OK);
         assertThat(f.call("c1", request).ids()).containsExactly("M0-1");
     }
 
@@ -338,7 +338,7 @@ class ConsumeServiceTest {
     // ---- long polling ----
 
     @Test
-    void waitingReceiveIsAnsweredByThePublish() {
+    void publishCompletesAPendingLongPoll() {
         Sink waiting = f.call("c1", receive("g"));
         assertThat(waiting.answered()).isFalse();
 
@@ -447,7 +447,7 @@ class ConsumeServiceTest {
 
         assertThat(second.ids()).containsExactly("M0-0");
         assertThat(f.call("c2", push("g")).answered()).isFalse();
-        assertThat(f.acked("g", second.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", second.handle(0))).isEqualTo(Code.OK);
     }
 
     // ---- leadership ----
@@ -494,7 +494,7 @@ class ConsumeServiceTest {
     void concurrentReceivesShareOneQuorumRound() {
         f.publish(0, 100);
         f.call("c0", receive("g").setBatchSize(1));
-        int before = f.raft.reads();
+        int before = f.raft.readCount();
 
         for (int i = 0; i < 10; i++) {
             GrpcCalls.receiveMessage(f.consumeService)
@@ -505,7 +505,7 @@ class ConsumeServiceTest {
         }
         f.loop.runUntilIdle();
 
-        assertThat(f.raft.reads() - before).isEqualTo(1);
+        assertThat(f.raft.readCount() - before).isEqualTo(1);
     }
 
     @Test
@@ -522,7 +522,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void newLeaderServesOnlyBehindItsReadBarrier() {
+    void newLeaderServesOnlyAfterItsReadBarrierCompletes() {
         f.raft.becomeLeader(1, false);
         f.loop.runUntilIdle();
         f.publish(0, 1);
@@ -538,18 +538,18 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void handlesStayGoodWhenTheLeaderChanges() {
+    void receiptHandlesStayValidAfterALeaderChange() {
         f.publish(0, 2);
         Sink received = f.call("c1", receive("g"));
         f.advanceTime(100);
 
         f.changeLeader();
 
-        assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.OK);
         Sink waiting = f.call("c2", receive("g"));
         f.advanceTime(5_000);
         assertThat(waiting.receiveCode()).isEqualTo(Code.MESSAGE_NOT_FOUND);
-        assertThat(f.acked("g", received.handle(1))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", received.handle(1))).isEqualTo(Code.OK);
         assertThat(f.progress(0).base()).isEqualTo(2);
     }
 
@@ -559,7 +559,7 @@ class ConsumeServiceTest {
         Sink received = f.call("c1", receive("g"));
         f.advanceTime(100);
         f.restart();
-        assertThat(f.acked("g", received.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.OK);
 
         f.publish(0, 1);
 
@@ -574,15 +574,15 @@ class ConsumeServiceTest {
         f.changeLeader();
 
         assertThat(f.raft.entries).isEmpty();
-        assertThat(f.acked("g", first.handle(3))).isEqualTo(Code.OK);
-        assertThat(f.change("g", first.handle(4), 20)
+        assertThat(f.ackCode("g", first.handle(3))).isEqualTo(Code.OK);
+        assertThat(f.changeInvisibility("g", first.handle(4), 20)
                         .changeResponse()
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.OK);
         Sink second = f.call("c2", receive("g"));
         assertThat(second.ids()).doesNotContain("M0-3", "M0-4").contains("M0-2", "M0-5");
-        assertThat(f.acked("g", first.handle(5))).as("handed out again").isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("g", first.handle(5))).as("handed out again").isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }
 
     @Test
@@ -603,7 +603,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void leadersViewAheadOfTheLogEqualsWhatIsAppliedLater() {
+    void speculativeLeaderStateMatchesTheAppliedState() {
         f.publish(0, 200);
         f.publish(1, 50);
         List<String> handles = new ArrayList<>();
@@ -616,8 +616,8 @@ class ConsumeServiceTest {
         for (int i = 0; i < handles.size(); i += 3) {
             f.ack("g", handles.get(i));
         }
-        f.change("g", handles.get(1), 40);
-        f.clientGone("c0");
+        f.changeInvisibility("g", handles.get(1), 40);
+        f.expireClient("c0");
         f.advanceTime(12_000);
         f.call("c9", receive("g"));
         f.advanceTime(100);
@@ -633,7 +633,7 @@ class ConsumeServiceTest {
     // ---- replication ----
 
     @Test
-    void thousandAcknowledgementsCostFewEntries() {
+    void acksAreBatchedIntoFewLogEntries() {
         f.publish(0, 1024);
         List<String> handles = new ArrayList<>();
         for (int i = 0; i < 32; i++) {
@@ -683,7 +683,7 @@ class ConsumeServiceTest {
 
         assertThat(f.call("c3", receive("g")).attempt(0)).isEqualTo(1);
 
-        assertThat(f.acked("g", unknown.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("g", unknown.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }
 
     /** The client would give up the message, and the next leader knows nothing of what this one did. */
@@ -693,7 +693,7 @@ class ConsumeServiceTest {
         String handle = f.call("c1", push("g")).handle(0);
         f.raft.mode(SingleReplicaLog.Mode.BUSY);
         for (int i = 0; i < 2; i++) {
-            Sink rejected = f.change("g", handle, 1);
+            Sink rejected = f.changeInvisibility("g", handle, 1);
             f.advanceTime(3_000);
             assertThat(rejected.changeResponse().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         }
@@ -746,7 +746,7 @@ class ConsumeServiceTest {
         Sink received = f.call("c1", receive("g"));
         f.raft.mode(SingleReplicaLog.Mode.INDETERMINATE);
 
-        Sink changed = f.change("g", received.handle(0), 20);
+        Sink changed = f.changeInvisibility("g", received.handle(0), 20);
 
         assertThat(changed.changeResponse().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(changed.changeResponse().getReceiptHandle()).isEqualTo(received.handle(0));
@@ -775,20 +775,20 @@ class ConsumeServiceTest {
         f.publish(0, 100);
         Sink received = f.call("c1", push("g").setBatchSize(20));
         for (int i = 1; i < 20; i++) {
-            f.acked("g", received.handle(i));
+            f.ackCode("g", received.handle(i));
         }
 
         Sink stopped = f.call("c1", push("g"));
         assertThat(stopped.answered()).isFalse();
         Sink told = f.call("c1", push("g").setLongPollingTimeout(seconds(0)));
         assertThat(told.receiveText()).contains("are still unacknowledged");
-        f.acked("g", received.handle(0));
+        f.ackCode("g", received.handle(0));
 
         assertThat(stopped.messages()).hasSize(20);
     }
 
     @Test
-    void groupHoldsABoundedNumberOfMessages() {
+    void inFlightMessagesPerGroupAreBounded() {
         f = new ConsumingFixture(new ConsumeConfig(1000, 10, 10, 10, false));
         f.publish(0, 100);
         f.publish(1, 100);
@@ -800,7 +800,7 @@ class ConsumeServiceTest {
         Sink stopped = f.call("c1", push("g"));
         assertThat(stopped.answered()).isFalse();
 
-        f.acked("g", received.handle(0));
+        f.ackCode("g", received.handle(0));
 
         assertThat(stopped.messages()).hasSize(1);
     }
@@ -808,7 +808,7 @@ class ConsumeServiceTest {
     /** One group that acknowledges nothing takes no memory that others need to go on. */
     @Test
     void inFlightMessagesOfAllGroupsAreBoundedByMemory() {
-        LeaderMemoryBudget memory = new LeaderMemoryBudget(2 * 100 * LeaseTable.BYTES);
+        LeaderMemoryBudget memory = new LeaderMemoryBudget(2 * 100 * LeaseTable.BYTES_PER_LEASE);
         f = new ConsumingFixture(new ConsumeConfig(1000, 1000, 10, 10, false), memory);
         f.publish(0, 1000);
         List<String> greedy = new ArrayList<>();
@@ -831,14 +831,15 @@ class ConsumeServiceTest {
         }
         assertThat(others).hasSize(SubscriptionDispatcher.IN_FLIGHT_MIN);
 
-        greedy.forEach(handle -> assertThat(f.acked("greedy", handle)).isEqualTo(Code.OK));
+        greedy.forEach(handle -> assertThat(f.ackCode("greedy", handle)).isEqualTo(Code.OK));
         f.advanceTime(1_000);
         assertThat(waiting.messages()).hasSize(32);
-        others.forEach(handle -> f.acked("modest", handle));
+        others.forEach(handle -> f.ackCode("modest", handle));
         waiting.messages()
                 .forEach(message ->
-                        f.acked("modest", message.getSystemProperties().getReceiptHandle()));
-        assertThat(f.memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES).bytes()).isZero();
+                        f.ackCode("modest", message.getSystemProperties().getReceiptHandle()));
+        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes())
+                .isZero();
     }
 
     @Test
@@ -846,15 +847,18 @@ class ConsumeServiceTest {
         f.publish(0, 100);
         f.call("c1", push("g"));
         f.call("c1", push("h"));
-        assertThat(f.memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES).bytes()).isEqualTo(64 * LeaseTable.BYTES);
+        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes())
+                .isEqualTo(64 * LeaseTable.BYTES_PER_LEASE);
 
         f.consumeService.seek(
                 "h", ConsumingFixture.TOPIC_ID, ConsumeService.ResetMode.SEEK, Map.of(0, 0L), deletion -> {});
         f.loop.runUntilIdle();
-        assertThat(f.memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES).bytes()).isEqualTo(32 * LeaseTable.BYTES);
+        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes())
+                .isEqualTo(32 * LeaseTable.BYTES_PER_LEASE);
         f.deleteTopic();
 
-        assertThat(f.memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES).bytes()).isZero();
+        assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes())
+                .isZero();
     }
 
     @Test
@@ -921,7 +925,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void deletedTopicEndsTheWait() {
+    void topicDeletionEndsPendingLongPolls() {
         Sink waiting = f.call("c1", receive("g"));
 
         f.deleteTopic();
@@ -941,7 +945,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void fiftyThousandQueuesCostAReceiveNothing() {
+    void receiveCostIsIndependentOfTheQueueCount() {
         f.queueCount = 50_000;
         for (int i = 0; i < 1000; i++) {
             f.call("c" + i, receive("g"));
@@ -996,7 +1000,7 @@ class ConsumeServiceTest {
 
     @Test
     void invalidLeaseChangesReturnAnErrorAndTheOldHandle() {
-        Sink changed = f.change("g", "h", 12 * 3600 + 1);
+        Sink changed = f.changeInvisibility("g", "h", 12 * 3600 + 1);
 
         assertThat(changed.changeResponse().getStatus().getCode()).isEqualTo(Code.ILLEGAL_INVISIBLE_TIME);
         assertThat(changed.changeResponse().getStatus().getMessage()).contains("the invisibleTime is too large");
@@ -1004,7 +1008,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void groupExistsFromItsFirstReceiveOn() {
+    void firstReceiveCreatesTheConsumerGroup() {
         f.call("c1", receive("g"));
         f.advanceTime(50);
 
@@ -1027,7 +1031,7 @@ class ConsumeServiceTest {
     }
 
     @Test
-    void pullAtTheEndWaits() {
+    void pullAtTheEndOffsetLongPolls() {
         f.publish(1, 3);
         Sink woken = f.pull(3, 1);
         assertThat(woken.answered()).isFalse();
@@ -1158,14 +1162,14 @@ class ConsumeServiceTest {
 
     /** It does not know the handles of the next one, and clients give up what they are told to have lost. */
     @Test
-    void leaderThatWasReplacedRejectsNoHandle() {
+    void deposedLeaderDoesNotReportHandlesAsInvalid() {
         f.publish(0, 1);
         String used = f.call("c", receive("g")).handle(0);
-        f.change("g", used, 60);
+        f.changeInvisibility("g", used, 60);
         f.advanceTime(100);
         f.raft.holdReads(true);
         Sink acknowledged = f.ack("g", used);
-        Sink changed = f.change("g", used, 60);
+        Sink changed = f.changeInvisibility("g", used, 60);
         f.loop.runUntilIdle();
 
         f.raft.failReads();

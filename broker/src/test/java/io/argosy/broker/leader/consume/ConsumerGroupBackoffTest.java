@@ -38,15 +38,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A group in which everything fails waits, and makes no dead letters. */
 class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
 
-    private final List<Program> programs = new ArrayList<>();
+    private final List<PollingConsumer> programs = new ArrayList<>();
     private final List<Message> received = new ArrayList<>();
-    private final Set<Integer> done = new HashSet<>();
+    private final Set<Integer> processedNumbers = new HashSet<>();
 
     /** Which messages the application can do, by their numbers. */
     private IntPredicate succeeds = number -> false;
 
     /** A consumer that asks again at once. A push consumer refuses what fails, a simple one lets its time run out. */
-    private final class Program {
+    private final class PollingConsumer {
         final String id;
         final boolean push;
         int pollSeconds = 20;
@@ -55,7 +55,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         boolean broken;
         Optional<Sink> pendingReceive = Optional.empty();
 
-        Program(String id, boolean push) {
+        PollingConsumer(String id, boolean push) {
             this.id = id;
             this.push = push;
             programs.add(this);
@@ -91,7 +91,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
             received.add(message);
             if (!broken && succeeds.test(number(message))) {
                 assertThat(acknowledge(message)).isEqualTo(Code.OK);
-                done.add(number(message));
+                processedNumbers.add(number(message));
             } else if (push) {
                 assertThat(nack(message, 1, "grpc-node-js")).isEqualTo(Code.OK); // With the group's delays.
             }
@@ -124,7 +124,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         return consumeService.backoff("g", 1);
     }
 
-    private void ifAllFail(AllFailPolicy what) {
+    private void setAllFailPolicy(AllFailPolicy what) {
         leader.commit(new ConfigureConsumerGroup(1, "g", ConsumerGroupSettings.NONE.ifAllFail(Optional.of(what))));
     }
 
@@ -134,7 +134,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         int messages = LongRun.ENABLED ? 10_000 : 300;
         int hours = LongRun.ENABLED ? 8 : 2; // All attempts of a push consumer take 1 h 46 min.
         publish(messages);
-        Program program = new Program("c", push);
+        PollingConsumer program = new PollingConsumer("c", push);
         long began = loop.millis();
         run(60);
 
@@ -148,22 +148,22 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         assertThat(backoff().orElseThrow().rejected()).isEqualTo(push);
 
         succeeds = number -> true;
-        runUntil(() -> !done.isEmpty(), 10);
+        runUntil(() -> !processedNumbers.isEmpty(), 10);
         assertThat(backoff()).isEmpty();
         program.process(Integer.MAX_VALUE);
-        assertThat(done)
+        assertThat(processedNumbers)
                 .hasSizeGreaterThanOrEqualTo(messages - 1); // A simple consumer may still have the trial before.
         runUntil(() -> lag() == 0, 10);
         assertThat(deadLetters()).isEmpty();
     }
 
     @Test
-    void goodMessagesAfterAHundredBadOnesAreDoneByOneSlowConsumer() {
+    void slowConsumerProcessesValidMessagesAfterAHundredPoisonMessages() {
         publish(1_100);
         succeeds = number -> number >= 100;
-        new Program("c", true).batch = 1;
+        new PollingConsumer("c", true).batch = 1;
 
-        runUntil(() -> done.size() == 1_000, 3_600);
+        runUntil(() -> processedNumbers.size() == 1_000, 3_600);
     }
 
     /** In a topic that keeps order, each message has a message group of its own. */
@@ -196,10 +196,10 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     /** One trial after the other would need half an hour. */
     @ParameterizedTest
     @CsvSource({"NORMAL,*", "NORMAL,paid", "FIFO,*", "FIFO,paid"})
-    void longRunOfBadMessagesIsCrossedAtTheSpeedOfTheConsumer(TopicType type, String tags) {
+    void consecutivePoisonMessagesDoNotThrottleTheConsumer(TopicType type, String tags) {
         int bad = 300;
         send(type, 0, bad);
-        Program program = new Program("c", true);
+        PollingConsumer program = new PollingConsumer("c", true);
         program.tags = tags;
         program.batch = 1;
         run(60, 2);
@@ -210,8 +210,8 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         succeeds = number -> number >= bad || number < 0;
         program.batch = 8;
 
-        runUntil(() -> !done.isEmpty(), 21);
-        runUntil(() -> IntStream.range(bad, bad + 100).allMatch(done::contains), 300);
+        runUntil(() -> !processedNumbers.isEmpty(), 21);
+        runUntil(() -> IntStream.range(bad, bad + 100).allMatch(processedNumbers::contains), 300);
         assertThat(received).allMatch(message -> tags.equals("*") || number(message) >= 0);
     }
 
@@ -219,17 +219,17 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     void goodMessagesAreDeliveredWhileBadOnesKeepArriving() {
         publish(1_000);
         succeeds = number -> number >= 40 && number < 100;
-        new Program("c", true).batch = 1;
+        new PollingConsumer("c", true).batch = 1;
         run(40, 1);
         assertThat(backoff()).isPresent();
 
-        runUntil(() -> !done.isEmpty(), 900);
+        runUntil(() -> !processedNumbers.isEmpty(), 900);
     }
 
     @Test
     void probeDeliveryKeepsMessageGroupOrder() {
         send(TopicType.FIFO, 0, 5);
-        new Program("c", true);
+        new PollingConsumer("c", true);
         run(60);
         assertThat(backoff()).isPresent();
 
@@ -244,10 +244,10 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     @ParameterizedTest
     @CsvSource({"NORMAL,*", "NORMAL,paid", "FIFO,*"})
     void groupAtItsInFlightLimitProbesLessAndLessOften(TopicType type, String tags) {
-        LeaderMemoryBudget.Account ofOthers = memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES);
+        LeaderMemoryBudget.Account ofOthers = memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES);
         ofOthers.forceReserve(memory.maxBytes() / 2);
         send(type, 0, 300);
-        new Program("c", true).tags = tags;
+        new PollingConsumer("c", true).tags = tags;
         run(2_400, 2);
         assertThat(backoff()).isPresent();
         assertThat(received.stream().map(ConsumerGroupBackoffTest::number).distinct())
@@ -256,16 +256,16 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         send(type, 300, 310);
         succeeds = number -> number >= 300;
 
-        runUntil(() -> !done.isEmpty(), 70);
+        runUntil(() -> !processedNumbers.isEmpty(), 70);
         ofOthers.release(memory.maxBytes() / 2);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void failedMessagesAreRetriedInTurnWithoutUsingUpAttempts(boolean push) {
+    void failedMessagesAreRetriedRoundRobinWithoutCountingAttempts(boolean push) {
         publish(0, 3);
         publish(1, 3);
-        new Program("c", push);
+        new PollingConsumer("c", push);
         run(120);
         received.clear();
 
@@ -278,26 +278,26 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         assertThat(received).hasSize(60);
         assertThat(different).hasSize(6);
         succeeds = number -> number == 2;
-        runUntil(() -> !done.isEmpty(), 60);
+        runUntil(() -> !processedNumbers.isEmpty(), 60);
     }
 
     @Test
     void brokenConsumerDoesNotGetAllProbeDeliveries() {
         publish(6);
-        new Program("broken", true).broken = true;
+        new PollingConsumer("broken", true).broken = true;
         run(100);
         assertThat(backoff()).isPresent();
 
         succeeds = number -> true;
-        new Program("mended", false).pollSeconds = 3; // It always stands last in the line.
+        new PollingConsumer("mended", false).pollSeconds = 3; // It always stands last in the line.
 
-        runUntil(() -> !done.isEmpty(), 11);
+        runUntil(() -> !processedNumbers.isEmpty(), 11);
     }
 
     @Test
     void fourBadMessagesBecomeDeadLetters() {
         publish(4);
-        new Program("c", false);
+        new PollingConsumer("c", false);
 
         runUntil(() -> deadLetters().size() == 4, 17 * 11);
 
@@ -305,9 +305,9 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void whileSomeSucceedTheOthersBecomeDeadLetters() {
+    void failingMessagesAreDeadLetteredWhileOtherMessagesSucceed() {
         publish(20);
-        new Program("c", false);
+        new PollingConsumer("c", false);
         run(1);
 
         for (int i = 0; i < 10; i++) {
@@ -325,10 +325,10 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     void groupWithItsOwnAttemptLimitBacksOffOnlyIfConfiguredTo(boolean told) {
         attempts(3, 20);
         if (told) {
-            ifAllFail(AllFailPolicy.WAIT);
+            setAllFailPolicy(AllFailPolicy.WAIT);
         }
         publish(10);
-        new Program("c", true);
+        new PollingConsumer("c", true);
 
         run(300);
 
@@ -339,24 +339,24 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     @Test
     void operatorCanEndABackoff() {
         publish(10);
-        new Program("c", false);
+        new PollingConsumer("c", false);
         run(100);
         assertThat(backoff()).isPresent();
 
-        ifAllFail(AllFailPolicy.GO_ON);
+        setAllFailPolicy(AllFailPolicy.GO_ON);
 
         runUntil(() -> deadLetters().size() == 10, 17 * 11);
         assertThat(backoff()).isEmpty();
-        ifAllFail(AllFailPolicy.DEFAULT);
+        setAllFailPolicy(AllFailPolicy.DEFAULT);
         assertThat(leader.progress.settings("g").ifAllFail()).isEmpty();
     }
 
     /** There an operator could not switch it off. */
     @Test
     void noGroupBacksOffBelowTheFeatureLevel() {
-        groupsWait = false;
+        backoffEnabled = false;
         publish(10);
-        new Program("c", false);
+        new PollingConsumer("c", false);
 
         runUntil(() -> deadLetters().size() == 10, 17 * 11);
     }
@@ -364,9 +364,9 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     @Test
     void newLeaderRestartsTheFailureCountAndKeepsTheSetting() {
         attempts(10, 10);
-        ifAllFail(AllFailPolicy.WAIT);
+        setAllFailPolicy(AllFailPolicy.WAIT);
         publish(10);
-        new Program("c", true);
+        new PollingConsumer("c", true);
         run(300);
 
         failOver();
@@ -380,7 +380,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
     @Test
     void seekDoesNotEndTheBackoffAndTheConsumerIsToldTheReason() {
         publish(10);
-        new Program("c", true);
+        new PollingConsumer("c", true);
         run(100);
         programs.clear();
 

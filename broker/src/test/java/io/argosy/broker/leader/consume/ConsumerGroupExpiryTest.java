@@ -23,7 +23,7 @@ final class ConsumerGroupExpiryTest {
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final AtomicLong nanos = new AtomicLong(-3);
-    private final List<String> removed = new ArrayList<>();
+    private final List<String> expiredGroups = new ArrayList<>();
     private List<String> clients = List.of();
     private boolean isLeader = true;
     private ConsumerGroupExpiry expiry = expiry(WEEK);
@@ -32,12 +32,12 @@ final class ConsumerGroupExpiryTest {
     @BeforeEach
     void createGroup() {
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3)));
-        leader.commit(ConsumerProgressWorkload.read("g", 1, 0, 0));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("g", 1, 0, 0));
     }
 
     private ConsumerGroupExpiry expiry(Duration time) {
         return new ConsumerGroupExpiry(
-                time, leader.progress, () -> isLeader, group -> clients, removed::add, leader.clock, nanos::get);
+                time, leader.progress, () -> isLeader, group -> clients, expiredGroups::add, leader.clock, nanos::get);
     }
 
     private void advanceTime(Duration time) {
@@ -49,19 +49,19 @@ final class ConsumerGroupExpiryTest {
     }
 
     @Test
-    void groupsThatNobodyUsesExpireAfterTheWholeTime() {
+    void idleGroupsExpireOnlyAfterTheFullTimeout() {
         advanceTime(Duration.ofDays(6));
         assertThat(expiry.isExpired("g")).isFalse();
-        assertThat(removed).isEmpty();
+        assertThat(expiredGroups).isEmpty();
 
         advanceTime(Duration.ofDays(2));
 
-        assertThat(removed).containsExactly("g");
+        assertThat(expiredGroups).containsExactly("g");
     }
 
     @Test
     void clientActivityRestartsTheExpiryTimer() {
-        leader.commit(ConsumerProgressWorkload.read("g", 1, 0, 5));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("g", 1, 0, 5));
         advanceTime(Duration.ofDays(6));
         clients = List.of("c1");
         advanceTime(Duration.ofDays(30));
@@ -78,8 +78,8 @@ final class ConsumerGroupExpiryTest {
 
     /** Else a full topic would be full again for a week after each change. */
     @Test
-    void newLeaderKnowsHowLongNobodyUsedAGroupOnceItKnowsTheClients() {
-        leader.commit(ConsumerProgressWorkload.read("g", 1, 0, 5));
+    void newLeaderRecoversGroupIdleTimeOnceClientsAreKnown() {
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("g", 1, 0, 5));
         isLeader = false;
         advanceTime(Duration.ofDays(8));
         assertThat(expiry.isExpired("g")).isFalse();
@@ -96,21 +96,21 @@ final class ConsumerGroupExpiryTest {
 
     @Test
     void progressIsKeptWhileConsumedMessagesAreRetained() {
-        leader.commit(ConsumerProgressWorkload.read("g", 1, 0, 5));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("g", 1, 0, 5));
 
         advanceTime(Duration.ofDays(30));
         assertThat(expiry.isExpired("g")).isTrue();
-        assertThat(removed).isEmpty();
+        assertThat(expiredGroups).isEmpty();
 
         leader.commit(new DeleteTopic(1, "orders"));
         advanceTime(Duration.ofDays(8));
-        assertThat(removed).contains("g");
+        assertThat(expiredGroups).contains("g");
     }
 
     @Test
-    void settingsStayUntilSomebodyDeletesTheGroup() {
+    void groupSettingsAreKeptUntilExplicitDeletion() {
         leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.attempts(3)));
-        leader.commit(ConsumerProgressWorkload.read("h", 1, 0, 0));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("h", 1, 0, 0));
         leader.commit(new ConfigureConsumerGroup(
                 1,
                 "h",
@@ -124,7 +124,7 @@ final class ConsumerGroupExpiryTest {
         advanceTime(Duration.ofDays(3000));
 
         assertThat(expiry.isExpired("g")).isTrue();
-        assertThat(removed).isEmpty();
+        assertThat(expiredGroups).isEmpty();
     }
 
     @Test
@@ -136,10 +136,10 @@ final class ConsumerGroupExpiryTest {
                         leader.nowMillis.get() + Duration.ofDays(30).toMillis(), "year end")));
 
         advanceTime(Duration.ofDays(29));
-        assertThat(removed).isEmpty();
+        assertThat(expiredGroups).isEmpty();
 
         advanceTime(Duration.ofDays(2));
-        assertThat(removed).contains("g");
+        assertThat(expiredGroups).contains("g");
     }
 
     @Test
@@ -149,6 +149,6 @@ final class ConsumerGroupExpiryTest {
         advanceTime(Duration.ofDays(3000));
 
         assertThat(expiry.isExpired("g")).isFalse();
-        assertThat(removed).isEmpty();
+        assertThat(expiredGroups).isEmpty();
     }
 }

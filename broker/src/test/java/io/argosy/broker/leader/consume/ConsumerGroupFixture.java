@@ -47,23 +47,23 @@ import org.junit.jupiter.api.AfterEach;
 /** Consumers of one group above the real state machine, under virtual time. */
 abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
 
-    static final String DEAD_LETTERS = "%DLQ%g";
+    static final String DLQ_TOPIC = "%DLQ%g";
 
     final ManualLoop loop = new ManualLoop();
     final List<Consumer<String>> goneListeners = new ArrayList<>();
-    final List<Consumer<String>> whenDisconnected = new ArrayList<>();
-    final List<Runnable> onLeadership = new ArrayList<>();
+    final List<Consumer<String>> disconnectListeners = new ArrayList<>();
+    final List<Runnable> leadershipListeners = new ArrayList<>();
     InMemoryStateStore store = new InMemoryStateStore();
     LeaderFixture leader = new LeaderFixture(store);
     long term = 1;
     boolean isLeader = true;
-    boolean ends = true;
+    boolean attemptsLimited = true;
     boolean filtersKept = true;
     /** What living clients want; empty while the leader does not know it. */
     Optional<Set<MessageFilter>> filters = Optional.empty();
 
     boolean failuresKept = true;
-    boolean groupsWait = true;
+    boolean backoffEnabled = true;
 
     final LeaderMemoryBudget memory = new LeaderMemoryBudget(64 << 20);
 
@@ -72,7 +72,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     @AfterEach
     void assertTermEndFreesMemory() {
         isLeader = false;
-        onLeadership.forEach(Runnable::run);
+        leadershipListeners.forEach(Runnable::run);
         loop.runUntilIdle();
         LeaderMemoryAssertions.assertAllFreed(memory);
     }
@@ -92,9 +92,9 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
                         memory,
                         new ConsumeService.RetryFeatures(
-                                () -> ends,
+                                () -> attemptsLimited,
                                 () -> failuresKept,
-                                () -> groupsWait,
+                                () -> backoffEnabled,
                                 () -> true,
                                 java.time.Duration.ofDays(3)),
                         () -> filtersKept,
@@ -112,11 +112,11 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     /** The leader dies, and another process goes on with what the log says. */
     void failOver() {
         isLeader = false;
-        onLeadership.forEach(Runnable::run);
+        leadershipListeners.forEach(Runnable::run);
         loop.runUntilIdle();
-        onLeadership.clear();
+        leadershipListeners.clear();
         goneListeners.clear();
-        whenDisconnected.clear();
+        disconnectListeners.clear();
         store = store.crash();
         leader = new LeaderFixture(store, leader.raft.entries());
         isLeader = true;
@@ -156,7 +156,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         Optional.of(attempts), Optional.of(List.copyOf(delays)), Optional.empty(), Optional.empty())));
     }
 
-    void ackTimeout(int seconds) {
+    void setAckTimeout(int seconds) {
         leader.commit(new ConfigureConsumerGroup(
                 1, "g", ConsumerGroupSettings.NONE.ackTimeout(Optional.of(java.time.Duration.ofSeconds(seconds)))));
     }
@@ -183,14 +183,17 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     }
 
     Code nack(Message message, int seconds, String agent) {
-        return change(message, seconds, agent).changeResponse().getStatus().getCode();
+        return changeInvisibility(message, seconds, agent)
+                .changeResponse()
+                .getStatus()
+                .getCode();
     }
 
-    Sink change(Message message, int seconds, String agent) {
-        return change(message, seconds, agent, "");
+    Sink changeInvisibility(Message message, int seconds, String agent) {
+        return changeInvisibility(message, seconds, agent, "");
     }
 
-    Sink change(Message message, int seconds, String agent, String failure) {
+    Sink changeInvisibility(Message message, int seconds, String agent, String failure) {
         Sink sink = new Sink();
         ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
                 .setGroup(resource("g"))
@@ -224,7 +227,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
 
     List<Message> deadLetters() {
         List<Message> deadLetters = new ArrayList<>();
-        leader.topics.topic(DEAD_LETTERS).ifPresent(topic -> {
+        leader.topics.topic(DLQ_TOPIC).ifPresent(topic -> {
             for (StoredMessage stored : leader.messages(topic.topicId(), 0)) {
                 try {
                     deadLetters.add(Message.parseFrom(stored.bytes()));
@@ -251,7 +254,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
 
     @Override
     public void onChange(Runnable listener) {
-        onLeadership.add(listener);
+        leadershipListeners.add(listener);
     }
 
     @Override
@@ -266,7 +269,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
 
     @Override
     public void onDisconnected(Consumer<String> listener) {
-        whenDisconnected.add(listener);
+        disconnectListeners.add(listener);
     }
 
     @Override

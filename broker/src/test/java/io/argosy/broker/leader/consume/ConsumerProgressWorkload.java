@@ -29,7 +29,7 @@ public final class ConsumerProgressWorkload {
     private ConsumerProgressWorkload() {}
 
     /** What consumers want, and do not want any more. */
-    public static ByteBuffer filters(long timestampMillis, SplittableRandom random) {
+    public static ByteBuffer randomFilterCommand(long timestampMillis, SplittableRandom random) {
         List<RetainedFilter> filters = new ArrayList<>();
         for (int i = random.nextInt(3); i >= 0; i--) {
             filters.add(new RetainedFilter(
@@ -45,13 +45,13 @@ public final class ConsumerProgressWorkload {
         for (int i = random.nextInt(8); i > 0; i--) {
             GroupQueueKey queue =
                     new GroupQueueKey("g" + random.nextInt(2), 1 + random.nextInt(TOPICS), random.nextInt(2));
-            changes.add(new QueueChange(queue, change(timestampMillis, random)));
+            changes.add(new QueueChange(queue, randomChange(timestampMillis, random)));
         }
         return new UpdateConsumerProgress(timestampMillis, List.of("g" + random.nextInt(3)), changes).encode();
     }
 
     /** Offsets rise with time, slowly enough to meet again, and soon pass the end of a stored chunk. */
-    private static ProgressChange change(long timestampMillis, SplittableRandom random) {
+    private static ProgressChange randomChange(long timestampMillis, SplittableRandom random) {
         long first = offset(timestampMillis, random);
         int count = 1 + random.nextInt(32);
         return switch (random.nextInt(10)) {
@@ -78,11 +78,11 @@ public final class ConsumerProgressWorkload {
                 "c" + random.nextInt(3),
                 random.nextInt(3),
                 random.nextBoolean());
-        return random.nextInt(4) == 0 ? lease.undelivered() : lease;
+        return random.nextInt(4) == 0 ? lease.asUndelivered() : lease;
     }
 
     /** A group has read everything below the offset. */
-    public static Command read(String group, int topicId, int queueId, long below) {
+    public static Command consumeUpTo(String group, int topicId, int queueId, long below) {
         GroupQueueKey queue = new GroupQueueKey(group, topicId, queueId);
         return new UpdateConsumerProgress(
                 1,
@@ -104,7 +104,7 @@ public final class ConsumerProgressWorkload {
             }
             for (QueueView queue : group.queues()) {
                 // Not what was deleted unread: each replica counts that since its start.
-                hash = hash * 31 + Objects.hash(queue.base(), queue.ackedAbove(), queue.inFlight(), queue.lag());
+                hash = hash * 31 + Objects.hash(queue.base(), queue.ackedAboveBase(), queue.inFlight(), queue.lag());
                 GroupQueueKey ref = new GroupQueueKey(name, queue.topicId(), queue.queueId());
                 hash = hash * 31 + groupTable.copyOf(ref).hashCode();
             }

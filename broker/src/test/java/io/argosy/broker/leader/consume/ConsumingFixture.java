@@ -75,7 +75,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
 
     private int currentTopicId = TOPIC_ID;
     /** The group is above the level of the first release. */
-    boolean attemptsEnd;
+    boolean attemptsLimited;
 
     /** Whether the feature level has acknowledgement timeouts and renewable leases. */
     boolean ackTimeouts = true;
@@ -110,7 +110,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     private final ResourceAuthorizer authorizer = (caller, action, resource, name) -> !permissionsRevoked;
 
     /** How many messages were read. */
-    long reads;
+    long messagesRead;
     /** Happens between the look into the index and the read. */
     Runnable beforeRead = () -> {};
 
@@ -152,9 +152,9 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                         responseBytes,
                         memory,
                         new ConsumeService.RetryFeatures(
-                                () -> attemptsEnd,
+                                () -> attemptsLimited,
                                 () -> true,
-                                () -> attemptsEnd,
+                                () -> attemptsLimited,
                                 () -> ackTimeouts,
                                 java.time.Duration.ofDays(3)),
                         () -> false,
@@ -232,18 +232,18 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         minOffsets.put(queueId, floor);
     }
 
-    void clientGone(String client) {
+    void expireClient(String client) {
         goneClients.add(client);
         goneListeners.forEach(listener -> listener.accept(client));
         loop.runUntilIdle();
     }
 
-    void connectionBreaks(String client) {
+    void disconnectClient(String client) {
         disconnectedListeners.forEach(listener -> listener.accept(client));
         loop.runUntilIdle();
     }
 
-    void clientFallsSilent(String client) {
+    void makeClientUnresponsive(String client) {
         goneClients.add(client);
     }
 
@@ -332,7 +332,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         return sink;
     }
 
-    Code acked(String group, String handle) {
+    Code ackCode(String group, String handle) {
         Sink sink = ack(group, handle);
         loop.runUntilIdle();
         return sink.ackResponse().getStatus().getCode();
@@ -351,7 +351,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         return parse(RenewLeasesResponse.parser(), sink.responses.get(0));
     }
 
-    Sink change(String group, String handle, int seconds) {
+    Sink changeInvisibility(String group, String handle, int seconds) {
         ChangeInvisibleDurationRequest request = ChangeInvisibleDurationRequest.newBuilder()
                 .setGroup(resource(group))
                 .setTopic(resource("topic"))
@@ -551,7 +551,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         for (long i = from; i < to && (messages.isEmpty() || bytes < bytesMax); i++) {
             StoredMessage message = queues.getOrDefault(queueId, List.of()).get((int) i);
             messages.add(message);
-            reads++;
+            messagesRead++;
             bytes += message.bytes().remaining();
         }
         return CompletableFuture.completedFuture(messages);

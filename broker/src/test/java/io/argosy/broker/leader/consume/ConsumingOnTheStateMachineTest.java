@@ -108,7 +108,7 @@ class ConsumingOnTheStateMachineTest {
     }
 
     @Test
-    void deletedTopicTakesItsProgressAlongAndEndsTheWait() {
+    void topicDeletionRemovesProgressAndEndsLongPolls() {
         replica.propose(new CreateTopic(1, "topic", 4, Duration.ofDays(3)));
         replica.publish(0, 1);
         assertThat(replica.ack(awaitResponse(replica.receive())
@@ -134,24 +134,24 @@ class ConsumingOnTheStateMachineTest {
         replica.publish(0, 2);
         Sink received = awaitResponse(replica.receive());
 
-        SendTogetherResponse done = replica.sendTogether("a", received.handle(0));
-        SendTogetherResponse repeated = replica.sendTogether("a", received.handle(0));
-        SendTogetherResponse late = replica.sendTogether("b", received.handle(0));
+        SendTogetherResponse done = replica.sendAtomically("a", received.handle(0));
+        SendTogetherResponse repeated = replica.sendAtomically("a", received.handle(0));
+        SendTogetherResponse late = replica.sendAtomically("b", received.handle(0));
 
         assertThat(done.getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(done.getPlacesList()).extracting(StoredPlace::getOffset).containsExactly(0L, 0L, 1L);
         assertThat(repeated).isEqualTo(done);
         assertThat(late.getStatus().getCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
-        assertThat(replica.stored("bills")).isEqualTo(2);
-        assertThat(replica.stored("parcels")).isEqualTo(1);
+        assertThat(replica.storedCount("bills")).isEqualTo(2);
+        assertThat(replica.storedCount("parcels")).isEqualTo(1);
         assertThat(replica.lag()).isEqualTo(1);
 
         replica.crash();
 
-        assertThat(replica.sendTogether("a", received.handle(0))).isEqualTo(done);
-        assertThat(replica.sendTogether("c", received.handle(1)).getStatus().getCode())
+        assertThat(replica.sendAtomically("a", received.handle(0))).isEqualTo(done);
+        assertThat(replica.sendAtomically("c", received.handle(1)).getStatus().getCode())
                 .isEqualTo(Code.OK);
-        assertThat(replica.stored("parcels")).isEqualTo(2);
+        assertThat(replica.storedCount("parcels")).isEqualTo(2);
         assertThat(replica.lag()).isZero();
     }
 
@@ -247,7 +247,7 @@ class ConsumingOnTheStateMachineTest {
         }
 
         /** Two bills and a parcel, made of the message with that handle. */
-        SendTogetherResponse sendTogether(String id, String handle) {
+        SendTogetherResponse sendAtomically(String id, String handle) {
             SendTogetherRequest request = SendTogetherRequest.newBuilder()
                     .addMessages(output("bills", id + 1))
                     .addMessages(output("parcels", id + 2))
@@ -280,7 +280,7 @@ class ConsumingOnTheStateMachineTest {
             return textMessage(topic, propertiesWithId(id), "made of it").build();
         }
 
-        long stored(String topic) {
+        long storedCount(String topic) {
             TopicView view = state.topics().topic(topic).orElseThrow();
             return IntStream.range(0, view.queueCount())
                     .mapToLong(queue -> state.queues().maxOffset(view.topicId(), queue))

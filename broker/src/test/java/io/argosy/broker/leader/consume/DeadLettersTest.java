@@ -57,7 +57,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         advanceTime(1);
 
         assertThat(deadLetters()).singleElement().satisfies(deadLetter -> {
-            assertThat(deadLetter.getTopic().getName()).isEqualTo(DEAD_LETTERS);
+            assertThat(deadLetter.getTopic().getName()).isEqualTo(DLQ_TOPIC);
             assertThat(deadLetter.getBody().toStringUtf8()).isEqualTo("body 1");
             assertThat(deadLetter.getSystemProperties().getMessageId()).isEqualTo("M1");
             assertThat(deadLetter.getSystemProperties().getTag()).isEqualTo("paid");
@@ -76,7 +76,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     private void fail(String failure) {
-        Sink sink = change(receive(true).messages().get(0), 1, "argosy-client", failure);
+        Sink sink = changeInvisibility(receive(true).messages().get(0), 1, "argosy-client", failure);
         assertThat(sink.changeResponse().getStatus().getCode()).isEqualTo(Code.OK);
     }
 
@@ -93,9 +93,9 @@ class DeadLettersTest extends ConsumerGroupFixture {
         advanceTime(2);
         Message last = receive(true).messages().get(0);
         // The refusal gets into the log, and nothing after it.
-        leader.raft.hold();
-        change(last, 1, "argosy-client", "NoWeight: order\n[order-378]");
-        leader.raft.release();
+        leader.raft.pauseCommits();
+        changeInvisibility(last, 1, "argosy-client", "NoWeight: order\n[order-378]");
+        leader.raft.resumeCommits();
         leader.raft.rejectWith(new ProposeResult.Busy("disk full"));
         advanceTime(1);
         assertThat(deadLetters()).isEmpty();
@@ -144,8 +144,8 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void failuresAreKeptAsFarAsThereIsMemory() {
-        LeaderMemoryBudget.Account texts = memory.of(LeaderMemoryBudget.Use.FAILURE_TEXTS);
+    void failureReasonsAreKeptWithinTheMemoryLimit() {
+        LeaderMemoryBudget.Account texts = memory.of(LeaderMemoryBudget.Category.FAILURE_TEXTS);
         attempts(2, 1);
         publish(1);
         fail("x".repeat(200));
@@ -179,7 +179,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         attempts(1);
         publish(30);
         assertThat(receive(false).messages()).hasSize(30);
-        leader.raft.hold();
+        leader.raft.pauseCommits();
         advanceTime(11);
         failOver();
         assertThat(deadLetters().size()).isLessThan(30);
@@ -199,11 +199,11 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     /** An entry whose proposer never heard what became of it is not done twice. */
     @Test
-    void moveWithUnknownOutcomeIsResolved() {
+    void deadLetterMoveWithUnknownOutcomeIsResolved() {
         attempts(1);
         publish(1);
         receive(false);
-        leader.commit(new CreateTopic(1, DEAD_LETTERS, 1, java.time.Duration.ofDays(3)));
+        leader.commit(new CreateTopic(1, DLQ_TOPIC, 1, java.time.Duration.ofDays(3)));
         leader.raft.rejectWith(new ProposeResult.Busy("disk full"));
         advanceTime(11);
         assertThat(deadLetters()).isEmpty();
@@ -215,7 +215,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void withoutALimitOfItsOwnAGroupHasSeventeenAttempts() {
+    void defaultAttemptLimitIsSeventeen() {
         publish(1);
         for (int attempt = 1; attempt <= 17; attempt++) {
             assertThat(receive(false).messages())
@@ -231,7 +231,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void attemptsAreUnlimitedBelowTheFeatureLevel() {
-        ends = false;
+        attemptsLimited = false;
         attempts(1);
         publish(1);
         for (int attempt = 0; attempt < 20; attempt++) {
@@ -250,7 +250,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         leader.commit(new ConfigureConsumerGroup(1, "readers", TestSettings.attempts(1)));
         for (int attempt = 0; attempt < 3; attempt++) {
             var request = ConsumingFixture.receive("readers");
-            Sink sink = receiveFrom(DEAD_LETTERS, client("grpc-java"), request);
+            Sink sink = receiveFrom(DLQ_TOPIC, client("grpc-java"), request);
             assertThat(sink.messages()).hasSize(1);
             advanceTime(11);
         }
@@ -258,7 +258,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void groupsDelaysHoldThoughAClientAsksForLess() {
+    void groupRetryDelaysOverrideShorterClientDelays() {
         attempts(5, 20, 60);
         publish(1);
         Message message = receive(true).messages().get(0);
@@ -275,7 +275,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     /** It takes the seconds that it was told for milliseconds. */
     @Test
-    void delaysOfTheNodeClientAreSeconds() {
+    void nodeJsClientRetryDelaysAreInterpretedAsSeconds() {
         publish(1);
         Message message = receive(true).messages().get(0);
         nack(message, 0, "grpc-node-js/1.14");
@@ -289,7 +289,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     void consumerCanDeadLetterAMessageImmediately() throws Exception {
         publish(2);
         Message message = receive(true).messages().get(0);
-        Sink sink = forward(message);
+        Sink sink = forwardToDlq(message);
 
         assertThat(code(sink)).isEqualTo(Code.OK);
         assertThat(deadLetters())
@@ -297,7 +297,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
                 .satisfies(deadLetter -> assertThat(deadLetter.getUserPropertiesMap())
                         .containsEntry("DLQ_REASON", "given up by its consumer")
                         .containsEntry("DLQ_ATTEMPTS", "1"));
-        assertThat(code(forward(message))).isEqualTo(Code.OK);
+        assertThat(code(forwardToDlq(message))).isEqualTo(Code.OK);
         assertThat(deadLetters()).hasSize(1);
     }
 
@@ -307,14 +307,14 @@ class DeadLettersTest extends ConsumerGroupFixture {
         publish(1);
         Message message = receive(true).messages().get(0);
         advanceTime(1);
-        leader.raft.hold();
-        Sink sink = forward(message);
+        leader.raft.pauseCommits();
+        Sink sink = forwardToDlq(message);
         advanceTime(10);
         assertThat(sink.answered()).isFalse();
         failOver();
 
         assertThat(deadLetters()).isEmpty();
-        assertThat(code(forward(message))).isEqualTo(Code.OK);
+        assertThat(code(forwardToDlq(message))).isEqualTo(Code.OK);
         assertThat(deadLetters()).hasSize(1);
     }
 
@@ -322,13 +322,13 @@ class DeadLettersTest extends ConsumerGroupFixture {
     @Test
     void deadLetterIsNotLeasedEvenIfItsLeaseWasExtendedDuringTheMove() {
         publish(1);
-        leader.commit(new CreateTopic(1, DEAD_LETTERS, 1, java.time.Duration.ofDays(3)));
+        leader.commit(new CreateTopic(1, DLQ_TOPIC, 1, java.time.Duration.ofDays(3)));
         Message message = receive(false).messages().get(0);
         advanceTime(1);
-        leader.raft.hold();
-        forward(message);
-        change(message, 20, "grpc-java");
-        leader.raft.release();
+        leader.raft.pauseCommits();
+        forwardToDlq(message);
+        changeInvisibility(message, 20, "grpc-java");
+        leader.raft.resumeCommits();
         loop.runUntilIdle();
         assertThat(deadLetters()).hasSize(1);
         advanceTime(60);
@@ -342,7 +342,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
                 .getCode();
     }
 
-    private Sink forward(Message message) {
+    private Sink forwardToDlq(Message message) {
         Sink sink = new Sink();
         ForwardMessageToDeadLetterQueueRequest request = ForwardMessageToDeadLetterQueueRequest.newBuilder()
                 .setGroup(resource("g"))
@@ -360,7 +360,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         publish(1);
         receive(false);
         advanceTime(11);
-        leader.commit(new DeleteTopic(1, DEAD_LETTERS));
+        leader.commit(new DeleteTopic(1, DLQ_TOPIC));
         publish(1);
         receive(false);
         advanceTime(11);
@@ -385,7 +385,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(redrive(MessageFilter.ALL, 100)).containsExactly(new RedriveResult(true, 2, ""));
         assertThat(redrive(MessageFilter.ALL, 100)).containsExactly(new RedriveResult(true, 0, ""));
 
-        assertThat(broken).allMatch(redriven -> redriven.moved() == 0);
+        assertThat(broken).allMatch(redriven -> redriven.movedCount() == 0);
         List<Message> again = receive(false).messages();
         assertThat(again).hasSize(5).allSatisfy(message -> {
             assertThat(message.getTopic().getName()).isEqualTo("orders");
@@ -435,7 +435,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         List<Message> received = receive(false).messages();
         assertThat(received).hasSize(20);
         for (int i = 0; i < 20; i++) {
-            forward(received.get((i * 7) % 20));
+            forwardToDlq(received.get((i * 7) % 20));
         }
         assertThat(bodies(deadLetters())).hasSize(20).isNotEqualTo(bodies(received));
     }
@@ -446,7 +446,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
                 .toList();
     }
 
-    private List<DeadLetterOperations.DeadLetterRef> listed(MessageFilter filter, long from) {
+    private List<DeadLetterOperations.DeadLetterRef> listDeadLetters(MessageFilter filter, long from) {
         List<DeadLetterOperations.DeadLetterPage> pages = new ArrayList<>();
         consumeService.listDeadLetters("g", filter, 0, from, pages::add);
         loop.runUntilIdle();
@@ -456,7 +456,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     @Test
     void redriveKeepsMessageGroupOrder() {
         shuffledDeadLetters();
-        List<DeadLetterOperations.DeadLetterRef> deadLetters = new ArrayList<>(listed(MessageFilter.ALL, 0));
+        List<DeadLetterOperations.DeadLetterRef> deadLetters = new ArrayList<>(listDeadLetters(MessageFilter.ALL, 0));
         deadLetters.sort(java.util.Comparator.comparing(DeadLetterOperations.DeadLetterRef::originOffset));
         List<RedriveResult> responses = new ArrayList<>();
 
@@ -464,7 +464,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         loop.runUntilIdle();
 
         assertThat(responses).containsExactly(new RedriveResult(true, 20, ""));
-        assertThat(listed(MessageFilter.ALL, 0)).isEmpty();
+        assertThat(listDeadLetters(MessageFilter.ALL, 0)).isEmpty();
         List<String> again = bodies(receive(false).messages());
         for (String group : List.of("even", "odd")) {
             assertThat(again.stream().filter(body -> body.startsWith(group)))
@@ -489,7 +489,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     void deadLettersStayIfTheOperatorMayNotWriteToTheirTopic() {
         shuffledDeadLetters();
         // What a caller says of the letters does not count.
-        List<DeadLetterOperations.DeadLetterRef> deadLetters = listed(MessageFilter.ALL, 0).stream()
+        List<DeadLetterOperations.DeadLetterRef> deadLetters = listDeadLetters(MessageFilter.ALL, 0).stream()
                 .map(deadLetter -> new DeadLetterOperations.DeadLetterRef(
                         deadLetter.queueId(), deadLetter.offset(), "own", 0, 0, ""))
                 .toList();
@@ -503,13 +503,13 @@ class DeadLettersTest extends ConsumerGroupFixture {
         loop.runUntilIdle();
 
         assertThat(responses).hasSize(2).containsOnly(new RedriveResult(true, 0, "no right to orders"));
-        assertThat(listed(MessageFilter.ALL, 0)).hasSize(20);
+        assertThat(listDeadLetters(MessageFilter.ALL, 0)).hasSize(20);
     }
 
     @Test
     void deadLettersOfADeletedTopicStay() {
         shuffledDeadLetters();
-        List<DeadLetterOperations.DeadLetterRef> deadLetters = listed(MessageFilter.ALL, 0);
+        List<DeadLetterOperations.DeadLetterRef> deadLetters = listDeadLetters(MessageFilter.ALL, 0);
         leader.commit(new DeleteTopic(1, "orders"));
         List<RedriveResult> responses = new ArrayList<>();
 
@@ -517,11 +517,11 @@ class DeadLettersTest extends ConsumerGroupFixture {
         loop.runUntilIdle();
 
         assertThat(responses).singleElement().satisfies(response -> {
-            assertThat(response.moved()).isZero();
+            assertThat(response.movedCount()).isZero();
             assertThat(response.problem())
                     .contains("topic orders", "no longer exists", "\"DLQ_ORIGIN_TOPIC <> 'orders'\"");
         });
-        assertThat(listed(MessageFilter.ALL, 0)).hasSize(20);
+        assertThat(listDeadLetters(MessageFilter.ALL, 0)).hasSize(20);
     }
 
     @Test
@@ -531,11 +531,11 @@ class DeadLettersTest extends ConsumerGroupFixture {
         receive(false);
         advanceTime(11);
 
-        assertThat(listed(MessageFilter.ofSql("number > 2"), 0))
+        assertThat(listDeadLetters(MessageFilter.ofSql("number > 2"), 0))
                 .extracting(DeadLetterOperations.DeadLetterRef::originOffset)
                 .containsExactlyInAnyOrder(3L, 4L);
-        assertThat(listed(MessageFilter.ofTags("other"), 0)).isEmpty();
-        assertThat(listed(MessageFilter.ALL, 3)).hasSize(2);
+        assertThat(listDeadLetters(MessageFilter.ofTags("other"), 0)).isEmpty();
+        assertThat(listDeadLetters(MessageFilter.ALL, 3)).hasSize(2);
     }
 
     private DeadLetterOperations.MoveResult moveToDlq(int queueId, long offset) {
@@ -561,7 +561,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(buried.clientId()).isEqualTo("c");
         assertThat(buried.messageId()).isEqualTo("M0");
         assertThat(buried.messageGroup()).isEqualTo("even");
-        assertThat(buried.heldOffset()).isEmpty();
+        assertThat(buried.blockingOffset()).isEmpty();
         assertThat(deadLetters())
                 .singleElement()
                 .satisfies(deadLetter -> assertThat(deadLetter.getUserPropertiesMap())
@@ -580,8 +580,8 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
         assertThat(buried.outcome()).isEqualTo(DeadLetterOperations.MoveStatus.DONE);
         assertThat(buried.clientId()).isEmpty();
-        assertThat(buried.heldOffset()).hasValue(0);
-        assertThat(buried.heldBy()).isEqualTo("c");
+        assertThat(buried.blockingOffset()).hasValue(0);
+        assertThat(buried.blockingClient()).isEqualTo("c");
         assertThat(moveToDlq(0, 2).outcome()).isEqualTo(DeadLetterOperations.MoveStatus.REFUSED);
         assertThat(deadLetters()).hasSize(1);
     }
@@ -626,7 +626,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void pausedGroupGetsNothingUntilItsTime() {
+    void pausedGroupReceivesNothingUntilThePauseExpires() {
         publish(1);
         long untilMillis = loop.millis() + 60_000;
         leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.pausedUntil(untilMillis, "a bad release")));
@@ -638,7 +638,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void groupThatBeganAtTheEndMissesNothingInOtherQueuesWhenTheLeaderChanges() {
+    void groupStartingAtLatestMissesNoMessageInOtherQueuesAfterFailover() {
         publish(1);
         startGroupAtLatest();
         Sink waiting = receive(false);

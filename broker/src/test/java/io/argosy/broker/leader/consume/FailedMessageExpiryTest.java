@@ -41,14 +41,14 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
                 leader.state,
                 leader.proposer,
                 leader.reserves(LogCapacity.fixed(LOG_BYTES_MAX), group -> false),
-                consumeService::expire,
+                consumeService::deadLetterExpiring,
                 leader.copier(),
                 RetentionConfig.of(LogCapacity.fixed(LOG_BYTES_MAX), 10 * FILLER_BYTES),
                 loop);
     }
 
     /** Until the log is to be trimmed. */
-    private void fill() {
+    private void fillLog() {
         if (leader.topics.topic("filler").isEmpty()) {
             leader.commit(new CreateTopic(loop.millis(), "filler", 1, Duration.ofDays(3)));
         }
@@ -60,7 +60,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         }
     }
 
-    private void check() {
+    private void runRetention() {
         retention.check();
         loop.runUntilIdle();
     }
@@ -71,7 +71,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
                 .toList();
     }
 
-    private long deletedBelow() {
+    private long minOffset() {
         return leader.queues.minOffset(1, 1);
     }
 
@@ -83,13 +83,13 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         acknowledge(messages.get(3));
         publish(5);
         advanceTime(11);
-        fill();
+        fillLog();
 
         for (int i = 0; i < 5; i++) {
-            check();
+            runRetention();
         }
 
-        assertThat(deletedBelow()).isEqualTo(15);
+        assertThat(minOffset()).isEqualTo(15);
         assertThat(deadLetterIds())
                 .as("neither what was acknowledged nor what was never delivered")
                 .containsExactlyInAnyOrder("M0", "M1", "M2", "M4", "M5", "M6", "M7", "M8", "M9");
@@ -108,14 +108,14 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         publish(10);
         assertThat(receive(false).messages()).hasSize(10);
         advanceTime(11);
-        fill();
+        fillLog();
 
         for (int i = 0; i < 5; i++) {
-            check();
+            runRetention();
         }
 
         assertThat(leader.queues.firstInLog(1, 1)).isEqualTo(10);
-        assertThat(deletedBelow()).isZero();
+        assertThat(minOffset()).isZero();
         assertThat(deadLetterIds()).isEmpty();
         assertThat(receive(false).messages()).hasSize(10);
     }
@@ -130,11 +130,11 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         failOver();
         retention = retention();
         advanceTime(11);
-        fill();
+        fillLog();
 
-        check();
+        runRetention();
 
-        assertThat(deletedBelow()).isEqualTo(10);
+        assertThat(minOffset()).isEqualTo(10);
         assertThat(deadLetterIds()).hasSize(10).doesNotHaveDuplicates();
         assertThat(consumeService.term().subscriptions()).as("forgotten again").isEmpty();
     }
@@ -144,18 +144,18 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         publish(10);
         receive(false);
         advanceTime(11);
-        fill();
-        leader.raft.hold();
+        fillLog();
+        leader.raft.pauseCommits();
         retention.check();
         loop.runUntilIdle();
         failOver();
         retention = retention();
 
         for (int i = 0; i < 5; i++) {
-            check();
+            runRetention();
         }
 
-        assertThat(deletedBelow()).isEqualTo(10);
+        assertThat(minOffset()).isEqualTo(10);
         assertThat(deadLetterIds()).hasSize(10).doesNotHaveDuplicates();
         assertThat(consumeService.term().subscriptions()).as("forgotten again").isEmpty();
     }
@@ -165,8 +165,8 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         publish(1);
         Message message = receive(false).messages().get(0);
         advanceTime(1);
-        fill();
-        check();
+        fillLog();
+        runRetention();
 
         assertThat(deadLetterIds()).containsExactly("M0");
         assertThat(acknowledge(message)).isEqualTo(Code.OK);
@@ -178,12 +178,12 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         publish(1);
         Message message = receive(false).messages().get(0);
         advanceTime(1);
-        fill();
-        leader.raft.hold();
+        fillLog();
+        leader.raft.pauseCommits();
         retention.check();
         loop.runUntilIdle();
-        change(message, 20, "grpc-java");
-        leader.raft.release();
+        changeInvisibility(message, 20, "grpc-java");
+        leader.raft.resumeCommits();
         loop.runUntilIdle();
         advanceTime(60);
 
@@ -196,17 +196,17 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         publish(3);
         receive(false);
         advanceTime(11);
-        fill();
-        leader.raft.hold();
-        check();
+        fillLog();
+        leader.raft.pauseCommits();
+        runRetention();
         advanceTime(9);
         int entries = leader.raft.entries().size();
         advanceTime(2);
-        leader.raft.release();
+        leader.raft.resumeCommits();
         loop.runUntilIdle();
 
         assertThat(leader.raft.entries()).hasSizeGreaterThan(entries);
-        assertThat(deletedBelow()).isEqualTo(3);
+        assertThat(minOffset()).isEqualTo(3);
     }
 
     @Test
@@ -217,28 +217,28 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         receive(false);
         advanceTime(4000);
 
-        check();
+        runRetention();
 
         assertThat(leader.queues.trimIndex()).isZero();
-        assertThat(deletedBelow()).isEqualTo(4);
+        assertThat(minOffset()).isEqualTo(4);
         assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M1", "M2", "M3");
     }
 
     @Test
-    void deadLettersThemselvesAreDeleted() {
+    void retentionAlsoDeletesDeadLetters() {
         attempts(1);
         publish(1);
         receive(false);
         advanceTime(11);
         assertThat(deadLetters()).hasSize(1);
         var request = ConsumingFixture.receive("readers");
-        Sink sink = receiveFrom(DEAD_LETTERS, client("grpc-java"), request);
+        Sink sink = receiveFrom(DLQ_TOPIC, client("grpc-java"), request);
         assertThat(sink.messages()).hasSize(1);
         advanceTime(1);
-        fill();
+        fillLog();
 
         for (int i = 0; i < 5; i++) {
-            check();
+            runRetention();
         }
 
         assertThat(deadLetters()).isEmpty();
@@ -246,21 +246,21 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void pauseSavesNoMessageFromDeletion() {
+    void pausingAGroupDoesNotPreventRetentionDeletion() {
         publish(2);
         receive(false);
         advanceTime(11);
         leader.commit(new ConfigureConsumerGroup(
                 1, "g", TestSettings.pausedUntil(loop.millis() + 3_600_000, "a bad release")));
-        fill();
+        fillLog();
 
-        check();
+        runRetention();
 
         assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M1");
     }
 
     private void floodTo(int percent) {
-        fill();
+        fillLog();
         int topicId = leader.topics.topic("filler").orElseThrow().topicId();
         int bytes = (int) (LOG_BYTES_MAX / 100L * percent - leader.raft.status().logBytes());
         leader.commit(new PublishBatch.Builder(topicId, 0, loop.millis(), ClientHash.NONE, 1, bytes)
@@ -269,16 +269,16 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void messagesAreDeadLetteredAlthoughAFloodHasStoppedSends() {
+    void messagesAreDeadLetteredEvenWhileAFullLogRejectsSends() {
         publish(2);
         receive(false);
         advanceTime(11);
         floodTo(91);
 
-        check();
+        runRetention();
 
         assertThat(retention.gate().closed()).isPresent();
-        assertThat(deletedBelow()).isEqualTo(2);
+        assertThat(minOffset()).isEqualTo(2);
         assertThat(deadLetterIds()).containsExactlyInAnyOrder("M0", "M1");
     }
 
@@ -294,12 +294,12 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         logger.addAppender(logged);
         logger.setLevel(Level.INFO);
         try {
-            check();
-            assertThat(deletedBelow()).isEqualTo(2);
-            check();
-            check();
-            fill();
-            check(); // This trim finds the leases of the deleted messages.
+            runRetention();
+            assertThat(minOffset()).isEqualTo(2);
+            runRetention();
+            runRetention();
+            fillLog();
+            runRetention(); // This trim finds the leases of the deleted messages.
             advanceTime(1);
         } finally {
             logger.setLevel(null);
@@ -327,26 +327,26 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         advanceTime(3595);
         leader.commit(new CreateTopic(loop.millis() + 10_000, "archive", 1, Duration.ofDays(3)));
 
-        check();
-        assertThat(deletedBelow()).isZero();
+        runRetention();
+        assertThat(minOffset()).isZero();
 
         advanceTime(600);
-        check();
-        assertThat(deletedBelow()).isOne();
+        runRetention();
+        assertThat(minOffset()).isOne();
         assertThat(deadLetterIds()).containsExactly("M0");
     }
 
     @Test
     void nothingIsDeadLetteredBelowTheFeatureLevel() {
-        ends = false;
+        attemptsLimited = false;
         publish(2);
         receive(false);
         advanceTime(11);
-        fill();
+        fillLog();
 
-        check();
+        runRetention();
 
-        assertThat(deletedBelow()).isEqualTo(2);
+        assertThat(minOffset()).isEqualTo(2);
         assertThat(deadLetters()).isEmpty();
     }
 }

@@ -44,7 +44,7 @@ class FetchDiskReaderTest {
     }
 
     /** Returns the log index of the last entry. */
-    private long addShared(int count) {
+    private long addMultiQueueEntries(int count) {
         long logIndex = 0;
         for (int i = 0; i < count; i++) {
             logIndex = leader.commit(new PublishMultiQueue(1, List.of(batch(0), batch(1))));
@@ -52,7 +52,7 @@ class FetchDiskReaderTest {
         return logIndex;
     }
 
-    private LogEntry stored(long logIndex) {
+    private LogEntry readEntry(long logIndex) {
         return leader.raft.log().readBlocking(logIndex, 1).get(0);
     }
 
@@ -64,7 +64,7 @@ class FetchDiskReaderTest {
         buffer.clear();
         List<LogEntry> entries = new ArrayList<>();
         for (int i = 0; i < Math.min(indexes.length, ENTRIES_PER_READ) && indexes[i] != corruptIndex; i++) {
-            LogEntry entry = stored(indexes[i]);
+            LogEntry entry = readEntry(indexes[i]);
             ByteBuffer view = buffer.slice(buffer.position(), entry.payloadBytes());
             buffer.put(entry.payload());
             entries.add(LogEntry.of(entry.index(), entry.term(), entry.type(), view));
@@ -83,14 +83,14 @@ class FetchDiskReaderTest {
         }
         for (int i = 0; i < entries.size(); i++) {
             assertThat(entries.get(i).payload())
-                    .isEqualTo(stored(ranges.get(i).logIndex()).payload());
+                    .isEqualTo(readEntry(ranges.get(i).logIndex()).payload());
         }
         return entries.size();
     }
 
     @Test
-    void responseSpansSeveralReadsAndTheNextQueueNeedsNone() {
-        addShared(10);
+    void fetchSpansSeveralDiskReadsAndTheNextQueueIsServedFromCache() {
+        addMultiQueueEntries(10);
 
         assertThat(fetch(0, 0)).isEqualTo(10);
         assertThat(fetch(1, 0)).isEqualTo(10);
@@ -100,7 +100,7 @@ class FetchDiskReaderTest {
     @Test
     void responsesAndTheCacheAreBounded() {
         int limit = FetchDiskReader.SHARED_RUNS_MAX;
-        addShared(3 * limit);
+        addMultiQueueEntries(3 * limit);
 
         for (int offset : new int[] {0, limit, 2 * limit, 0}) {
             assertThat(fetch(0, offset)).isEqualTo(limit);
@@ -109,18 +109,18 @@ class FetchDiskReaderTest {
     }
 
     @Test
-    void noReadOverwritesAnOrdinaryEntryOfTheResponse() {
-        addShared(ENTRIES_PER_READ + 1);
+    void readBufferReuseDoesNotOverwriteEntriesOfTheResponse() {
+        addMultiQueueEntries(ENTRIES_PER_READ + 1);
         ByteBuffer single = batch(0).bytes();
         leader.raft.propose(single, LogEntry.crcOf(single), result -> {});
-        addShared(10);
+        addMultiQueueEntries(10);
 
         assertThat(fetch(0, 0)).isEqualTo(2 * ENTRIES_PER_READ);
     }
 
     @Test
     void messagesBeforeACorruptEntryAreServed() {
-        corruptIndex = addShared(7);
+        corruptIndex = addMultiQueueEntries(7);
 
         assertThat(fetch(0, 0)).isEqualTo(6);
         assertThatThrownBy(() -> fetch(0, 6)).isInstanceOf(CorruptEntryException.class);

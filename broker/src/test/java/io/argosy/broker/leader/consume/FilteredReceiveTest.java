@@ -31,13 +31,13 @@ class FilteredReceiveTest {
         f.assertTermEndFreesMemory();
     }
 
-    private static ReceiveMessageRequest.Builder tagged(String tags) {
+    private static ReceiveMessageRequest.Builder tagRequest(String tags) {
         return receive("g")
                 .setFilterExpression(
                         FilterExpression.newBuilder().setType(FilterType.TAG).setExpression(tags));
     }
 
-    private static ReceiveMessageRequest.Builder sql(String condition) {
+    private static ReceiveMessageRequest.Builder sqlRequest(String condition) {
         return receive("g")
                 .setFilterExpression(
                         FilterExpression.newBuilder().setType(FilterType.SQL).setExpression(condition));
@@ -49,11 +49,11 @@ class FilteredReceiveTest {
         f.publish(0, 3, "b");
         f.publish(0, 1, "c");
 
-        Sink received = f.call("c1", tagged("a || c"));
+        Sink received = f.call("c1", tagRequest("a || c"));
 
         assertThat(received.ids()).containsExactly("M0-0", "M0-1", "M0-5");
         for (int i = 0; i < 3; i++) {
-            assertThat(f.acked("g", received.handle(i))).isEqualTo(Code.OK);
+            assertThat(f.ackCode("g", received.handle(i))).isEqualTo(Code.OK);
         }
         assertThat(f.progress(0).base()).isEqualTo(6);
     }
@@ -62,12 +62,13 @@ class FilteredReceiveTest {
     void sqlFiltersMatchProperties() {
         f.publish(0, 10);
 
-        assertThat(f.call("c1", sql("number > 6 AND number <> '8'")).ids()).containsExactly("M0-7", "M0-9");
+        assertThat(f.call("c1", sqlRequest("number > 6 AND number <> '8'")).ids())
+                .containsExactly("M0-7", "M0-9");
     }
 
     @Test
     void waitingConsumerWakesForAMatchingMessage() {
-        Sink waiting = f.call("c1", tagged("a"));
+        Sink waiting = f.call("c1", tagRequest("a"));
         f.publish(0, 1, "b");
         assertThat(waiting.answered()).isFalse();
 
@@ -104,10 +105,10 @@ class FilteredReceiveTest {
         f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("b")));
         f.publish(0, 1, "a");
         f.publish(0, 1, "b");
-        Sink first = f.call("c1", tagged("a"));
-        Sink waiting = f.call("c1", tagged("a"));
+        Sink first = f.call("c1", tagRequest("a"));
+        Sink waiting = f.call("c1", tagRequest("a"));
 
-        Sink second = f.call("c2", tagged("b"));
+        Sink second = f.call("c2", tagRequest("b"));
 
         assertThat(first.ids()).containsExactly("M0-0");
         assertThat(second.ids()).containsExactly("M0-1");
@@ -115,7 +116,7 @@ class FilteredReceiveTest {
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
         assertThat(waiting.ids()).containsExactly("M0-3");
-        assertThat(f.call("c2", tagged("b")).ids()).containsExactly("M0-2");
+        assertThat(f.call("c2", tagRequest("b")).ids()).containsExactly("M0-2");
     }
 
     /** It may be millions of runs between two messages that somebody wants. */
@@ -127,18 +128,18 @@ class FilteredReceiveTest {
             f.publish(0, 1, "b");
         }
         Sink ofA = f.call(
-                "c1", tagged("a").setInvisibleDuration(Duration.newBuilder().setSeconds(600)));
-        Sink ofB = f.call("c2", tagged("b"));
+                "c1", tagRequest("a").setInvisibleDuration(Duration.newBuilder().setSeconds(600)));
+        Sink ofB = f.call("c2", tagRequest("b"));
         for (int i = 1; i < 10; i++) {
-            f.acked("g", ofA.handle(i));
+            f.ackCode("g", ofA.handle(i));
         }
         for (int i = 0; i < 10; i++) {
-            f.acked("g", ofB.handle(i));
+            f.ackCode("g", ofB.handle(i));
         }
         int before = f.raft.entries.size();
 
         f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("a")));
-        f.clientGone("c2");
+        f.expireClient("c2");
         f.advanceTime(20_000);
 
         assertThat(f.progress(0).base()).isZero();
@@ -151,11 +152,11 @@ class FilteredReceiveTest {
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
 
-        Sink received = f.call("c1", tagged("a"));
-        f.acked("g", received.handle(0));
+        Sink received = f.call("c1", tagRequest("a"));
+        f.ackCode("g", received.handle(0));
 
         assertThat(f.progress(0).base()).isZero();
-        assertThat(f.call("c2", tagged("b")).ids()).containsExactly("M0-0");
+        assertThat(f.call("c2", tagRequest("b")).ids()).containsExactly("M0-0");
     }
 
     @Test
@@ -164,7 +165,7 @@ class FilteredReceiveTest {
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
 
-        f.acked("g", f.call("c1", tagged("a")).handle(0));
+        f.ackCode("g", f.call("c1", tagRequest("a")).handle(0));
 
         assertThat(f.progress(0).base()).isZero();
     }
@@ -173,11 +174,11 @@ class FilteredReceiveTest {
     void unacknowledgedMessageIsRedelivered() {
         f.publish(0, 1, "b");
         f.publish(0, 1, "a");
-        f.call("c1", tagged("a"));
+        f.call("c1", tagRequest("a"));
 
         f.advanceTime(10_000);
 
-        Sink again = f.call("c2", tagged("a"));
+        Sink again = f.call("c2", tagRequest("a"));
         assertThat(again.ids()).containsExactly("M0-1");
         assertThat(again.attempt(0)).isEqualTo(2);
     }
@@ -185,52 +186,52 @@ class FilteredReceiveTest {
     @Test
     void messageInFlightIsKeptForConsumersThatComeBackWithAnotherFilter() {
         f.publish(0, 3, "a");
-        f.call("old", tagged("a"));
-        f.clientGone("old");
+        f.call("old", tagRequest("a"));
+        f.expireClient("old");
         f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("a || b")));
         f.advanceTime(10_000);
 
-        assertThat(f.call("new", tagged("a || b")).ids()).containsExactly("M0-0", "M0-1", "M0-2");
+        assertThat(f.call("new", tagRequest("a || b")).ids()).containsExactly("M0-0", "M0-1", "M0-2");
     }
 
     @Test
-    void trimEndsAFilterScanThatItOvertakes() {
+    void filterScanEndsWhenItsRangeIsTrimmed() {
         f.publish(0, 5, "a");
         f.publish(0, 5, "b");
         f.publish(0, 1, "a");
         f.beforeRead = () -> f.trim(0, 10);
 
-        assertThat(f.call("c1", tagged("a")).ids()).containsExactly("M0-10");
+        assertThat(f.call("c1", tagRequest("a")).ids()).containsExactly("M0-10");
     }
 
     @Test
     void filteringContinuesAfterFailover() {
         f.publish(0, 100, "b");
         f.publish(0, 2, "a");
-        Sink received = f.call("c1", tagged("a").setBatchSize(1));
-        f.acked("g", received.handle(0));
+        Sink received = f.call("c1", tagRequest("a").setBatchSize(1));
+        f.ackCode("g", received.handle(0));
 
         f.changeLeader();
 
-        assertThat(f.call("c1", tagged("a")).ids()).containsExactly("M0-101");
+        assertThat(f.call("c1", tagRequest("a")).ids()).containsExactly("M0-101");
     }
 
     @Test
     void rareTagsAreFoundWithoutReadingTheRest() {
         f.publish(0, 50_000, "b");
         f.publish(0, 1, "a");
-        f.reads = 0;
+        f.messagesRead = 0;
 
-        assertThat(f.call("c1", tagged("a")).ids()).containsExactly("M0-50000");
+        assertThat(f.call("c1", tagRequest("a")).ids()).containsExactly("M0-50000");
 
-        assertThat(f.reads).isLessThan(10);
+        assertThat(f.messagesRead).isLessThan(10);
     }
 
     @Test
     void temporarilyUnreadableMessageIsNotSkipped() {
         f.publish(0, 1, "a");
         f.readFailure = Optional.of(new IllegalStateException("damaged"));
-        Sink waiting = f.call("c1", sql("number = '0'"));
+        Sink waiting = f.call("c1", sqlRequest("number = '0'"));
         assertThat(waiting.answered()).isFalse();
 
         f.readFailure = Optional.empty();
@@ -242,7 +243,7 @@ class FilteredReceiveTest {
     /** Random filters, deaths and changes of leader: each message reaches a client that wants it, and only such. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void eachMessageIsAcknowledgedByAClientThatWantsIt(long seed) {
+    void eachMessageIsAckedByAClientWithAMatchingFilter(long seed) {
         Random random = new Random(seed);
         List<String> tags = List.of("a", "b", "c");
         Set<String> expected = new HashSet<>();
@@ -277,7 +278,7 @@ class FilteredReceiveTest {
     }
 
     private void take(String filter, boolean acknowledge, Set<String> acknowledged) {
-        Sink sink = f.call("client of " + filter, tagged(filter).setBatchSize(5));
+        Sink sink = f.call("client of " + filter, tagRequest(filter).setBatchSize(5));
         if (!sink.answered()) {
             sink.cancel();
             f.loop.runUntilIdle();
@@ -285,7 +286,7 @@ class FilteredReceiveTest {
         }
         List<String> ids = new ArrayList<>(sink.receiveCode() == Code.OK ? sink.ids() : List.of());
         for (int i = 0; acknowledge && i < ids.size(); i++) {
-            assertThat(f.acked("g", sink.handle(i))).isEqualTo(Code.OK);
+            assertThat(f.ackCode("g", sink.handle(i))).isEqualTo(Code.OK);
             acknowledged.add(ids.get(i));
         }
     }

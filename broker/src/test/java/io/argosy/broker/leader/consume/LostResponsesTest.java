@@ -29,7 +29,7 @@ class LostResponsesTest {
         f.publish(0, 3);
         Sink lost = f.call("c1", push("g"));
         assertThat(lost.ids()).hasSize(3);
-        f.connectionBreaks("c1");
+        f.disconnectClient("c1");
 
         f.advanceTime(29_000);
         Sink next = f.call("c1", push("g"));
@@ -46,10 +46,10 @@ class LostResponsesTest {
         f.publish(0, 3);
         Sink lost = f.call("c1", push("g"));
         f.publish(0, 1);
-        f.acked("g", f.call("c1", push("g")).handle(0));
+        f.ackCode("g", f.call("c1", push("g")).handle(0));
         f.advanceTime(80_000);
 
-        f.connectionBreaks("c1");
+        f.disconnectClient("c1");
         f.advanceTime(31_000);
 
         assertThat(f.call("c2", push("g")).ids()).isEqualTo(lost.ids());
@@ -60,7 +60,7 @@ class LostResponsesTest {
         f.publish(0, 1);
         f.call("c1", push("g"));
 
-        f.connectionBreaks("c2");
+        f.disconnectClient("c2");
         f.advanceTime(60_000);
 
         assertThat(f.call("c2", push("g")).answered()).isFalse();
@@ -72,7 +72,7 @@ class LostResponsesTest {
         f.call("c1", push("g"));
         f.advanceTime(96_000);
 
-        f.connectionBreaks("c1");
+        f.disconnectClient("c1");
         f.restart();
         f.advanceTime(60_000);
 
@@ -104,7 +104,7 @@ class LostResponsesTest {
         f.alterTopic();
         f.advanceTime(60_000);
 
-        f.connectionBreaks("c1");
+        f.disconnectClient("c1");
         f.advanceTime(31_000);
 
         assertThat(f.call("c2", push("g")).ids()).isEqualTo(lost.ids());
@@ -129,12 +129,12 @@ class LostResponsesTest {
     }
 
     @Test
-    void connectionThatEndedAtAFollowerLongAgoShortensNothingWhenThatReplicaLeads() {
+    void oldDisconnectAtAFollowerShortensNoLeaseAfterItBecomesLeader() {
         f.publish(0, 1);
         f.call("c1", push("g"));
         f.advanceTime(100);
         f.assertTermEndFreesMemory();
-        f.connectionBreaks("c1");
+        f.disconnectClient("c1");
         f.advanceTime(60_000);
 
         f.changeLeader();
@@ -146,11 +146,11 @@ class LostResponsesTest {
     void repeatedFailoversDoNotExtendAShortenedLease() {
         f.publish(0, 1);
         f.call("c1", push("g"));
-        f.connectionBreaks("c1");
+        f.disconnectClient("c1");
         for (int failovers = 0; failovers < 3; failovers++) {
             f.advanceTime(10_500);
             f.restart();
-            f.acked("g", "opens the subscription");
+            f.ackCode("g", "opens the subscription");
         }
 
         assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0");
@@ -160,8 +160,8 @@ class LostResponsesTest {
     void nackedMessageKeepsItsDelayAfterADisconnect() {
         f.publish(0, 1);
         Sink had = f.call("c1", push("g"));
-        f.change("g", had.handle(0), 3600);
-        f.connectionBreaks("c1");
+        f.changeInvisibility("g", had.handle(0), 3600);
+        f.disconnectClient("c1");
         f.advanceTime(60_000);
 
         assertThat(f.call("c2", push("g")).answered()).isFalse();
@@ -171,18 +171,18 @@ class LostResponsesTest {
     void consumerCanAckAfterItsConnectionBreaks() {
         f.publish(0, 1);
         Sink had = f.call("c1", push("g"));
-        f.connectionBreaks("c1");
+        f.disconnectClient("c1");
         f.advanceTime(20_000);
 
-        assertThat(f.acked("g", had.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", had.handle(0))).isEqualTo(Code.OK);
     }
 
     @Test
     void newLeaderCountsNoAttemptForPossiblyLostDeliveries() {
-        f.attemptsEnd = true;
+        f.attemptsLimited = true;
         f.publish(0, 1);
         f.call("c1", push("g"));
-        f.connectionBreaks("c1");
+        f.disconnectClient("c1");
         f.advanceTime(10_000);
 
         f.restart();
@@ -204,7 +204,7 @@ class LostResponsesTest {
 
     /** Our own push consumer has several receives at a time, and repeats each until it is answered. */
     @Test
-    void oneReceiveDoesNotConfirmAnother() {
+    void receiveDoesNotConfirmTheLeasesOfAnotherReceive() {
         for (int second : new int[] {1, -1}) {
             int first = Math.min(second, 0); // Of older clients all have the same number.
             f.publish(0, 2);
@@ -229,7 +229,7 @@ class LostResponsesTest {
         assertThat(part.ids()).hasSizeBetween(1, 3);
         f.responseBytes.release(mostBytes);
         for (int i = 0; i < part.ids().size(); i++) {
-            f.acked("g", part.handle(i));
+            f.ackCode("g", part.handle(i));
         }
 
         f.call(argosyCaller(), receive(0, "b"));
@@ -275,7 +275,7 @@ class LostResponsesTest {
                 asked++;
                 for (int i = 0; i < sink.ids().size(); i++) {
                     taken.add(sink.ids().get(i));
-                    f.acked("g", sink.handle(i));
+                    f.ackCode("g", sink.handle(i));
                 }
             }
             f.advanceTime(1_000);
@@ -306,8 +306,8 @@ class LostResponsesTest {
 
         assertThat(attempts).isSorted().contains(1, 2, 3, 4);
         // Its next consumer gets it as soon as this one is gone.
-        f.connectionBreaks("c1");
-        f.clientGone("c1");
+        f.disconnectClient("c1");
+        f.expireClient("c1");
         f.advanceTime(60_000);
         assertThat(f.call("c2", tagged("b0")).ids()).contains("M0-0");
     }
@@ -320,7 +320,7 @@ class LostResponsesTest {
 
     /** On a slow line, say: each of them may be the one. */
     @Test
-    void twoMessagesWhoseAnswerNeverArrivesGoToOthers() {
+    void messagesOfAnUndeliverableResponseAreRedeliveredToOtherConsumers() {
         f.publish(0, 2);
         for (int i = 0; i < 7; i++) {
             f.call("c1", receive(0, "a0"));
@@ -334,11 +334,11 @@ class LostResponsesTest {
     }
 
     @Test
-    void nackedMessageIsNotBlamedForItsConsumersCrash() {
+    void consumerCrashCountsNoAttemptForANackedMessage() {
         f.publish(0, 2);
         Sink had = f.call("c", push("g"));
-        f.change("g", had.handle(0), 3600);
-        f.clientGone("c");
+        f.changeInvisibility("g", had.handle(0), 3600);
+        f.expireClient("c");
         f.advanceTime(2_000);
         Sink next = f.call("c2", push("g"));
 
@@ -347,7 +347,7 @@ class LostResponsesTest {
     }
 
     @Test
-    void messageThatIsInFlightWithOthersDuringACrashIsExcusedOnce() {
+    void firstCrashWithSeveralMessagesInFlightCountsNoAttempt() {
         f.publish(0, 2);
         endsWithItsAnswer("c1");
         Sink next = f.call("c2", push("g"));
@@ -358,8 +358,8 @@ class LostResponsesTest {
 
     private Sink endsWithItsAnswer(String client) {
         Sink had = f.call(client, push("g"));
-        f.connectionBreaks(client);
-        f.clientGone(client);
+        f.disconnectClient(client);
+        f.expireClient(client);
         f.advanceTime(2_000);
         return had;
     }

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Messages of a message group come one after the other, with every leader and after every failure. */
 class MessageOrderTest extends ConsumerGroupFixture {
 
-    private final Map<String, Integer> sent = new HashMap<>();
+    private final Map<String, Integer> sentCountByGroup = new HashMap<>();
 
     private void createTopic(int queues) {
         leader.commit(
@@ -59,7 +59,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
 
     /** The body says the group and the number of the message in it. */
     private SendMessageResponse send(String group) {
-        int number = sent.merge(group, 1, Integer::sum);
+        int number = sentCountByGroup.merge(group, 1, Integer::sum);
         SystemProperties.Builder system = propertiesWithId(group + number)
                 .setMessageType(group.isEmpty() ? MessageType.NORMAL : MessageType.FIFO);
         if (!group.isEmpty()) {
@@ -83,9 +83,9 @@ class MessageOrderTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void afterALateAcknowledgementTheMessageGroupWaitsForTheSecondConsumerUnderEveryLeader() {
+    void lateAckKeepsTheMessageGroupBlockedByTheRedeliveryAcrossFailovers() {
         createTopic(1);
-        ackTimeout(600);
+        setAckTimeout(600);
         send("a", 2);
         Message first = receive(true).messages().get(0);
         advanceTime(601);
@@ -104,7 +104,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
     @Test
     void lateAcknowledgementBeforeRedeliveryReleasesTheMessageGroup() {
         createTopic(1);
-        ackTimeout(30);
+        setAckTimeout(30);
         send("a", 2);
         Message first = receive(true).messages().get(0);
         advanceTime(31);
@@ -117,7 +117,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
     @Test
     void lateAcknowledgementIsRejectedAfterTheGroupWasDeleted() {
         createTopic(1);
-        ackTimeout(30);
+        setAckTimeout(30);
         send("a", 1);
         Message first = receive(true).messages().get(0);
         advanceTime(31);
@@ -147,7 +147,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
 
     /** It may work on all of them at the same time. */
     @Test
-    void pushConsumerGetsOneMessageOfEachGroup() {
+    void pushConsumerGetsOneMessagePerMessageGroup() {
         createTopic(1);
         send("a", 2);
         send("b", 1);
@@ -244,7 +244,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
             assertThat(leader.queues.maxOffset(1, queueId)).isEqualTo(2 * before[queueId]);
         }
         failOver();
-        assertThat(leader.topics.topic("orders").orElseThrow().groupQueues()).isEqualTo(2);
+        assertThat(leader.topics.topic("orders").orElseThrow().fifoQueues()).isEqualTo(2);
         assertThat(leader.queues.maxOffset(1, 7)).isZero();
     }
 
@@ -303,11 +303,11 @@ class MessageOrderTest extends ConsumerGroupFixture {
             }
             inHands.removeIf(List::isEmpty);
         }
-        assertThat(done).isEqualTo(sent);
+        assertThat(done).isEqualTo(sentCountByGroup);
     }
 
     private int total() {
-        return sent.values().stream().mapToInt(n -> n).sum();
+        return sentCountByGroup.values().stream().mapToInt(n -> n).sum();
     }
 
     /** The next message of an answer; who finds that it took too long leaves the rest. */

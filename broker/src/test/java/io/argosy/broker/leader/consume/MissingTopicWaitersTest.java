@@ -18,7 +18,7 @@ class MissingTopicWaitersTest {
     }
 
     @Test
-    void receiveWaitsForTheTopicAsForAMessage() {
+    void receiveLongPollsUntilTheTopicExists() {
         Sink waiting = f.call("c1", receive("g"));
         assertThat(waiting.answered()).isFalse();
 

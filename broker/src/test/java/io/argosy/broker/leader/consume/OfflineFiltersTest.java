@@ -65,7 +65,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
                 List.of(expressions).stream().map(MessageFilter::ofTags).toList()));
     }
 
-    private Sink received(String client, String tags) {
+    private Sink awaitReceive(String client, String tags) {
         Sink sink = receive(client, tags);
         for (int i = 0; i < 5 && !sink.answered(); i++) {
             advanceTime(1);
@@ -77,7 +77,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
     private void consumerOfBLeaves() {
         filters = tags("a", "b");
         send("b1", "b", "");
-        acknowledge(received("cb", "b").messages().get(0));
+        acknowledge(awaitReceive("cb", "b").messages().get(0));
         advanceTime(4);
         goneListeners.forEach(listener -> listener.accept("cb"));
         filters = tags("a");
@@ -91,7 +91,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         send("b2", "b", "");
         send("a1", "a", "");
         send("c1", "c", "");
-        assertThat(received("ca", "a").ids()).containsExactly("a1");
+        assertThat(awaitReceive("ca", "a").ids()).containsExactly("a1");
         for (int minutes = 0; minutes < 60; minutes += 10) {
             receive("ca", "a");
             advanceTime(600);
@@ -104,7 +104,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
                 .as("a1 is not acknowledged, and no filter ever wanted c1")
                 .isEqualTo(2);
         filters = tags("a", "b");
-        assertThat(received("cb2", "b").ids()).containsExactly("b2");
+        assertThat(awaitReceive("cb2", "b").ids()).containsExactly("b2");
     }
 
     @Test
@@ -119,27 +119,27 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         receive("ca", "a");
         advanceTime(4);
 
-        assertThat(absent()).singleElement().satisfies(kept -> {
+        assertThat(offlineBacklogs()).singleElement().satisfies(kept -> {
             assertThat(kept.topic()).isEqualTo("orders");
             assertThat(kept.filter().expression()).isEqualTo("b");
-            assertThat(kept.filter().usedMillis()).isBetween(leftMillis - 10_000, leftMillis);
+            assertThat(kept.filter().lastUsedMillis()).isBetween(leftMillis - 10_000, leftMillis);
             assertThat(kept.messages()).isEqualTo(3000);
             assertThat(kept.truncated()).isFalse();
         });
         leader.commit(new StoreConsumerFilters(1, "g", 1, List.of(new RetainedFilter(false, "b", 0))));
         advanceTime(4);
 
-        assertThat(absent()).isEmpty();
+        assertThat(offlineBacklogs()).isEmpty();
         assertThat(lag()).as("a1 is not acknowledged").isEqualTo(1);
     }
 
     /** There may have been no look for long when a consumer asks again, nor between that and what an operator does. */
     @Test
-    void filterIsOfflineSinceItsLastUseAndStaysDropped() {
+    void offlineTimeCountsFromLastUseAndADroppedFilterDoesNotReappear() {
         createTopic(TopicType.NORMAL);
         filters = tags("a", "b");
         send("b1", "b", "");
-        acknowledge(received("cb", "b").messages().get(0));
+        acknowledge(awaitReceive("cb", "b").messages().get(0));
         advanceTime(4);
         long leftMillis = loop.millis();
         goneListeners.forEach(listener -> listener.accept("cb"));
@@ -148,21 +148,22 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         send("b2", "b", "");
         receive("ca", "a");
 
-        assertThat(absent())
+        assertThat(offlineBacklogs())
                 .singleElement()
-                .satisfies(kept -> assertThat(kept.filter().usedMillis()).isBetween(leftMillis - 5_000, leftMillis));
+                .satisfies(
+                        kept -> assertThat(kept.filter().lastUsedMillis()).isBetween(leftMillis - 5_000, leftMillis));
         leader.commit(new StoreConsumerFilters(1, "g", 1, List.of(new RetainedFilter(false, "b", 0))));
         advanceTime(10);
         receive("ca", "a");
         advanceTime(4);
 
-        assertThat(absent()).isEmpty();
+        assertThat(offlineBacklogs()).isEmpty();
         assertThat(lag()).isZero();
     }
 
-    private List<OfflineFilterBacklog> absent() {
+    private List<OfflineFilterBacklog> offlineBacklogs() {
         List<OfflineFilterBacklog> absent = new ArrayList<>();
-        consumeService.absentFilters("g", absent::addAll);
+        consumeService.listOfflineFilters("g", absent::addAll);
         loop.runUntilIdle();
         return absent;
     }
@@ -173,19 +174,19 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         TopicView orders = topicView("orders", 1, 1, Duration.ofDays(3));
         filters = tags("a", "b");
         send("b1", "b", "");
-        acknowledge(received("cb", "b").messages().get(0));
+        acknowledge(awaitReceive("cb", "b").messages().get(0));
         advanceTime(4);
-        assertThat(consumeService.countAbsentFilters("g", orders)).isZero();
+        assertThat(consumeService.countOfflineFilters("g", orders)).isZero();
 
         goneListeners.forEach(listener -> listener.accept("cb"));
         filters = tags("a");
         send("b2", "b", "");
         receive("ca", "a");
         advanceTime(4);
-        assertThat(consumeService.countAbsentFilters("g", orders)).isEqualTo(1);
+        assertThat(consumeService.countOfflineFilters("g", orders)).isEqualTo(1);
 
         filters = Optional.empty();
-        assertThat(consumeService.countAbsentFilters("g", orders)).isZero();
+        assertThat(consumeService.countOfflineFilters("g", orders)).isZero();
     }
 
     @Test
@@ -210,14 +211,14 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void restoreToLastWeekKeepsTheMessagesOfTheConsumerThatReconnectsLast() {
+    void pointInTimeRestoreKeepsMessagesForTheLastConsumerToReconnect() {
         createTopic(TopicType.NORMAL);
         consumerOfBLeaves();
         send("b2", "b", "");
         receive("ca", "a");
         advanceTime(60);
         isLeader = false;
-        onLeadership.forEach(Runnable::run);
+        leadershipListeners.forEach(Runnable::run);
         loop.advance(Duration.ofDays(6));
         leader.commit(new MarkRestored(loop.millis(), 1000, Optional.empty()));
         failOver();
@@ -226,7 +227,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         advanceTime(60);
 
         filters = tags("a", "b");
-        assertThat(received("cb2", "b").ids()).containsExactly("b2");
+        assertThat(awaitReceive("cb2", "b").ids()).containsExactly("b2");
     }
 
     @Test
@@ -234,7 +235,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         createTopic(TopicType.NORMAL);
         filters = tags("*");
         send("m1", "b", "");
-        acknowledge(received("all", "*").messages().get(0));
+        acknowledge(awaitReceive("all", "*").messages().get(0));
         advanceTime(1);
         assertThat(leader.progress.retainedFilters("g", 1)).isEmpty();
         filters = tags("a");
@@ -245,7 +246,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         advanceTime(4);
 
         assertThat(lag()).isEqualTo(1);
-        assertThat(received("all", "*").ids()).containsExactly("m2");
+        assertThat(awaitReceive("all", "*").ids()).containsExactly("m2");
     }
 
     /** Its place in the message group is over then. */
@@ -254,7 +255,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         createTopic(TopicType.FIFO);
         filters = tags("a", "b");
         send("b1", "b", "k");
-        acknowledge(received("cb", "b").messages().get(0));
+        acknowledge(awaitReceive("cb", "b").messages().get(0));
         advanceTime(4);
         send("b2", "b", "k");
         send("a1", "a", "k");
@@ -266,16 +267,16 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
 
         goneListeners.forEach(listener -> listener.accept("cb"));
         filters = tags("a");
-        Sink first = received("ca", "a");
+        Sink first = awaitReceive("ca", "a");
 
         assertThat(first.ids()).containsExactly("a1");
         send("b3", "b", "k");
         send("a2", "a", "k");
         assertThat(acknowledge(first.messages().get(0))).isEqualTo(Code.OK);
-        Sink next = received("ca", "a");
+        Sink next = awaitReceive("ca", "a");
         assertThat(next.ids()).containsExactly("a2");
         assertThat(acknowledge(next.messages().get(0))).isEqualTo(Code.OK);
-        Sink back = received("cb", "b");
+        Sink back = awaitReceive("cb", "b");
         assertThat(back.ids()).containsExactly("b2", "b3");
         back.messages().forEach(this::acknowledge);
         advanceTime(1);
@@ -309,7 +310,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
                             .add(step);
                 }
             } else if (roll < 85 && !there.isEmpty()) {
-                work(List.copyOf(there).get(random.nextInt(there.size())), got);
+                consumeMatching(List.copyOf(there).get(random.nextInt(there.size())), got);
             } else if (roll < 95) {
                 String one = all.get(random.nextInt(3));
                 if (there.remove(one)) {
@@ -325,15 +326,15 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         }
         filters = tags("a || b");
         for (int i = 0; i < 30; i++) {
-            work("a || b", got);
+            consumeMatching("a || b", got);
         }
 
         assertThat(got).isEqualTo(expected);
         assertThat(lag()).isZero();
     }
 
-    private void work(String filter, Map<String, List<Integer>> got) {
-        Sink sink = received(filter, filter);
+    private void consumeMatching(String filter, Map<String, List<Integer>> got) {
+        Sink sink = awaitReceive(filter, filter);
         if (sink.receiveCode() == Code.OK) {
             for (Message message : sink.messages()) {
                 String[] id = message.getSystemProperties().getMessageId().split(":", 2);

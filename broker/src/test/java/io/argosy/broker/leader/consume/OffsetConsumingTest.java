@@ -99,7 +99,7 @@ class OffsetConsumingTest {
                 .isEqualTo(Code.OK);
     }
 
-    private OptionalLong committed(Protocol protocol, int queueId) {
+    private OptionalLong committedOffset(Protocol protocol, int queueId) {
         Sink sink = call(
                 protocol,
                 GrpcCalls.getOffset(leader.consumeService),
@@ -138,7 +138,7 @@ class OffsetConsumingTest {
 
     @ParameterizedTest
     @EnumSource
-    void offsetOfADeletedTopicLeadsToTheFirstMessageOfTheNewOne(Protocol protocol) {
+    void staleOffsetIsResetToTheStartOfARecreatedTopic(Protocol protocol) {
         recreateWhileReading(protocol, 6);
 
         Sink stale = pull(protocol, 4);
@@ -153,7 +153,7 @@ class OffsetConsumingTest {
 
     @ParameterizedTest
     @EnumSource
-    void offsetBeyondTheEndOfTheNewTopicAlsoLeadsToItsFirstMessage(Protocol protocol) {
+    void offsetBeyondTheEndOfARecreatedTopicIsResetToItsStart(Protocol protocol) {
         recreateWhileReading(protocol, 2);
 
         assertThat(nextOffset(pull(protocol, 4))).isZero();
@@ -174,12 +174,12 @@ class OffsetConsumingTest {
 
         commit(protocol, 0, 4);
 
-        assertThat(committed(protocol, 0)).hasValue(0);
+        assertThat(committedOffset(protocol, 0)).hasValue(0);
     }
 
     @ParameterizedTest
     @EnumSource
-    void commitThatTrailsTheLastReadOfTheDeletedTopicSkipsNothing(Protocol protocol) {
+    void laggingCommitForADeletedTopicSkipsNothingInTheRecreatedTopic(Protocol protocol) {
         leader.publish(0, 4);
         pull(protocol, 3);
         leader.recreateTopic();
@@ -187,11 +187,11 @@ class OffsetConsumingTest {
 
         commit(protocol, 0, 2);
 
-        assertThat(committed(protocol, 0)).hasValue(0);
+        assertThat(committedOffset(protocol, 0)).hasValue(0);
     }
 
     @Test
-    void secondMemberOfAnOldGroupThatAddsATopicChoosesItsOwnStart() {
+    void secondMemberChoosesItsStartOffsetInANewlySubscribedTopic() {
         configure(Optional.empty(), Optional.empty());
         leader.firstStoredMillis = leader.loop.millis() + 1000;
         for (int queueId : new int[] {0, 2}) {
@@ -199,25 +199,25 @@ class OffsetConsumingTest {
             leader.trim(queueId, 3);
         }
         leader.advanceTime(2000);
-        assertThat(committed(Protocol.REMOTING, 0)).isEmpty();
+        assertThat(committedOffset(Protocol.REMOTING, 0)).isEmpty();
         commit(Protocol.REMOTING, 0, 5);
 
-        assertThat(committed(Protocol.REMOTING, 2)).isEmpty();
+        assertThat(committedOffset(Protocol.REMOTING, 2)).isEmpty();
     }
 
     @Test
-    void remotingConsumerCannotRepeatItsOldCommitBeforeItHasReadAsFar() {
+    void staleRemotingCommitHasNoEffectUntilTheConsumerReachesThatOffset() {
         recreateWhileReading(Protocol.REMOTING, 2);
         pull(Protocol.REMOTING, 0);
         commit(Protocol.REMOTING, 0, 1);
 
         commit(Protocol.REMOTING, 0, 4);
 
-        assertThat(committed(Protocol.PULL, 0)).hasValue(1);
+        assertThat(committedOffset(Protocol.PULL, 0)).hasValue(1);
         leader.publish(0, 3);
         pull(Protocol.REMOTING, 2);
         commit(Protocol.REMOTING, 0, 4);
-        assertThat(committed(Protocol.PULL, 0)).hasValue(4);
+        assertThat(committedOffset(Protocol.PULL, 0)).hasValue(4);
     }
 
     @Test
@@ -227,45 +227,45 @@ class OffsetConsumingTest {
         leader.publish(2, 5);
         leader.trim(2, 3);
 
-        assertThat(committed(Protocol.REMOTING, 2)).hasValue(3);
+        assertThat(committedOffset(Protocol.REMOTING, 2)).hasValue(3);
     }
 
     @Test
-    void clientDecidesInAQueueWithMessagesOlderThanTheGroupUnlessTheOperatorHasDecided() {
+    void clientChoosesTheStartOffsetForPreexistingMessagesUnlessItIsConfigured() {
         leader.firstStoredMillis = leader.loop.millis() - 1000;
         leader.publish(2, 5);
         leader.trim(2, 3);
         commit(Protocol.REMOTING, 0, 0);
-        assertThat(committed(Protocol.REMOTING, 2)).isEmpty();
+        assertThat(committedOffset(Protocol.REMOTING, 2)).isEmpty();
 
         startAt(StartPosition.EARLIEST);
 
-        assertThat(committed(Protocol.REMOTING, 2)).hasValue(3);
+        assertThat(committedOffset(Protocol.REMOTING, 2)).hasValue(3);
     }
 
     @ParameterizedTest
     @EnumSource
-    void groupThatStartsAtTheEndDoesSoOnceInAllQueues(Protocol protocol) {
+    void latestStartPositionIsResolvedOnceForAllQueues(Protocol protocol) {
         leader.publish(0, 4);
         leader.publish(1, 2);
         startAt(StartPosition.LATEST);
 
-        assertThat(committed(protocol, 0)).hasValue(4);
+        assertThat(committedOffset(protocol, 0)).hasValue(4);
 
         leader.publish(1, 2);
         leader.restart();
-        assertThat(committed(protocol, 1)).hasValue(2);
+        assertThat(committedOffset(protocol, 1)).hasValue(2);
     }
 
     @Test
-    void groupThatStartsAtTheEndGetsAllMessagesOfATopicThatItWaitedFor() {
+    void groupStartingAtLatestGetsAllMessagesOfATopicCreatedLater() {
         startAt(StartPosition.LATEST);
         leader.deleteTopic();
         leader.consumeService.onSubscribed("g", "topic");
         leader.createTopic();
         leader.publish(0, 1);
 
-        assertThat(committed(Protocol.PULL, 0)).hasValue(0);
+        assertThat(committedOffset(Protocol.PULL, 0)).hasValue(0);
     }
 
     @ParameterizedTest
@@ -277,7 +277,7 @@ class OffsetConsumingTest {
         leader.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 3L), outcome -> {});
         leader.loop.runUntilIdle();
 
-        assertThat(committed(protocol, 0)).hasValue(3);
+        assertThat(committedOffset(protocol, 0)).hasValue(3);
     }
 
     @ParameterizedTest
@@ -301,7 +301,7 @@ class OffsetConsumingTest {
         commit(Protocol.PULL, 0, 3);
         assertThat(lag()).as("while a message is in flight").isEqualTo(4);
 
-        assertThat(leader.acked("g", handle)).isEqualTo(Code.OK);
+        assertThat(leader.ackCode("g", handle)).isEqualTo(Code.OK);
 
         assertThat(lag()).isEqualTo(1);
     }
@@ -322,8 +322,8 @@ class OffsetConsumingTest {
 
         commit(protocol, 0, 3);
 
-        assertThat(committed(Protocol.PULL, 0)).hasValue(3);
-        assertThat(committed(Protocol.REMOTING, 0)).hasValue(3);
+        assertThat(committedOffset(Protocol.PULL, 0)).hasValue(3);
+        assertThat(committedOffset(Protocol.REMOTING, 0)).hasValue(3);
         assertThat(lag()).isEqualTo(3);
         assertThat(leader.call("push", ConsumingFixture.push("g")).ids()).containsExactly("M0-3", "M0-4", "M0-5");
     }
@@ -336,7 +336,7 @@ class OffsetConsumingTest {
 
         commit(Protocol.REMOTING, 0, 3);
 
-        assertThat(committed(Protocol.REMOTING, 0)).hasValue(3);
+        assertThat(committedOffset(Protocol.REMOTING, 0)).hasValue(3);
     }
 
     @Test
@@ -347,7 +347,7 @@ class OffsetConsumingTest {
 
         commit(Protocol.PULL, 0, 3);
 
-        assertThat(committed(Protocol.PULL, 0)).hasValue(3);
+        assertThat(committedOffset(Protocol.PULL, 0)).hasValue(3);
         assertThat(lag()).isZero();
     }
 

@@ -24,8 +24,8 @@ class PushLeasesTest {
 
     private final ConsumingFixture f = new ConsumingFixture();
 
-    private static ReceiveMessageRequest.Builder renewing() {
-        return LeaseRenewalTerms.announce(push("g"));
+    private static ReceiveMessageRequest.Builder renewableRequest() {
+        return LeaseRenewalTerms.setRenewalFlag(push("g"));
     }
 
     private Sink deliverOne(ReceiveMessageRequest.Builder request) {
@@ -46,21 +46,21 @@ class PushLeasesTest {
     @Test
     void lostResponseIsRedeliveredAtTheAcknowledgementTimeout() {
         deliverOne(push("g"));
-        f.acked("g", deliverOne(push("g")).handle(0));
+        f.ackCode("g", deliverOne(push("g")).handle(0));
 
         assertThat(assertRedeliveredAfter(DEFAULT_TIMEOUT_MILLIS).attempt(0)).isEqualTo(1);
     }
 
     @Test
     void lostResponseToARenewingConsumerIsRedeliveredAfterThirtySeconds() {
-        deliverOne(renewing());
-        f.acked("g", deliverOne(renewing()).handle(0));
+        deliverOne(renewableRequest());
+        f.ackCode("g", deliverOne(renewableRequest()).handle(0));
 
         assertThat(assertRedeliveredAfter(30_000).attempt(0)).isEqualTo(1);
     }
 
     @Test
-    void groupFromBeforeTheFeatureKeepsThreeHoursAndANewOneDoesNot() {
+    void onlyPreUpgradeGroupsKeepTheThreeHourAckTimeout() {
         f.ackTimeouts = false;
         f.call("c1", push("g")).cancel();
         f.advanceTime(100);
@@ -80,7 +80,7 @@ class PushLeasesTest {
     @Test
     void belowTheFeatureLevelARenewingConsumerGetsALongLease() {
         f.ackTimeouts = false;
-        Sink got = deliverOne(renewing());
+        Sink got = deliverOne(renewableRequest());
 
         assertThat(f.renew("c1", got.handle(0)).getStatus().getCode()).isEqualTo(Code.UNSUPPORTED);
         assertRedeliveredAfter(Duration.ofHours(3).toMillis());
@@ -88,10 +88,10 @@ class PushLeasesTest {
 
     @Test
     void leaseLastsUntilThirtySecondsAfterItsLastRenewal() {
-        Sink got = deliverOne(renewing());
+        Sink got = deliverOne(renewableRequest());
         for (int renewals = 0; renewals < 20; renewals++) {
             f.advanceTime(10_000);
-            f.connectionBreaks("c1");
+            f.disconnectClient("c1");
             assertThat(f.renew("c1", got.handle(0)).getEndedList()).isEmpty();
         }
 
@@ -100,7 +100,7 @@ class PushLeasesTest {
 
     @Test
     void newLeaderGivesARenewingConsumerThirtySeconds() {
-        Sink got = deliverOne(renewing());
+        Sink got = deliverOne(renewableRequest());
         f.renew("c1", got.handle(0));
         f.assertTermEndFreesMemory();
         f.advanceTime(120_000);
@@ -112,9 +112,9 @@ class PushLeasesTest {
 
     @Test
     void renewalRestoresALeaseThatNeverReachedTheLog() {
-        f.call("c1", renewing()).cancel();
+        f.call("c1", renewableRequest()).cancel();
         f.advanceTime(100);
-        Sink got = deliverOne(renewing());
+        Sink got = deliverOne(renewableRequest());
         f.restart();
         assertThat(f.groupTable.copyOf("g", TOPIC_ID).values())
                 .allMatch(queue -> queue.leases().isEmpty());
@@ -125,13 +125,13 @@ class PushLeasesTest {
     }
 
     @Test
-    void renewalNamesTheLeasesThatHaveEndedAndDoesNotReviveThem() {
+    void renewalReportsEndedLeasesWithoutRestoringThem() {
         f.publish(0, 4);
-        Sink got = f.call("c1", renewing());
+        Sink got = f.call("c1", renewableRequest());
         f.advanceTime(20_000);
         f.renew("c1", got.handle(1), got.handle(2), got.handle(3));
-        f.acked("g", got.handle(1));
-        f.change("g", got.handle(2), 12);
+        f.ackCode("g", got.handle(1));
+        f.changeInvisibility("g", got.handle(2), 12);
         f.advanceTime(11_000);
         assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0");
 
@@ -162,20 +162,20 @@ class PushLeasesTest {
 
     @Test
     void advancedTestTimeDoesNotExpireARenewableLease() {
-        deliverOne(renewing());
+        deliverOne(renewableRequest());
         Duration skipped = Duration.ofHours(2);
 
-        var unused = f.consumeService.skipTime(skipped, () -> f.loop.setClockForward(skipped));
+        var unused = f.consumeService.advanceTime(skipped, () -> f.loop.setClockForward(skipped));
 
         assertRedeliveredAfter(30_000);
     }
 
     @Test
-    void expiriesCountAsAttemptsFromTheFifthOn() {
+    void fifthAndLaterLeaseExpiriesCountAsAttempts() {
         f.publish(0, 1);
         List<Integer> attempts = new ArrayList<>();
         for (int deliveries = 0; deliveries < 7; deliveries++) {
-            attempts.add(f.call("c1", renewing()).attempt(0));
+            attempts.add(f.call("c1", renewableRequest()).attempt(0));
             f.advanceTime(31_000);
         }
 
@@ -187,45 +187,45 @@ class PushLeasesTest {
         Sink first = deliverOne(push("g"));
         Sink second = assertRedeliveredAfter(DEFAULT_TIMEOUT_MILLIS);
 
-        assertThat(f.acked("g", first.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", first.handle(0))).isEqualTo(Code.OK);
 
         assertThat(f.progress(0).isAcked(0)).isTrue();
-        assertThat(f.acked("g", first.handle(0))).as("a retry").isEqualTo(Code.OK);
-        assertThat(f.acked("g", second.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", first.handle(0))).as("a retry").isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", second.handle(0))).isEqualTo(Code.OK);
     }
 
     @Test
     void lateAcknowledgementPreventsARedeliveryThatHasNotHappenedYet() {
-        Sink got = deliverOne(renewing());
+        Sink got = deliverOne(renewableRequest());
         f.advanceTime(60_000);
 
-        assertThat(f.acked("g", got.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", got.handle(0))).isEqualTo(Code.OK);
 
         assertThat(f.call("c2", push("g")).answered()).isFalse();
     }
 
     @Test
     void lateAcknowledgementIsRejectedAfterAReset() {
-        Sink got = deliverOne(renewing());
+        Sink got = deliverOne(renewableRequest());
         f.advanceTime(60_000);
         f.consumeService.seek("g", TOPIC_ID, ResetMode.SEEK, Map.of(0, 0L), outcome -> {});
         f.loop.runUntilIdle();
 
-        assertThat(f.acked("g", got.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("g", got.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(f.call("c2", push("g")).ids()).containsExactly("M0-0");
     }
 
     @Test
     void lateNegativeAcknowledgementAndASimpleConsumersLateAcknowledgementAreRejected() {
-        Sink pushed = deliverOne(renewing());
+        Sink pushed = deliverOne(renewableRequest());
         Sink simple = deliverOne(receive("g"));
         f.advanceTime(60_000);
 
-        assertThat(f.change("g", pushed.handle(0), 600)
+        assertThat(f.changeInvisibility("g", pushed.handle(0), 600)
                         .changeResponse()
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.INVALID_RECEIPT_HANDLE);
-        assertThat(f.acked("g", simple.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("g", simple.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }
 }

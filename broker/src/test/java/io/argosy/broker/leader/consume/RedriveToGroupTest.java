@@ -133,7 +133,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
 
     @ParameterizedTest
     @CsvSource({"NORMAL,true,*", "NORMAL,false,*", "NORMAL,true,paid", "FIFO,true,*", "FIFO,false,*", "FIFO,true,paid"})
-    void onlyTheTargetGroupReceivesTheCopiesAfterAFailover(TopicType topicType, boolean push, String tags) {
+    void onlyTheTargetGroupReceivesRedrivenMessagesAfterAFailover(TopicType topicType, boolean push, String tags) {
         redriveTwo(topicType);
         send("c");
         failOver();
@@ -145,7 +145,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void copiesAtTheEndOfTheQueueLeaveNoLagAndNoDeadLettersInOtherGroups() {
+    void redrivenMessagesCauseNoLagOrDeadLettersInOtherGroups() {
         redriveTwo(TopicType.FIFO);
         leader.commit(new ConfigureConsumerGroup(1, "mail", TestSettings.attempts(1)));
 
@@ -157,7 +157,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void copiesDoNotUseUpTheTrialsOfAnotherGroupThatBacksOff() {
+    void redrivenMessagesUseNoBackoffProbesOfAnotherGroup() {
         filters = Optional.of(Set.of());
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", 1, Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, type));
@@ -177,7 +177,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void copyIsNeverMovedToTheDeadLetterQueueOfAnotherGroup() {
+    void redrivenMessageIsNeverDeadLetteredByAnotherGroup() {
         redriveTwo(TopicType.FIFO);
         assertThat(receive("mail", true, "*").ids()).containsExactly("a");
         List<MoveResult> results = new ArrayList<>();
@@ -196,7 +196,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"*", "paid"})
-    void pullsOfOtherGroupsSkipTheCopies(String tags) {
+    void pullsOfOtherGroupsSkipRedrivenMessages(String tags) {
         redriveTwo(TopicType.NORMAL);
         send("c");
 

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 /** Receives and pulls beside clients that don't read what they got. */
 final class ResponseMemoryTest {
 
-    private static final int LONG_BYTES = 1 << 20;
-    private static final ByteString LARGE_BODY = ByteString.copyFrom(new byte[LONG_BYTES]);
+    private static final int LARGE_BODY_BYTES = 1 << 20;
+    private static final ByteString LARGE_BODY = ByteString.copyFrom(new byte[LARGE_BODY_BYTES]);
 
     private final ConsumingFixture f = new ConsumingFixture();
 
@@ -36,7 +36,7 @@ final class ResponseMemoryTest {
     }
 
     @Test
-    void lessMemoryThereIsTheFewerMessagesComeAtOnce() {
+    void responseBatchShrinksWithFreeMemory() {
         f.publish(0, 32, LARGE_BODY);
         int withAll = f.call("c", receive("g1")).messages().size();
 
@@ -50,7 +50,7 @@ final class ResponseMemoryTest {
     @Test
     void receiveWaitsUntilResponseMemoryIsFree() {
         f.publish(0, 1, LARGE_BODY);
-        leaveFreeMemory(LONG_BYTES);
+        leaveFreeMemory(LARGE_BODY_BYTES);
 
         Sink waiting = f.call("c1", receive("g"));
         f.advanceTime(1_000);
@@ -66,7 +66,7 @@ final class ResponseMemoryTest {
     @Test
     void receiveWithoutMemoryDuringItsPollIsToldToRetryAndLeasesNothing() {
         f.publish(0, 1, LARGE_BODY);
-        leaveFreeMemory(LONG_BYTES);
+        leaveFreeMemory(LARGE_BODY_BYTES);
         Sink waiting = f.call("c1", receive("g"));
 
         f.advanceTime(5_000);
@@ -79,7 +79,7 @@ final class ResponseMemoryTest {
     }
 
     @Test
-    void smallMessagesPassWhereLargeOnesFindNoRoom() {
+    void smallMessagesAreDeliveredWhenLargeOnesExceedFreeMemory() {
         f.publish(0, 1, LARGE_BODY);
         f.publish(1, 1);
         leaveFreeMemory(f.responseBytes.max() / 8);
@@ -92,9 +92,9 @@ final class ResponseMemoryTest {
     }
 
     @Test
-    void clientThatLeavesWhileItWaitsForMemoryTakesNone() {
+    void receiveCancelledWhileWaitingForMemoryReservesNothing() {
         f.publish(0, 1, LARGE_BODY);
-        leaveFreeMemory(LONG_BYTES);
+        leaveFreeMemory(LARGE_BODY_BYTES);
         Sink waiting = f.call("c1", receive("g"));
         waiting.cancel();
         f.loop.runUntilIdle();
@@ -109,7 +109,7 @@ final class ResponseMemoryTest {
     @Test
     void deposedLeaderRedirectsReceivesThatWaitForMemory() {
         f.publish(0, 1, LARGE_BODY);
-        leaveFreeMemory(LONG_BYTES);
+        leaveFreeMemory(LARGE_BODY_BYTES);
         Sink waiting = f.call("c1", receive("g"));
 
         f.changeLeader();
@@ -123,7 +123,7 @@ final class ResponseMemoryTest {
     @Test
     void pullWaitsForMemoryToo() {
         f.publish(0, 1, LARGE_BODY);
-        leaveFreeMemory(LONG_BYTES);
+        leaveFreeMemory(LARGE_BODY_BYTES);
         Sink waiting = f.pull(0, 0);
         Sink late = f.pull(0, 0);
         assertThat(waiting.answered()).isFalse();
@@ -135,7 +135,7 @@ final class ResponseMemoryTest {
                 .filteredOn(PullMessageResponse::hasMessage)
                 .hasSize(1);
         assertThat(late.pullStatus().getCode()).isEqualTo(Code.OK);
-        leaveFreeMemory(LONG_BYTES);
+        leaveFreeMemory(LARGE_BODY_BYTES);
         Sink tooLate = f.pull(0, 0);
         f.advanceTime(5_000);
         assertThat(tooLate.pullStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);

@@ -168,7 +168,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void consumerThatIsGoneIsNotWaitedFor() {
+    void seekDoesNotWaitForADisconnectedConsumer() {
         send("a1", "a2", "b1", "b2");
         receive("old", true);
         seek(ResetMode.SEEK, 1);
@@ -183,7 +183,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
     }
 
     @Test
-    void simpleConsumerIsWaitedForUntilItsTimeIsOver() {
+    void seekWaitsForASimpleConsumerUntilItsLeaseExpires() {
         send("a1", "a2", "a3");
         assertThat(receive("old", false).ids()).hasSize(3);
         seek(ResetMode.SEEK, 1);
@@ -232,7 +232,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
         receive("old", true);
         seek(ResetMode.SEEK, 1);
 
-        whenDisconnected.forEach(listener -> listener.accept("old"));
+        disconnectListeners.forEach(listener -> listener.accept("old"));
         loop.runUntilIdle();
         advanceTime(28);
         Sink next = receive("new", true);
@@ -269,7 +269,7 @@ class SeekInOrderTest extends ConsumerGroupFixture {
 
         assertThat(changes).hasSize(3);
         assertThat(progress.base()).isEqualTo(3);
-        assertThat(progress.next()).isEqualTo(60_000_000);
+        assertThat(progress.nextOffset()).isEqualTo(60_000_000);
         assertThat(progress.ackedBytes()).isLessThan(2 << 20);
         assertThat(new OffsetResetPlan(ResetMode.SEEK, 600_000_000, 2L << 32).changes(progress, 1_000))
                 .containsExactly(new ProgressChange.OffsetReset(600_000_000, 2L << 32));

@@ -42,14 +42,14 @@ class SeekTest {
         assertThat(f.call("c2", push("g")).ids()).containsExactlyInAnyOrder("M0-0", "M0-1");
         f.advanceTime(60_000);
         int other = held.ids().indexOf("M1-1");
-        assertThat(f.acked("g", held.handle(other))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", held.handle(other))).isEqualTo(Code.OK);
     }
 
     @Test
-    void messagesBeyondASkipKeepTheirState() {
+    void messagesAfterTheSkipOffsetKeepTheirDeliveryState() {
         f.publish(0, 10);
         Sink held = f.call("c1", push("g"));
-        assertThat(f.acked("g", held.handle(8))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", held.handle(8))).isEqualTo(Code.OK);
 
         List<Outcome<?>> responses = new ArrayList<>();
         f.consumeService.seek("g", TOPIC_ID, ResetMode.SKIP, Map.of(0, 5L), responses::add);
@@ -58,13 +58,13 @@ class SeekTest {
         assertThat(responses).singleElement().isInstanceOf(Outcome.Done.class);
         assertThat(f.progress(0).base()).isEqualTo(5);
         assertThat(f.progress(0).isAcked(8)).isTrue();
-        assertThat(f.acked("g", held.handle(6))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", held.handle(6))).isEqualTo(Code.OK);
         assertThat(f.call("c2", push("g")).answered()).isFalse();
     }
 
     /** Its progress is where it says it stands, before and after. */
     @Test
-    void pullGroupContinuesWithItsOwnCommits() {
+    void pullGroupCommitsStillApplyAfterASeek() {
         QueueProgress pulled = new QueueProgress();
         new ProgressChange.PullCommitted(7).applyTo(pulled);
         new ProgressChange.OffsetReset(2, 1).applyTo(pulled);
@@ -97,20 +97,20 @@ class SeekTest {
     void oldReceiptHandleCannotAcknowledgeAMessageThatWillBeRedelivered() {
         f.publish(0, 5);
         Sink first = f.call("c1", push("g"));
-        assertThat(f.acked("g", first.handle(0))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", first.handle(0))).isEqualTo(Code.OK);
 
         assertThat(seek(0)).isInstanceOf(Outcome.Done.class);
 
         assertThat(f.progress(0).base()).isZero();
-        assertThat(f.acked("g", first.handle(1))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("g", first.handle(1))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         Sink again = f.call("c1", push("g"));
         assertThat(again.ids()).hasSize(5);
         assertThat(again.attempt(0)).isEqualTo(1);
-        assertThat(f.acked("g", first.handle(1))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
-        assertThat(f.acked("g", again.handle(1))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", first.handle(1))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("g", again.handle(1))).isEqualTo(Code.OK);
         f.restart();
-        assertThat(f.acked("g", first.handle(2))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
-        assertThat(f.acked("g", again.handle(2))).isEqualTo(Code.OK);
+        assertThat(f.ackCode("g", first.handle(2))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("g", again.handle(2))).isEqualTo(Code.OK);
     }
 
     @Test

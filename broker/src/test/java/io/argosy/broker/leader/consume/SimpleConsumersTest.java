@@ -13,16 +13,16 @@ import org.junit.jupiter.api.Test;
 class SimpleConsumersTest extends ConsumerGroupFixture {
 
     /** Longer than a message is invisible. */
-    private static final int OVER_SECONDS = 31;
+    private static final int PAST_EXPIRY_SECONDS = 31;
 
     @Test
     void possiblyLostResponseUsesNoAttempt() {
         attempts(1, 1);
         publish(1);
         receive(false);
-        connectionEnds();
+        disconnectClient();
         receive(false);
-        advanceTime(OVER_SECONDS);
+        advanceTime(PAST_EXPIRY_SECONDS);
 
         assertThat(deadLetters()).isEmpty();
         assertThat(receive(false).attempt(0)).isEqualTo(1);
@@ -33,8 +33,8 @@ class SimpleConsumersTest extends ConsumerGroupFixture {
         attempts(1, 1);
         publish(1);
         receive(false);
-        connectionEnds();
-        advanceTime(OVER_SECONDS);
+        disconnectClient();
+        advanceTime(PAST_EXPIRY_SECONDS);
 
         assertThat(deadLetters()).hasSize(1);
     }
@@ -48,7 +48,7 @@ class SimpleConsumersTest extends ConsumerGroupFixture {
 
         failOver();
         receive(false);
-        advanceTime(OVER_SECONDS);
+        advanceTime(PAST_EXPIRY_SECONDS);
 
         assertThat(deadLetters()).isEmpty();
     }
@@ -58,17 +58,17 @@ class SimpleConsumersTest extends ConsumerGroupFixture {
         attempts(1, 1);
         publish(1);
         Sink had = receive(false);
-        connectionEnds();
+        disconnectClient();
         receive(false);
         advanceTime(1);
         assertThat(nack(had.messages().get(0), 20, "grpc-java")).isEqualTo(Code.OK);
-        advanceTime(OVER_SECONDS);
+        advanceTime(PAST_EXPIRY_SECONDS);
 
         assertThat(deadLetters()).hasSize(1);
     }
 
-    private void connectionEnds() {
-        whenDisconnected.forEach(listener -> listener.accept("c"));
+    private void disconnectClient() {
+        disconnectListeners.forEach(listener -> listener.accept("c"));
         loop.runUntilIdle();
     }
 }

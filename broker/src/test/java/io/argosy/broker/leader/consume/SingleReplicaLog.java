@@ -32,18 +32,18 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
         INDETERMINATE
     }
 
-    private record Held(ByteBuffer payload, Consumer<ProposeResult> listener) {}
+    private record PendingProposal(ByteBuffer payload, Consumer<ProposeResult> listener) {}
 
     final List<UpdateConsumerProgress> entries = new ArrayList<>();
     private final MapStore store;
-    private final Deque<Held> held = new ArrayDeque<>();
+    private final Deque<PendingProposal> held = new ArrayDeque<>();
     private final Deque<CompletableFuture<Long>> heldReads = new ArrayDeque<>();
     private final List<Runnable> listeners = new ArrayList<>();
     private CommandApplier applier;
     private View view = new View(1, Optional.of(new ReplicaId(1)), true);
     private Mode mode = Mode.COMMIT;
     private boolean holdReads;
-    private int reads;
+    private int readCount;
 
     SingleReplicaLog(MapStore store, CommandApplier applier) {
         this.store = store;
@@ -54,7 +54,7 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
         mode = now;
         if (now == Mode.COMMIT) {
             while (!held.isEmpty()) {
-                Held next = held.pollFirst();
+                PendingProposal next = held.pollFirst();
                 commit(next.payload, next.listener);
             }
         } else if (now == Mode.INDETERMINATE || now == Mode.NOT_LEADER) {
@@ -77,8 +77,8 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
         heldReads.clear();
     }
 
-    int reads() {
-        return reads;
+    int readCount() {
+        return readCount;
     }
 
     void becomeLeader(long term, boolean self) {
@@ -98,7 +98,7 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
         }
         switch (mode) {
             case COMMIT -> commit(payload, listener);
-            case HOLD -> held.addLast(new Held(payload, listener));
+            case HOLD -> held.addLast(new PendingProposal(payload, listener));
             case BUSY -> listener.accept(new ProposeResult.Busy("disk full"));
             case NOT_LEADER, INDETERMINATE -> fail(listener);
         }
@@ -127,7 +127,7 @@ final class SingleReplicaLog extends StubRaftNode implements LeadershipView {
 
     @Override
     public CompletableFuture<Long> readIndex() {
-        reads++;
+        readCount++;
         CompletableFuture<Long> read = new CompletableFuture<>();
         if (holdReads) {
             heldReads.addLast(read);

@@ -27,15 +27,15 @@ final class CommandProposerTest {
     @BeforeEach
     void proposeAChangeOfDataAndOneOfTheBackup() {
         CommandProposer proposer = new CommandProposer(raft, state.machine()::result, fence);
-        raft.hold();
+        raft.pauseCommits();
         proposer.propose(new CreateTopic(1, "orders", 1, Duration.ofDays(1)), outcomes::add);
         proposer.propose(new ConfigureBackup(1, ConfigureBackup.Action.ALTER, Duration.ZERO), outcomes::add);
     }
 
     @Test
-    void changeOfDataInFlightIsNotAcknowledgedAfterTheSealWasRead() {
+    void inFlightWriteIsNotAcknowledgedAfterABackupSealIsDetected() {
         fence.closeForTakeOver();
-        raft.release();
+        raft.resumeCommits();
 
         assertThat(outcomes).hasExactlyElementsOfTypes(Outcome.Unknown.class, Outcome.Done.class);
     }
@@ -43,7 +43,7 @@ final class CommandProposerTest {
     @Test
     void handOverAcknowledgesTheChangesInFlight() {
         mode.set(Mode.HANDING_OVER);
-        raft.release();
+        raft.resumeCommits();
 
         assertThat(outcomes).hasExactlyElementsOfTypes(Outcome.Done.class, Outcome.Done.class);
     }

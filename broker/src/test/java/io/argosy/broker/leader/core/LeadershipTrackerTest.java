@@ -26,7 +26,7 @@ final class LeadershipTrackerTest {
     void leaderServesOnlyAfterAnEntryOfItsOwnTermWasApplied() {
         leadership.onChange(() -> observedViews.add(leadership.view()));
 
-        leadership.roleChanged(new RoleChange(RaftRole.LEADER, 3, Optional.of(SELF)));
+        leadership.onRoleChanged(new RoleChange(RaftRole.LEADER, 3, Optional.of(SELF)));
         leadership.onApplied(List.of(entry(10, 2)));
         leadership.onApplied(List.of(entry(11, 2), entry(12, 3)));
         leadership.onApplied(List.of(entry(13, 3)));
@@ -37,7 +37,7 @@ final class LeadershipTrackerTest {
 
     @Test
     void followerThatAppliesTheLeadersTermDoesNotServe() {
-        leadership.roleChanged(new RoleChange(RaftRole.FOLLOWER, 3, Optional.of(OTHER)));
+        leadership.onRoleChanged(new RoleChange(RaftRole.FOLLOWER, 3, Optional.of(OTHER)));
         leadership.onApplied(List.of(entry(10, 3)));
 
         assertThat(leadership.view()).isEqualTo(new View(3, Optional.of(OTHER), false));
@@ -45,17 +45,17 @@ final class LeadershipTrackerTest {
 
     @Test
     void deposedLeaderStopsServingAtOnce() {
-        leadership.roleChanged(new RoleChange(RaftRole.LEADER, 3, Optional.of(SELF)));
+        leadership.onRoleChanged(new RoleChange(RaftRole.LEADER, 3, Optional.of(SELF)));
         leadership.onApplied(List.of(entry(10, 3)));
-        leadership.roleChanged(new RoleChange(RaftRole.FOLLOWER, 3, Optional.empty()));
+        leadership.onRoleChanged(new RoleChange(RaftRole.FOLLOWER, 3, Optional.empty()));
 
         assertThat(leadership.view()).isEqualTo(new View(3, Optional.empty(), false));
     }
 
     @Test
     void updatesOfAnOlderTermAreIgnored() {
-        leadership.roleChanged(new RoleChange(RaftRole.FOLLOWER, 4, Optional.of(OTHER)));
-        leadership.roleChanged(new RoleChange(RaftRole.LEADER, 3, Optional.of(SELF)));
+        leadership.onRoleChanged(new RoleChange(RaftRole.FOLLOWER, 4, Optional.of(OTHER)));
+        leadership.onRoleChanged(new RoleChange(RaftRole.LEADER, 3, Optional.of(SELF)));
 
         assertThat(leadership.view()).isEqualTo(new View(4, Optional.of(OTHER), false));
     }

@@ -8,9 +8,9 @@ import java.util.Optional;
 /** Time that passes when a test says so. */
 public final class ManualTimers implements MonotonicScheduler {
 
-    private record Due(long atNanos, Runnable action) {}
+    private record ScheduledTask(long atNanos, Runnable action) {}
 
-    private final List<Due> scheduled = new ArrayList<>();
+    private final List<ScheduledTask> scheduled = new ArrayList<>();
     private long nowNanos;
 
     @Override
@@ -20,7 +20,7 @@ public final class ManualTimers implements MonotonicScheduler {
 
     @Override
     public synchronized Handle schedule(long delayNanos, Runnable action) {
-        Due due = new Due(nowNanos + delayNanos, action);
+        ScheduledTask due = new ScheduledTask(nowNanos + delayNanos, action);
         scheduled.add(due);
         return () -> {
             synchronized (this) {
@@ -32,7 +32,7 @@ public final class ManualTimers implements MonotonicScheduler {
     /** Runs what is due on the way, in order of time, on the calling thread. */
     public void advance(java.time.Duration duration) {
         long target = nanoTime() + duration.toNanos();
-        for (Optional<Due> next = next(target); next.isPresent(); next = next(target)) {
+        for (Optional<ScheduledTask> next = nextDueTask(target); next.isPresent(); next = nextDueTask(target)) {
             next.get().action().run();
         }
         synchronized (this) {
@@ -40,10 +40,10 @@ public final class ManualTimers implements MonotonicScheduler {
         }
     }
 
-    private synchronized Optional<Due> next(long targetNanos) {
-        Optional<Due> next = scheduled.stream()
+    private synchronized Optional<ScheduledTask> nextDueTask(long targetNanos) {
+        Optional<ScheduledTask> next = scheduled.stream()
                 .filter(due -> due.atNanos() <= targetNanos)
-                .min(Comparator.comparingLong(Due::atNanos));
+                .min(Comparator.comparingLong(ScheduledTask::atNanos));
         next.ifPresent(due -> {
             scheduled.remove(due);
             nowNanos = Math.max(nowNanos, due.atNanos());

@@ -12,14 +12,14 @@ import org.junit.jupiter.api.Test;
 
 final class SerialRunnerTest {
 
-    private final Queue<Runnable> next = new ArrayDeque<>();
+    private final Queue<Runnable> pendingSteps = new ArrayDeque<>();
     private final List<String> executed = new ArrayList<>();
-    private final SerialRunner runner = new SerialRunner(this, () -> Optional.ofNullable(next.poll()));
+    private final SerialRunner runner = new SerialRunner(this, () -> Optional.ofNullable(pendingSteps.poll()));
 
     @Test
-    void stepThatCallsBackEndsBeforeTheNextBegins() {
-        next.add(() -> {
-            next.add(() -> executed.add("second"));
+    void reentrantStepFinishesBeforeTheNextStarts() {
+        pendingSteps.add(() -> {
+            pendingSteps.add(() -> executed.add("second"));
             runner.run();
             executed.add("first");
         });
@@ -31,15 +31,15 @@ final class SerialRunnerTest {
 
     @Test
     void stepThatFailsBlocksNoOther() {
-        next.add(() -> {
+        pendingSteps.add(() -> {
             throw new IllegalStateException("broken");
         });
-        next.add(() -> executed.add("behind it"));
+        pendingSteps.add(() -> executed.add("behind it"));
 
         assertThatThrownBy(runner::run).hasMessage("broken");
         assertThat(executed).containsExactly("behind it");
 
-        next.add(() -> executed.add("later"));
+        pendingSteps.add(() -> executed.add("later"));
         runner.run();
         assertThat(executed).containsExactly("behind it", "later");
     }

@@ -36,14 +36,14 @@ class TopicAccessCheckerTest {
     void eachTopicPermissionAllowsItsOperations() {
         alter(TopicPermission.WRITE);
         assertThat(topicAccess.get(CALLER, Use.WRITE, "orders").name()).isEqualTo("orders");
-        assertThat(rejected(Use.READ, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
-        assertThat(rejected(Use.READ, "orders").text())
+        assertThat(accessError(Use.READ, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(accessError(Use.READ, "orders").text())
                 .isEqualTo("topic orders gives no messages: its permission is write");
 
         alter(TopicPermission.READ);
         assertThat(topicAccess.get(CALLER, Use.READ, "orders").name()).isEqualTo("orders");
-        assertThat(rejected(Use.WRITE, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
-        assertThat(rejected(Use.WRITE, "orders").text())
+        assertThat(accessError(Use.WRITE, "orders").code()).isEqualTo(ErrorCode.FORBIDDEN);
+        assertThat(accessError(Use.WRITE, "orders").text())
                 .isEqualTo("topic orders takes no messages: its permission is read");
     }
 
@@ -68,14 +68,14 @@ class TopicAccessCheckerTest {
     }
 
     @Test
-    void topicThatIsNotThereMayBeCreatedIfItsNameIsLegal() {
+    void missingTopicCanBeCreatedIfItsNameIsValid() {
         assertThat(topicAccess.find(CALLER, Use.WRITE, "new")).isEmpty();
-        assertThat(rejected(Use.WRITE, "new").code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-        assertThat(rejected(Use.READ, "a b").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
-        assertThat(rejected(Use.WRITE, "TBW102").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
+        assertThat(accessError(Use.WRITE, "new").code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
+        assertThat(accessError(Use.READ, "a b").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
+        assertThat(accessError(Use.WRITE, "TBW102").code()).isEqualTo(ErrorCode.ILLEGAL_TOPIC);
     }
 
-    private BrokerError rejected(Use use, String topic) {
+    private BrokerError accessError(Use use, String topic) {
         return catchThrowableOfType(BrokerError.class, () -> topicAccess.get(CALLER, use, topic));
     }
 

@@ -25,7 +25,7 @@ class ConsumeLoopThreadTest {
     void tasksRunInOrderBeforeTheIterationEnds() throws Exception {
         BlockingQueue<String> seen = new LinkedBlockingQueue<>();
         AtomicInteger turns = new AtomicInteger();
-        thread.onTurnEnd(turns::incrementAndGet);
+        thread.onIterationEnd(turns::incrementAndGet);
         for (int i = 0; i < 3000; i++) {
             int number = i;
             thread.execute(() -> seen.add("t" + number));
@@ -40,7 +40,7 @@ class ConsumeLoopThreadTest {
     }
 
     @Test
-    void alarmsRunInTheOrderOfTheirTimeAndNotWhenCancelled() throws Exception {
+    void timersFireInDeadlineOrderUnlessCancelled() throws Exception {
         BlockingQueue<String> seen = new LinkedBlockingQueue<>();
         thread.start();
         thread.execute(() -> {

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class FifoDeliverySchedulerTest extends SubscriptionFixture {
 
     private static final int MESSAGES = 12_000;
-    private static final int HELD_MILLIS = 100;
+    private static final int LEASE_MILLIS = 100;
 
     /** With fewer, each message is redelivered more often before it is acknowledged, and the test takes longer. */
     private static final int ACKNOWLEDGEMENTS_PER_STEP = LongRun.ENABLED ? 1 : 8;
@@ -45,7 +45,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
     private Optional<SubscriptionDispatcher> subscription = Optional.empty();
     private long nonce;
     private long nowMillis = 1;
-    private int remaining = MESSAGES;
+    private int unackedCount = MESSAGES;
     /** The unacknowledged offsets of each message group. */
     private final Map<Integer, NavigableSet<Long>> unackedByHash = new HashMap<>();
 
@@ -58,7 +58,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         pendingScans.clear();
         SubscriptionDispatcher next = subscription(true, memory);
         subscription = Optional.of(next);
-        next.open(0, progress, MESSAGES, 0);
+        next.openQueue(0, progress, MESSAGES, 0);
         next.leases.expire(nowMillis);
     }
 
@@ -88,19 +88,19 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         becomeLeader(new QueueProgress());
 
         int steps = 0;
-        while (remaining > 0) {
+        while (unackedCount > 0) {
             if (++steps > 400_000) {
-                throw new AssertionError(remaining + " messages are left after " + steps + " steps");
+                throw new AssertionError(unackedCount + " messages are left after " + steps + " steps");
             }
             int roll = random.nextInt(1000);
             if (roll < 450) {
-                take();
+                leaseMessages();
             } else if (roll < 930) {
                 for (int i = 0; i < ACKNOWLEDGEMENTS_PER_STEP; i++) {
                     acknowledgeOne();
                 }
             } else if (roll < 960) {
-                nowMillis += random.nextInt(HELD_MILLIS);
+                nowMillis += random.nextInt(LEASE_MILLIS);
                 subscription().leases.expire(nowMillis);
                 hands.values().removeIf(handle -> handle.visibleAtMillis() <= nowMillis);
             } else if (roll < 970) {
@@ -113,48 +113,51 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         }
 
         assertThat(subscription().leases.progress(0).orElseThrow().base()).isEqualTo(MESSAGES);
-        assertThat(take()).isZero();
-        assertThat(memory.of(LeaderMemoryBudget.Use.MESSAGE_GROUPS).bytes()).isZero();
-        assertThat(memory.of(LeaderMemoryBudget.Use.HELD_MESSAGES).bytes()).isZero();
+        assertThat(leaseMessages()).isZero();
+        assertThat(memory.of(LeaderMemoryBudget.Category.MESSAGE_GROUPS).bytes())
+                .isZero();
+        assertThat(memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes()).isZero();
     }
 
     /**
      * Somebody had it when this leader came, and only its time ended since: it was never counted among those that wait.
      */
     @Test
-    void messageThatReturnsBeyondTheWindowIsFoundInItsTurn() {
+    void releasedMessageOutsideTheScanWindowIsRedeliveredInOrder() {
         FifoDeliveryScheduler groups = new FifoDeliveryScheduler(
-                0, offset -> acked[(int) offset], new MemoryCharge(memory.of(LeaderMemoryBudget.Use.MESSAGE_GROUPS)));
+                0,
+                offset -> acked[(int) offset],
+                new MemoryCharge(memory.of(LeaderMemoryBudget.Category.MESSAGE_GROUPS)));
         groups.block(50);
         assertThat(groups.scan(0, 100, false)).contains(new FifoDeliveryScheduler.ScanRange(50, 51));
         groups.onScanned(50, List.of(7));
         assertThat(groups.scan(0, 100, false)).contains(new FifoDeliveryScheduler.ScanRange(0, 100));
         groups.onScanned(0, Collections.nCopies(100, 7));
-        assertThat(groups.hasFree()).isFalse();
+        assertThat(groups.hasReadyGroup()).isFalse();
 
         groups.unblock(50);
 
         for (long offset = 0; offset < 100; offset++) {
-            if (!groups.hasFree()) {
+            if (!groups.hasReadyGroup()) {
                 FifoDeliveryScheduler.ScanRange back =
                         groups.scan(0, 100, false).orElseThrow();
                 groups.onScanned(back.from(), Collections.nCopies((int) (back.limit() - back.from()), 7));
             }
-            FifoDeliveryScheduler.PendingGroup group = groups.pollFree().orElseThrow();
-            assertThat(group.next(1)).containsExactly(offset);
+            FifoDeliveryScheduler.PendingGroup group = groups.pollReadyGroup().orElseThrow();
+            assertThat(group.nextOffsets(1)).containsExactly(offset);
             groups.onDelivered(group, offset);
             acked[(int) offset] = true;
-            groups.done(offset, offset + 1);
+            groups.onAcked(offset, offset + 1);
         }
     }
 
-    private int take() {
+    private int leaseMessages() {
         boolean oneOfAGroup = random.nextBoolean();
         SubscriptionDispatcher.LeaseRequest claim = new SubscriptionDispatcher.LeaseRequest(
                 1 + random.nextInt(60),
                 "c",
                 0,
-                nowMillis + HELD_MILLIS,
+                nowMillis + LEASE_MILLIS,
                 ++nonce,
                 random.nextBoolean() ? Lease.Kind.PUSH : Lease.Kind.TIMED,
                 oneOfAGroup,
@@ -165,17 +168,18 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
             delivery = subscription().lease(claim);
         }
         List<ReceiptHandle> response = new ArrayList<>();
-        for (LeasedBatch.LeasedRange slice : delivery.slices()) {
-            for (long offset = slice.first(); offset < slice.first() + slice.count(); offset++) {
+        for (LeasedBatch.LeasedRange slice : delivery.ranges()) {
+            for (long offset = slice.firstOffset(); offset < slice.firstOffset() + slice.count(); offset++) {
                 response.add(ReceiptHandle.of(
-                        slice.queue().ref, subscription().leases.groupHash(), offset, slice.lease()));
+                        slice.queue().key, subscription().leases.groupHash(), offset, slice.lease()));
             }
         }
         Set<Long> offsets = response.stream().map(ReceiptHandle::offset).collect(Collectors.toSet());
         assertNextInOrder(offsets);
         if (random.nextInt(10) == 0) {
-            delivery.slices()
-                    .forEach(slice -> subscription().leases.undo(0, slice.first(), slice.count(), slice.lease()));
+            delivery.ranges()
+                    .forEach(slice ->
+                            subscription().leases.undoLeases(0, slice.firstOffset(), slice.count(), slice.lease()));
         } else {
             response.forEach(handle -> hands.put(handle.offset(), handle));
         }
@@ -214,7 +218,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
     private void markAcknowledged(long offset) {
         acked[(int) offset] = true;
         unackedInGroupOf(offset).remove(offset);
-        remaining--;
+        unackedCount--;
     }
 
     private void acknowledgeOne() {
@@ -237,7 +241,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
                 .toList();
         if (!attempted.isEmpty()) {
             long offset = attempted.get(random.nextInt(attempted.size()));
-            subscription().leases.reserve(0, offset, nowMillis + HELD_MILLIS);
+            subscription().leases.reserve(0, offset, nowMillis + LEASE_MILLIS);
             if (random.nextBoolean()) {
                 subscription().leases.onMoved(0, offset);
                 markAcknowledged(offset);
@@ -256,7 +260,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
             for (long offset = from; offset < end; offset++) {
                 seen.add(hashes[(int) offset]);
             }
-            asking.groupsScanned(queueId, 0, from, seen);
+            asking.onGroupsScanned(queueId, 0, from, seen);
         });
     }
 }

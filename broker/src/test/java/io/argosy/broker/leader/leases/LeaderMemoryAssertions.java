@@ -10,7 +10,7 @@ public final class LeaderMemoryAssertions {
     private LeaderMemoryAssertions() {}
 
     public static void assertAllFreed(LeaderMemoryBudget memory) {
-        for (LeaderMemoryBudget.Use use : LeaderMemoryBudget.Use.values()) {
+        for (LeaderMemoryBudget.Category use : LeaderMemoryBudget.Category.values()) {
             assertThat(memory.of(use).bytes()).as(use.label()).isZero();
         }
     }

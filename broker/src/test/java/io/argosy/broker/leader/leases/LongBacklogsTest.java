@@ -3,7 +3,7 @@ package io.argosy.broker.leader.leases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
-import io.argosy.broker.leader.core.LeaderMemoryBudget.Use;
+import io.argosy.broker.leader.core.LeaderMemoryBudget.Category;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.Lease;
 import io.argosy.broker.state.group.QueueProgress;
@@ -18,17 +18,17 @@ import java.util.function.LongToIntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The memory that a leader needs for one queue whose backlog exceeds {@link ConsumeConfig#spanMax}. */
+/** The memory that a leader needs for one queue whose backlog exceeds {@link ConsumeConfig#offsetSpanMax}. */
 class LongBacklogsTest extends SubscriptionFixture {
 
     /** The ordinary run divides the span, the backlog and the memory bounds that depend on them by this factor. */
     private static final int SCALE = LongRun.ENABLED ? 1 : 4;
 
     private static final ConsumeConfig CONFIG = new ConsumeConfig(
-            ConsumeConfig.DEFAULT.spanMax() / SCALE,
+            ConsumeConfig.DEFAULT.offsetSpanMax() / SCALE,
             ConsumeConfig.DEFAULT.leasesMax(),
             ConsumeConfig.DEFAULT.parkedPerKeyMax(),
-            ConsumeConfig.DEFAULT.parkedMax(),
+            ConsumeConfig.DEFAULT.longPollsMax(),
             false);
 
     /** More than are handed out above a queue's base when memory is short. */
@@ -37,9 +37,9 @@ class LongBacklogsTest extends SubscriptionFixture {
     /** For tests whose bounds are proportional to the length of the backlog. */
     private static final int FEWER_MESSAGES = LongRun.ENABLED ? MESSAGES : 220_000;
 
-    private static final int LOOK_MESSAGES = 65_536;
-    private static final int LOOK_GROUPS = 4096;
-    private static final int WANTED_MAX = 1024;
+    private static final int MESSAGES_PER_SCAN = 65_536;
+    private static final int GROUPS_PER_SCAN = 4096;
+    private static final int MATCHES_MAX = 1024;
 
     private static final MessageFilter RARE = MessageFilter.ofTags("rare");
     private static final MessageFilter EVERYTHING = MessageFilter.ofTags("rare || frequent");
@@ -53,7 +53,7 @@ class LongBacklogsTest extends SubscriptionFixture {
     private long nonce;
     private int scannedCount;
     private Set<MessageFilter> offlineFilters = Set.of();
-    private long keptFrom;
+    private long firstRetainedOffset;
 
     private SubscriptionDispatcher subscription(boolean inOrder) {
         return withBacklog(inOrder, MESSAGES);
@@ -61,7 +61,7 @@ class LongBacklogsTest extends SubscriptionFixture {
 
     private SubscriptionDispatcher withBacklog(boolean inOrder, int messages) {
         SubscriptionDispatcher opened = subscription(inOrder, memory, CONFIG);
-        opened.open(0, new QueueProgress(), messages, 0);
+        opened.openQueue(0, new QueueProgress(), messages, 0);
         return opened;
     }
 
@@ -72,7 +72,7 @@ class LongBacklogsTest extends SubscriptionFixture {
     }
 
     /** Asks until something comes or no look is left that could bring something. */
-    private List<ReceiptHandle> take(String client, MessageFilter filter, int max) {
+    private List<ReceiptHandle> leaseMessages(String client, MessageFilter filter, int max) {
         SubscriptionDispatcher.LeaseRequest claim =
                 new SubscriptionDispatcher.LeaseRequest(max, client, 0, 1000, ++nonce, Lease.Kind.TIMED, false, filter);
         LeasedBatch delivery = subscription.lease(claim);
@@ -81,10 +81,10 @@ class LongBacklogsTest extends SubscriptionFixture {
             delivery = subscription.lease(claim);
         }
         List<ReceiptHandle> handles = new ArrayList<>();
-        for (LeasedBatch.LeasedRange slice : delivery.slices()) {
-            for (long offset = slice.first(); offset < slice.first() + slice.count(); offset++) {
+        for (LeasedBatch.LeasedRange slice : delivery.ranges()) {
+            for (long offset = slice.firstOffset(); offset < slice.firstOffset() + slice.count(); offset++) {
                 handles.add(
-                        ReceiptHandle.of(slice.queue().ref, subscription.leases.groupHash(), offset, slice.lease()));
+                        ReceiptHandle.of(slice.queue().key, subscription.leases.groupHash(), offset, slice.lease()));
             }
         }
         return handles;
@@ -101,32 +101,32 @@ class LongBacklogsTest extends SubscriptionFixture {
         }
     }
 
-    private long base() {
+    private long baseOffset() {
         return subscription.leases.progress(0).orElseThrow().base();
     }
 
     @Test
     void userThatNeverAcknowledgesLeavesMemoryForTheMessagesOfOthers() {
-        memory = new LeaderMemoryBudget(4000L * LeaseTable.BYTES); // 2,000 messages can be in flight.
+        memory = new LeaderMemoryBudget(4000L * LeaseTable.BYTES_PER_LEASE); // 2,000 messages can be in flight.
         SubscriptionDispatcher ofGreedy = subscription(false);
         subscription = ofGreedy;
         for (int i = 0; i < 30; i++) {
-            take(ClientKey.of("greedy", "c"), MessageFilter.ALL, 100);
+            leaseMessages(ClientKey.of("greedy", "c"), MessageFilter.ALL, 100);
         }
         subscription = subscription(false);
         for (int i = 0; i < 30; i++) {
-            take(ClientKey.of("modest", "c"), MessageFilter.ALL, 100);
+            leaseMessages(ClientKey.of("modest", "c"), MessageFilter.ALL, 100);
         }
 
         assertThat(ofGreedy.leases.count()).isEqualTo(1000);
         assertThat(subscription.leases.count()).isEqualTo(500);
 
-        take(ClientKey.of("third", "c"), MessageFilter.ALL, 100);
+        leaseMessages(ClientKey.of("third", "c"), MessageFilter.ALL, 100);
         ofGreedy.close();
         subscription.close();
         subscription = subscription(false);
         for (int i = 0; i < 30; i++) {
-            take(ClientKey.of("modest", "c"), MessageFilter.ALL, 100);
+            leaseMessages(ClientKey.of("modest", "c"), MessageFilter.ALL, 100);
         }
         assertThat(subscription.leases.count())
                 .as("the charge moved to the user that received last, and ended with the subscription")
@@ -135,35 +135,37 @@ class LongBacklogsTest extends SubscriptionFixture {
 
     @Test
     void oneMessageThatIsNotAcknowledgedBlocksNoOther() {
-        List<ReceiptHandle> stuck = take("slow", MessageFilter.ALL, 1);
+        List<ReceiptHandle> stuck = leaseMessages("slow", MessageFilter.ALL, 1);
         int others = 0;
-        for (List<ReceiptHandle> taken = take("c", MessageFilter.ALL, 1024);
+        for (List<ReceiptHandle> taken = leaseMessages("c", MessageFilter.ALL, 1024);
                 !taken.isEmpty();
-                taken = take("c", MessageFilter.ALL, 1024)) {
+                taken = leaseMessages("c", MessageFilter.ALL, 1024)) {
             others += taken.size();
             ack(taken);
         }
 
         assertThat(others).isEqualTo(MESSAGES - 1);
-        assertThat(base()).isZero();
-        assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(100_000 / SCALE);
+        assertThat(baseOffset()).isZero();
+        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(100_000 / SCALE);
         ack(stuck);
-        assertThat(base()).isEqualTo(MESSAGES);
-        assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isZero();
+        assertThat(baseOffset()).isEqualTo(MESSAGES);
+        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).bytes()).isZero();
     }
 
     /** One consumer wants 1 in 10,000, the other one everything, slowly. */
     @Test
     void filterMatchesInABacklogUseLittleMemory() {
         int found = 0;
-        for (List<ReceiptHandle> taken = take("fast", RARE, 32); !taken.isEmpty(); taken = take("fast", RARE, 32)) {
+        for (List<ReceiptHandle> taken = leaseMessages("fast", RARE, 32);
+                !taken.isEmpty();
+                taken = leaseMessages("fast", RARE, 32)) {
             found += taken.size();
             ack(taken);
-            ack(take("slow", EVERYTHING, 10));
+            ack(leaseMessages("slow", EVERYTHING, 10));
         }
 
         assertThat(found).isEqualTo(MESSAGES / 10_000);
-        assertThat(memory.of(Use.FILTERED_MESSAGES).bytes()).isLessThan((1 << 20) / SCALE);
+        assertThat(memory.of(Category.FILTERED_MESSAGES).bytes()).isLessThan((1 << 20) / SCALE);
     }
 
     /** One message of "other" comes after each long run of "stuck". */
@@ -172,50 +174,50 @@ class LongBacklogsTest extends SubscriptionFixture {
         long run = 1_000_000 / SCALE;
         groupHash = offset -> offset % run == run - 1 ? 2 : 1;
         subscription = subscription(true);
-        List<ReceiptHandle> stuck = take("slow", MessageFilter.ALL, 1);
+        List<ReceiptHandle> stuck = leaseMessages("slow", MessageFilter.ALL, 1);
 
         for (long offset = run - 1; offset < MESSAGES; offset += run) {
-            List<ReceiptHandle> other = take("c", MessageFilter.ALL, 1);
+            List<ReceiptHandle> other = leaseMessages("c", MessageFilter.ALL, 1);
             assertThat(other).extracting(ReceiptHandle::offset).containsExactly(offset);
             ack(other);
         }
-        assertThat(take("c", MessageFilter.ALL, 1)).isEmpty();
-        assertThat(memory.of(Use.MESSAGE_GROUPS).bytes()).isLessThan(10_000);
+        assertThat(leaseMessages("c", MessageFilter.ALL, 1)).isEmpty();
+        assertThat(memory.of(Category.MESSAGE_GROUPS).bytes()).isLessThan(10_000);
 
         ack(stuck);
         for (long offset = 1; offset < 100_000; ) {
-            List<ReceiptHandle> next = take("c", MessageFilter.ALL, 1024);
+            List<ReceiptHandle> next = leaseMessages("c", MessageFilter.ALL, 1024);
             assertThat(next).isNotEmpty();
             for (ReceiptHandle handle : next) {
                 assertThat(handle.offset()).isEqualTo(offset++);
             }
             ack(next);
         }
-        assertThat(memory.of(Use.MESSAGE_GROUPS).bytes()).isLessThan(20_000);
+        assertThat(memory.of(Category.MESSAGE_GROUPS).bytes()).isLessThan(20_000);
     }
 
     /** Each look back serves all groups that wait for it. */
     @Test
-    void manyStuckMessageGroupsAreLookedUpTogetherOnceTheyContinue() {
+    void unblockedMessageGroupsAreScannedInBatches() {
         groupHash = offset -> 1 + (int) (((offset * 2_654_435_761L) >>> 8) % 1000);
         subscription = withBacklog(true, FEWER_MESSAGES);
         List<ReceiptHandle> stuck = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
-            stuck.addAll(take("slow", MessageFilter.ALL, 1));
+            stuck.addAll(leaseMessages("slow", MessageFilter.ALL, 1));
         }
-        assertThat(take("c", MessageFilter.ALL, 1)).isEmpty();
+        assertThat(leaseMessages("c", MessageFilter.ALL, 1)).isEmpty();
         scannedCount = 0;
 
         ack(stuck);
         int others = 0;
-        for (List<ReceiptHandle> next = take("c", MessageFilter.ALL, 1024); !next.isEmpty(); ) {
+        for (List<ReceiptHandle> next = leaseMessages("c", MessageFilter.ALL, 1024); !next.isEmpty(); ) {
             others += next.size();
             ack(next);
-            next = take("c", MessageFilter.ALL, 1024);
+            next = leaseMessages("c", MessageFilter.ALL, 1024);
         }
 
         assertThat(others).isEqualTo(FEWER_MESSAGES - stuck.size());
-        assertThat(scannedCount).isPositive().isLessThan(10 * FEWER_MESSAGES / LOOK_GROUPS);
+        assertThat(scannedCount).isPositive().isLessThan(10 * FEWER_MESSAGES / GROUPS_PER_SCAN);
     }
 
     private static boolean matches(MessageFilter filter, long offset) {
@@ -231,9 +233,11 @@ class LongBacklogsTest extends SubscriptionFixture {
         }
     }
 
-    private int workOnAll(MessageFilter filter) {
+    private int consumeAll(MessageFilter filter) {
         int worked = 0;
-        for (List<ReceiptHandle> taken = take("c", filter, 1024); !taken.isEmpty(); taken = take("c", filter, 1024)) {
+        for (List<ReceiptHandle> taken = leaseMessages("c", filter, 1024);
+                !taken.isEmpty();
+                taken = leaseMessages("c", filter, 1024)) {
             worked += taken.size();
             ack(taken);
         }
@@ -246,14 +250,14 @@ class LongBacklogsTest extends SubscriptionFixture {
         subscription = withBacklog(false, FEWER_MESSAGES);
         offlineFilters = Set.of(EVEN);
 
-        assertThat(workOnAll(ODD)).isEqualTo(FEWER_MESSAGES / 2);
+        assertThat(consumeAll(ODD)).isEqualTo(FEWER_MESSAGES / 2);
         runScans();
 
-        assertThat(base()).isZero();
-        assertThat(memory.of(Use.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(FEWER_MESSAGES / 6);
-        assertThat(memory.of(Use.FILTERED_MESSAGES).bytes()).isLessThan(50_000);
+        assertThat(baseOffset()).isZero();
+        assertThat(memory.of(Category.ACKNOWLEDGED_MESSAGES).bytes()).isLessThan(FEWER_MESSAGES / 6);
+        assertThat(memory.of(Category.FILTERED_MESSAGES).bytes()).isLessThan(50_000);
         offlineFilters = Set.of();
-        assertThat(workOnAll(EVEN)).isEqualTo(FEWER_MESSAGES / 2);
+        assertThat(consumeAll(EVEN)).isEqualTo(FEWER_MESSAGES / 2);
     }
 
     @Test
@@ -265,26 +269,26 @@ class LongBacklogsTest extends SubscriptionFixture {
 
         int worked = 0;
         for (int i = 0; i < 100 && worked < MESSAGES / 2; i++) {
-            worked += workOnAll(ODD);
-            subscription.reevaluate();
+            worked += consumeAll(ODD);
+            subscription.reapplyFilters();
         }
 
         assertThat(worked).isEqualTo(MESSAGES / 2);
-        assertThat(keptFrom).isPositive();
-        assertThat(base()).isGreaterThanOrEqualTo(keptFrom);
+        assertThat(firstRetainedOffset).isPositive();
+        assertThat(baseOffset()).isGreaterThanOrEqualTo(firstRetainedOffset);
         offlineFilters = Set.of();
-        assertThat(workOnAll(EVEN)).isGreaterThan(CONFIG.spanMax() / 4);
+        assertThat(consumeAll(EVEN)).isGreaterThan(CONFIG.offsetSpanMax() / 4);
     }
 
     @Test
     void inFlightMessageIsNotSkippedEvenIfNoFilterMatchesItAnyMore() {
-        ReceiptHandle held = take("c", EVEN, 1).get(0);
-        take("c", ODD, 1);
-        subscription.reevaluate();
+        ReceiptHandle held = leaseMessages("c", EVEN, 1).get(0);
+        leaseMessages("c", ODD, 1);
+        subscription.reapplyFilters();
         runScans();
-        subscription.reevaluate();
+        subscription.reapplyFilters();
 
-        assertThat(base()).isEqualTo(held.offset());
+        assertThat(baseOffset()).isEqualTo(held.offset());
         assertThat(subscription.leases.validate(held, 0)).isEqualTo(LeaseTable.HandleStatus.VALID);
     }
 
@@ -297,16 +301,16 @@ class LongBacklogsTest extends SubscriptionFixture {
 
     @Override
     public void onEvicted(int queueId, long before) {
-        keptFrom = before;
+        firstRetainedOffset = before;
     }
 
     @Override
     public void scan(int queueId, FilterMatchOffsets matches, long limit) {
         pendingScans.addLast(() -> {
             List<Long> wanted = new ArrayList<>();
-            long at = matches.end();
-            long end = Math.min(limit, at + LOOK_MESSAGES);
-            while (at < end && wanted.size() < WANTED_MAX) {
+            long at = matches.scanEndOffset();
+            long end = Math.min(limit, at + MESSAGES_PER_SCAN);
+            while (at < end && wanted.size() < MATCHES_MAX) {
                 if (matches(matches.filter, at)) {
                     wanted.add(at);
                 }
@@ -321,10 +325,10 @@ class LongBacklogsTest extends SubscriptionFixture {
         scannedCount++;
         pendingScans.addLast(() -> {
             List<Integer> hashes = new ArrayList<>();
-            for (long offset = from; offset < Math.min(limit, from + LOOK_GROUPS); offset++) {
+            for (long offset = from; offset < Math.min(limit, from + GROUPS_PER_SCAN); offset++) {
                 hashes.add(groupHash.applyAsInt(offset));
             }
-            subscription.groupsScanned(queueId, 0, from, hashes);
+            subscription.onGroupsScanned(queueId, 0, from, hashes);
         });
     }
 }

@@ -17,7 +17,7 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
     private final Deque<Runnable> tasks = new ArrayDeque<>();
     private final TreeSet<Alarm> alarms =
             new TreeSet<>(Comparator.comparingLong(Alarm::nanoTime).thenComparingLong(Alarm::number));
-    private Runnable turnEnd = () -> {};
+    private Runnable afterIteration = () -> {};
     private long nanoTime = 1_000_000_000L;
     private long nextSequence;
     private long epochMillis = 1_700_000_000_000L;
@@ -35,8 +35,8 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
     }
 
     @Override
-    public void onTurnEnd(Runnable action) {
-        turnEnd = action;
+    public void onIterationEnd(Runnable action) {
+        afterIteration = action;
     }
 
     @Override
@@ -66,7 +66,7 @@ public final class ManualLoop implements EventLoop, InstantSource, Executor {
             while (!tasks.isEmpty()) {
                 tasks.pollFirst().run();
             }
-            turnEnd.run();
+            afterIteration.run();
         } while (!tasks.isEmpty());
     }
 

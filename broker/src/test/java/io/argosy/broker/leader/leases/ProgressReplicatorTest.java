@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class ProgressReplicatorTest {
 
     @Test
-    void manyLongFailuresTakeSeveralEntries() {
+    void longFailureReasonsAreSplitAcrossLogEntries() {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         ManualLoop loop = new ManualLoop();
         ProgressReplicator replicator = new ProgressReplicator(leader.proposer, loop, loop);

@@ -21,7 +21,7 @@ class ReceiptHandleTest {
             HandleBrokerGroupParser.hashOf("group"), 3, 70_000, 1L << 40, 2, 5L << 32 | 9, 1_700_000_000_000L, true);
 
     /** {@link #HANDLE} as brokers wrote it that did not name their group. */
-    private static final String OLD = "AQHcV-QpRvbgjAAAAAMAARFwAAABAAAAAAAAAAACAAAABQAAAAkAAAGLz-VoALZF8IY";
+    private static final String LEGACY_HANDLE = "AQHcV-QpRvbgjAAAAAMAARFwAAABAAAAAAAAAAACAAAABQAAAAkAAAGLz-VoALZF8IY";
 
     private static final int GROUP = HandleBrokerGroupParser.groupHash("broker-a");
 
@@ -43,11 +43,11 @@ class ReceiptHandleTest {
     /** Consumers hold such handles while a group is upgraded. */
     @Test
     void handlesOfOlderBrokersAreValidInEveryGroup() {
-        assertThat(ReceiptHandle.decode(OLD, GROUP)).contains(HANDLE);
+        assertThat(ReceiptHandle.decode(LEGACY_HANDLE, GROUP)).contains(HANDLE);
     }
 
     @Test
-    void textNeedsNoEscapingAnywhere() {
+    void encodedHandleNeedsNoEscaping() {
         assertThat(HANDLE.encode(GROUP)).matches("[A-Za-z0-9_-]+");
     }
 
@@ -75,7 +75,7 @@ class ReceiptHandleTest {
 
     /** Servers that get a handle of another group read its name and no more. */
     @Test
-    void otherServersReadWhichGroupMadeAHandle() {
+    void issuingBrokerGroupCanBeReadFromAHandle() {
         ByteString acknowledgement = AckMessageRequest.newBuilder()
                 .addEntries(AckMessageEntry.newBuilder().setReceiptHandle(HANDLE.encode(GROUP)))
                 .build()

@@ -27,7 +27,7 @@ abstract class SubscriptionFixture implements SubscriptionFilters.FilterEnvironm
         ConsumerCrashTracker consumers = new ConsumerCrashTracker(new ManualLoop(), client -> false);
         List.of("c", "slow", "fast").forEach(consumers::onPolled);
         FailingConsumerBackoff outage =
-                new FailingConsumerBackoff("g", "t", () -> false, consumers::steadyMillis, new ManualLoop());
+                new FailingConsumerBackoff("g", "t", () -> false, consumers::monotonicMillis, new ManualLoop());
         return new SubscriptionDispatcher(
                 "g", 1, 1, inOrder, config, memory, (queue, change) -> {}, this, this, outage, consumers);
     }
@@ -54,7 +54,7 @@ abstract class SubscriptionFixture implements SubscriptionFilters.FilterEnvironm
     public void onDropped(int queueId, long offset) {}
 
     @Override
-    public boolean isLast(int attempt) {
+    public boolean isLastAttempt(int attempt) {
         return false;
     }
 

@@ -54,7 +54,7 @@ class CompactBatchPublisherTest {
     private static Outcome<Long> publish(LeaderFixture leader, byte[] batch) {
         List<Outcome<Long>> results = new ArrayList<>();
         BatchWrites.publish(
-                leader.publishCompact(), anonymousContext("c", "", "", "", "", 0), "orders", batch, results::add);
+                leader.batchPublisher(), anonymousContext("c", "", "", "", "", 0), "orders", batch, results::add);
         assertThat(results).hasSize(1);
         return results.get(0);
     }
@@ -65,11 +65,11 @@ class CompactBatchPublisherTest {
 
     @Test
     void batchFormatIsALogCommand() {
-        assertThat(CompactBatch.KIND).isEqualTo(Command.Kind.PUBLISH_COMPACT.code());
+        assertThat(CompactBatch.TYPE_BYTE).isEqualTo(Command.Kind.PUBLISH_COMPACT.code());
     }
 
     @Test
-    void batchesGetOffsetsOneAfterTheOther() {
+    void batchesGetConsecutiveOffsets() {
         assertThat(publish(batch(1, 3, 1, "a", "b", "c"))).isEqualTo(new Outcome.Done<>(0L));
         assertThat(publish(batch(1, 3, 2, "d"))).isEqualTo(new Outcome.Done<>(3L));
         assertThat(publish(batch(1, 0, 1, "e"))).isEqualTo(new Outcome.Done<>(0L));
@@ -99,7 +99,7 @@ class CompactBatchPublisherTest {
     }
 
     @Test
-    void attributesOfOneMessageOfABatchAreItsOwn() throws Exception {
+    void messageAttributesDoNotLeakWithinABatch() throws Exception {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "");
         builder.add(ByteBuffer.wrap(new byte[] {1}));
         builder.add(
@@ -166,7 +166,7 @@ class CompactBatchPublisherTest {
      */
     @Test
     @Tag("R55")
-    void batchOlderThanTheNewestOneIsNotStoredAndNotCalledStored() {
+    void staleBatchIsNeitherStoredNorReportedAsStored() {
         publish(batch(1, 3, 1, "a"));
         publish(batch(1, 3, 5, "b"));
 
@@ -182,7 +182,7 @@ class CompactBatchPublisherTest {
     }
 
     @Test
-    void producerIsForgottenAfterTenMinutes() {
+    void producerDeduplicationStateExpiresAfterTenMinutes() {
         publish(batch(1, 3, 1, "a"));
         leader.nowMillis.addAndGet(CompactBatchApplier.WINDOW_MILLIS - 1);
         assertThat(publish(batch(1, 3, 1, "a"))).isEqualTo(new Outcome.Done<>(0L));
@@ -250,7 +250,7 @@ class CompactBatchPublisherTest {
         leader.raft.acceptAll();
         leader.gate = () -> Optional.of("disk full");
         assertThat(code(publish(batch(1, 0, 1, "a")))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
-        leader.gate = LeaderFixture.allBut("orders", "group billing is slow");
+        leader.gate = LeaderFixture.gateRejecting("orders", "group billing is slow");
         BrokerError slow = rejection(publish(batch(1, 0, 1, "a")));
         assertThat(slow.code()).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
         assertThat(slow.text()).isEqualTo("group billing is slow");
@@ -259,15 +259,15 @@ class CompactBatchPublisherTest {
     @Test
     void topicDeletedDuringTheSendStoresNothing() {
         leader.commit(new CreateTopic(1, "orders", 4, CreateTopic.RETENTION_DEFAULT));
-        leader.raft.hold();
+        leader.raft.pauseCommits();
         List<Outcome<Long>> results = new ArrayList<>();
         byte[] batch = batch(1, 0, 1, "a");
         ByteBuffer delete = new DeleteTopic(2, "orders").encode();
         leader.raft.propose(delete, LogEntry.crcOf(delete), result -> {});
         BatchWrites.publish(
-                leader.publishCompact(), anonymousContext("c", "", "", "", "", 0), "orders", batch, results::add);
+                leader.batchPublisher(), anonymousContext("c", "", "", "", "", 0), "orders", batch, results::add);
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
         assertThat(code(results.get(0))).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
     }

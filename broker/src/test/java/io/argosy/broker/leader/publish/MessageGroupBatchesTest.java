@@ -71,7 +71,7 @@ final class MessageGroupBatchesTest {
     }
 
     @Test
-    void addedQueuesGetNoGroups() {
+    void messageGroupsAreNotRemappedToAddedQueues() {
         alter(TopicType.FIFO, 4);
 
         assertThat(MessageGroupPartitioner.queueCountIn(sendSingly(GROUP))).isEqualTo(2);
@@ -169,7 +169,7 @@ final class MessageGroupBatchesTest {
     private Outcome<Long> publish(byte[] batch) {
         List<Outcome<Long>> results = new ArrayList<>();
         BatchWrites.publish(
-                leader.publishCompact(), anonymousContext("c", "", "", "", "", 0), "steps", batch, results::add);
+                leader.batchPublisher(), anonymousContext("c", "", "", "", "", 0), "steps", batch, results::add);
         return results.get(0);
     }
 

@@ -55,11 +55,11 @@ class MessagePublisherTest {
         assertThat(entry.getMessageId()).isEqualTo(message.getSystemProperties().getMessageId());
         assertThat(entry.getTransactionId()).isEqualTo(entry.getMessageId());
         assertThat(entry.getOffset()).isZero();
-        assertThat(stored("orders")).containsExactly(message.toByteString());
+        assertThat(storedMessages("orders")).containsExactly(message.toByteString());
     }
 
     @Test
-    void offsetsOfAQueueAreDense() {
+    void queueOffsetsAreContiguous() {
         for (int i = 0; i < 20; i++) {
             SendMessageResponse response = send(toQueue("orders", 3));
 
@@ -77,22 +77,22 @@ class MessagePublisherTest {
     }
 
     @Test
-    void twoFirstMessagesAtOnceMakeOneTopic() {
-        leader.raft.hold();
+    void concurrentFirstSendsCreateTheTopicOnce() {
+        leader.raft.pauseCommits();
         Response first = startSend(message("fresh").build());
         Response second = startSend(message("fresh").build());
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
         assertThat(first.response().orElseThrow().getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(second.response().orElseThrow().getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(leader.topics.all()).hasSize(1);
         assertThat(leader.topics.version()).isEqualTo(1);
-        assertThat(stored("fresh")).hasSize(2);
+        assertThat(storedMessages("fresh")).hasSize(2);
     }
 
     @Test
-    void unknownTopicIsRejectedWhenTopicsAreNotCreated() {
+    void unknownTopicIsRejectedIfAutoCreateIsDisabled() {
         leader.autoCreate = new AutoCreate(false, 8);
 
         SendMessageResponse response = send(message("fresh").build());
@@ -110,7 +110,7 @@ class MessagePublisherTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"GO", "PYTHON"})
-    void clientsThatDoNotChooseAreSpreadOverTheQueues(String language) {
+    void sendsWithoutAQueueIdAreSpreadOverAllQueues(String language) {
         leader.language = language;
         for (int i = 0; i < 16; i++) {
             send(message("orders").build());
@@ -129,7 +129,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void queueZeroIsHonouredForClientsThatAlwaysChoose() {
+    void queueZeroIsHonouredForClientsThatAlwaysSetAQueueId() {
         for (int i = 0; i < 8; i++) {
             send(toQueue("orders", 0));
         }
@@ -143,7 +143,7 @@ class MessagePublisherTest {
     }
 
     @Test
-    void messagesForOneQueueAreOneEntry() {
+    void messagesForOneQueueShareALogEntry() {
         send(message("orders").build());
         int before = leader.raft.entries().size();
 
@@ -188,7 +188,7 @@ class MessagePublisherTest {
                 .extracting(entry -> entry.getStatus().getCode())
                 .containsExactly(Code.OK, Code.MESSAGE_BODY_EMPTY, Code.OK);
         assertThat(response.getEntries(2).getOffset()).isEqualTo(1);
-        assertThat(stored("orders")).hasSize(2);
+        assertThat(storedMessages("orders")).hasSize(2);
     }
 
     @Test
@@ -204,7 +204,7 @@ class MessagePublisherTest {
 
         assertThat(again.getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(again.getEntries(0).getOffset()).isEqualTo(offset).isEqualTo(1);
-        assertThat(stored("orders")).hasSize(3);
+        assertThat(storedMessages("orders")).hasSize(3);
     }
 
     @Test
@@ -217,11 +217,11 @@ class MessagePublisherTest {
         assertThat(response.getEntriesList())
                 .extracting(SendResultEntry::getOffset)
                 .containsExactly(1L, 0L, 2L, 3L);
-        assertThat(stored("orders")).hasSize(4).doesNotHaveDuplicates();
+        assertThat(storedMessages("orders")).hasSize(4).doesNotHaveDuplicates();
     }
 
     @Test
-    void idIsForgottenAfterTheWindow() {
+    void messageIdExpiresAfterTheDeduplicationWindow() {
         Message message = toQueue("orders", 1);
         send(message);
         leader.nowMillis.addAndGet(PublishApplier.WINDOW_MILLIS - 1);
@@ -236,7 +236,7 @@ class MessagePublisherTest {
     void unknownOutcomesAreReturnedToTheRouter() {
         send(message("orders").build());
         leader.raft.rejectWith(new ProposeResult.Indeterminate(1));
-        assertThat(startSend(message("orders").build()).unknown).isTrue();
+        assertThat(startSend(message("orders").build()).outcomeUnknown).isTrue();
 
         leader.raft.rejectWith(new ProposeResult.NotLeader(Optional.empty()));
         assertThat(startSend(message("orders").build()).notLeader).isTrue();
@@ -269,7 +269,7 @@ class MessagePublisherTest {
 
     @Test
     void fullTopicRejectsSendsWhileOthersAccept() {
-        leader.gate = LeaderFixture.allBut("orders", "group billing is slow");
+        leader.gate = LeaderFixture.gateRejecting("orders", "group billing is slow");
 
         SendMessageResponse rejected = send(message("orders").build());
         SendMessageResponse taken = send(message("others").build());
@@ -280,16 +280,16 @@ class MessagePublisherTest {
     }
 
     @Test
-    void topicDeletedOnTheWayIsNotFound() {
+    void topicDeletedDuringASendReturnsNotFound() {
         send(message("orders").build());
-        leader.raft.hold();
+        leader.raft.pauseCommits();
         leader.raft.propose(
                 new DeleteTopic(1, "orders").encode(),
                 LogEntry.crcOf(new DeleteTopic(1, "orders").encode()),
                 result -> {});
         Response response = startSend(message("orders").build());
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
         assertThat(response.response().orElseThrow().getStatus().getCode()).isEqualTo(Code.TOPIC_NOT_FOUND);
     }
@@ -363,48 +363,55 @@ class MessagePublisherTest {
                         Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
                         "control character",
                         message -> message.putUserProperties("k", "a\u0001")),
-                rule(Code.ILLEGAL_MESSAGE_TAG, "blank tag", system(system -> system.setTag("  "))),
-                rule(Code.ILLEGAL_MESSAGE_TAG, "tag with a bar", system(system -> system.setTag("a|b"))),
-                rule(Code.ILLEGAL_MESSAGE_TAG, "tag with a control character", system(system -> system.setTag("a\n"))),
-                rule(Code.ILLEGAL_MESSAGE_KEY, "blank key", system(system -> system.addKeys("\t"))),
-                rule(Code.ILLEGAL_MESSAGE_KEY, "key with a control character", system(system -> system.addKeys("a\0"))),
-                rule(Code.ILLEGAL_MESSAGE_ID, "no id", system(SystemProperties.Builder::clearMessageId)),
-                rule(Code.ILLEGAL_MESSAGE_ID, "blank id", system(system -> system.setMessageId(" \u2003"))),
+                rule(Code.ILLEGAL_MESSAGE_TAG, "blank tag", editProperties(system -> system.setTag("  "))),
+                rule(Code.ILLEGAL_MESSAGE_TAG, "tag with a bar", editProperties(system -> system.setTag("a|b"))),
+                rule(
+                        Code.ILLEGAL_MESSAGE_TAG,
+                        "tag with a control character",
+                        editProperties(system -> system.setTag("a\n"))),
+                rule(Code.ILLEGAL_MESSAGE_KEY, "blank key", editProperties(system -> system.addKeys("\t"))),
+                rule(
+                        Code.ILLEGAL_MESSAGE_KEY,
+                        "key with a control character",
+                        editProperties(system -> system.addKeys("a\0"))),
+                rule(Code.ILLEGAL_MESSAGE_ID, "no id", editProperties(SystemProperties.Builder::clearMessageId)),
+                rule(Code.ILLEGAL_MESSAGE_ID, "blank id", editProperties(system -> system.setMessageId(" \u2003"))),
                 rule(
                         Code.ILLEGAL_MESSAGE_GROUP,
                         "blank group",
-                        system(system -> system.setMessageGroup(" ").setMessageType(MessageType.FIFO))),
+                        editProperties(system -> system.setMessageGroup(" ").setMessageType(MessageType.FIFO))),
                 rule(
                         Code.ILLEGAL_MESSAGE_GROUP,
                         "long group",
-                        system(system -> system.setMessageGroup("g".repeat(64)).setMessageType(MessageType.FIFO))),
+                        editProperties(
+                                system -> system.setMessageGroup("g".repeat(64)).setMessageType(MessageType.FIFO))),
                 rule(
                         Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
                         "FIFO without group",
-                        system(system -> system.setMessageType(MessageType.FIFO))),
+                        editProperties(system -> system.setMessageType(MessageType.FIFO))),
                 rule(
                         Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
                         "NORMAL with group",
-                        system(system -> system.setMessageGroup("g"))),
+                        editProperties(system -> system.setMessageGroup("g"))),
                 rule(
                         Code.UNSUPPORTED,
                         "LITE",
-                        system(system -> system.setLiteTopic("l").setMessageType(MessageType.LITE))),
+                        editProperties(system -> system.setLiteTopic("l").setMessageType(MessageType.LITE))),
                 rule(
                         Code.UNSUPPORTED,
                         "FIFO with a priority",
-                        system(system ->
+                        editProperties(system ->
                                 system.setPriority(0).setMessageGroup("g").setMessageType(MessageType.FIFO))),
                 rule(
                         Code.UNSUPPORTED,
                         "DELAY with a lite topic",
-                        system(system -> system.setLiteTopic("l")
+                        editProperties(system -> system.setLiteTopic("l")
                                 .setDeliveryTimestamp(system.getBornTimestamp())
                                 .setMessageType(MessageType.DELAY))),
                 rule(
                         Code.UNSUPPORTED,
                         "PRIORITY",
-                        system(system -> system.setPriority(1).setMessageType(MessageType.PRIORITY))));
+                        editProperties(system -> system.setPriority(1).setMessageType(MessageType.PRIORITY))));
     }
 
     @Test
@@ -423,7 +430,7 @@ class MessagePublisherTest {
         return Arguments.of(code, rule, breakRule);
     }
 
-    private static Consumer<Message.Builder> system(Consumer<SystemProperties.Builder> change) {
+    private static Consumer<Message.Builder> editProperties(Consumer<SystemProperties.Builder> change) {
         return message -> change.accept(message.getSystemPropertiesBuilder());
     }
 
@@ -466,7 +473,7 @@ class MessagePublisherTest {
         return ends;
     }
 
-    private List<ByteString> stored(String topic) {
+    private List<ByteString> storedMessages(String topic) {
         List<ByteString> messages = new ArrayList<>();
         for (int queueId = 0; queueId < topic(topic).queueCount(); queueId++) {
             for (StoredMessage message : leader.messages(topic(topic).topicId(), queueId)) {

@@ -59,7 +59,7 @@ class MultiQueueEntriesTest {
     }
 
     /** One batch of two messages for each queue. */
-    private static List<byte[]> round(int sequence) {
+    private static List<byte[]> batchPerQueue(int sequence) {
         return IntStream.range(0, QUEUES)
                 .mapToObj(queue -> batch(1, queue, sequence, queue + "a" + sequence, queue + "b" + sequence))
                 .collect(Collectors.toCollection(ArrayList::new));
@@ -67,7 +67,7 @@ class MultiQueueEntriesTest {
 
     /** Returns the base offset or the error code of each batch. */
     private List<String> publish(List<byte[]> batches) {
-        return publish(leader.publishCompact(), batches);
+        return publish(leader.batchPublisher(), batches);
     }
 
     private static List<String> publish(CompactBatchPublisher target, List<byte[]> batches) {
@@ -111,8 +111,8 @@ class MultiQueueEntriesTest {
 
     @Test
     void smallBatchesShareAnEntryAndEachQueueHasOnlyItsOwnMessages() throws IOException {
-        assertThat(publish(round(1))).containsOnly("0");
-        assertThat(publish(round(2))).containsOnly("2");
+        assertThat(publish(batchPerQueue(1))).containsOnly("0");
+        assertThat(publish(batchPerQueue(2))).containsOnly("2");
 
         assertThat(publishedKinds()).containsExactly(Kind.PUBLISH_MULTI, Kind.PUBLISH_MULTI);
         assertThat(bodies(7)).containsExactly("7a1", "7b1", "7a2", "7b2");
@@ -120,13 +120,15 @@ class MultiQueueEntriesTest {
     }
 
     @Test
-    void requestThatSharesEntriesCountsAsASendForThePacingOfReleases() {
+    void multiQueueRequestCountsAsASendWhenThrottlingDelayedDelivery() {
         PublishTopicResolver door = LeaderFixture.topicResolver(
                 leader.proposer, leader.topics, leader.autoCreate, leader.gate, leader.clock);
         DelayedMessageAdmission delays = new DelayedMessageAdmission(
                 "g1", leader.features, leader.pendingTable, () -> true, any -> Optional.empty());
 
-        publish(new CompactBatchPublisher(leader.proposer, door, leader.features, delays, leader.clock), round(1));
+        publish(
+                new CompactBatchPublisher(leader.proposer, door, leader.features, delays, leader.clock),
+                batchPerQueue(1));
 
         assertThat(publishedKinds()).containsExactly(Kind.PUBLISH_MULTI);
         assertThat(door.lookupCount()).isPositive();
@@ -148,7 +150,7 @@ class MultiQueueEntriesTest {
             }
         };
 
-        for (List<byte[]> batches : List.of(round(1), round(2).subList(0, 1))) {
+        for (List<byte[]> batches : List.of(batchPerQueue(1), batchPerQueue(2).subList(0, 1))) {
             publish(batches);
             assertThat(throttledBytes.getAndSet(0))
                     .isGreaterThanOrEqualTo(
@@ -160,13 +162,13 @@ class MultiQueueEntriesTest {
     void belowLevel14EachBatchHasItsOwnEntry() {
         leader = leaderAt(Feature.MULTI_QUEUE_ENTRIES.level() - 1);
 
-        assertThat(publish(round(1))).containsOnly("0");
+        assertThat(publish(batchPerQueue(1))).containsOnly("0");
         assertThat(publishedKinds()).hasSize(QUEUES).containsOnly(Kind.PUBLISH_COMPACT);
     }
 
     @Test
     void rejectedBatchDoesNotFailTheOthers() throws IOException {
-        List<byte[]> batches = round(1);
+        List<byte[]> batches = batchPerQueue(1);
         batches.get(1)[batches.get(1).length - 1] ^= 1;
         batches.set(2, batch(1, QUEUES, 1, "no such queue"));
         batches.set(3, batch(1, 3, 1, ""));
@@ -183,16 +185,16 @@ class MultiQueueEntriesTest {
     @Test
     void everyBatchIsRejectedWhileTheTopicOrTheLogAcceptsNothing() {
         leader.raft.rejectWith(new ProposeResult.Busy("full"));
-        assertThat(publish(round(1))).containsOnly("TOO_MANY_REQUESTS");
+        assertThat(publish(batchPerQueue(1))).containsOnly("TOO_MANY_REQUESTS");
 
         leader.raft.acceptAll();
-        leader.gate = LeaderFixture.allBut("orders", "full");
-        assertThat(publish(round(1))).containsOnly("TOO_MANY_REQUESTS");
+        leader.gate = LeaderFixture.gateRejecting("orders", "full");
+        assertThat(publish(batchPerQueue(1))).containsOnly("TOO_MANY_REQUESTS");
         assertThat(publishedKinds()).isEmpty();
     }
 
     @Test
-    void largeBatchesKeepTheirPlaceInTheOrderAndEntriesStaySmall() throws IOException {
+    void largeBatchesStayInOrderAndEntrySizeIsBounded() throws IOException {
         List<byte[]> batches = new ArrayList<>();
         List<String> sent = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
@@ -209,22 +211,22 @@ class MultiQueueEntriesTest {
 
     @Test
     void retriesAreDeduplicatedAfterARestartInEitherKindOfEntry() throws IOException {
-        publish(round(1));
+        publish(batchPerQueue(1));
         publish(List.of(batch(1, 5, 2, "5a2", "5b2")));
         leader.store.flush();
         leader = new LeaderFixture(leader.store, leader.raft.entries());
 
-        assertThat(publish(List.of(round(1).get(7)))).containsExactly("0");
-        assertThat(publish(round(2))).containsOnly("2");
-        assertThat(publish(round(2))).containsOnly("2");
-        assertThat(publish(round(1))).containsOnly("ILLEGAL_MESSAGE_ID");
+        assertThat(publish(List.of(batchPerQueue(1).get(7)))).containsExactly("0");
+        assertThat(publish(batchPerQueue(2))).containsOnly("2");
+        assertThat(publish(batchPerQueue(2))).containsOnly("2");
+        assertThat(publish(batchPerQueue(1))).containsOnly("ILLEGAL_MESSAGE_ID");
         assertThat(bodies(5)).containsExactly("5a1", "5b1", "5a2", "5b2");
         assertThat(bodies(7)).containsExactly("7a1", "7b1", "7a2", "7b2");
     }
 
     @Test
-    void compressedAndTaggedBatchesOfOneEntryAreToldApart() throws IOException {
-        List<byte[]> batches = round(1);
+    void compressedAndTaggedBatchesOfOneEntryAreDecodedIndependently() throws IOException {
+        List<byte[]> batches = batchPerQueue(1);
         for (int queue = 1; queue <= 2; queue++) {
             CompactBatchBuilder builder = new CompactBatchBuilder(new byte[8], "");
             builder.add(ByteBuffer.wrap(("" + queue).repeat(500).getBytes(UTF_8)));
@@ -262,15 +264,15 @@ class MultiQueueEntriesTest {
         store.flush();
         leader = new LeaderFixture(store, log);
 
-        assertThat(publish(round(2)).subList(6, QUEUES)).containsOnly("2");
+        assertThat(publish(batchPerQueue(2)).subList(6, QUEUES)).containsOnly("2");
         assertThat(bodies(5)).containsExactly("5a1", "5b1", "5a2", "5b2", "alone");
         assertThat(bodies(7)).containsExactly("7a1", "7b1", "7a2", "7b2");
     }
 
     /** Every kind of journal record, an index row with two runs, and both kinds of producer rows. */
     private void writeGolden() throws IOException {
-        publish(round(1));
-        publish(round(2));
+        publish(batchPerQueue(1));
+        publish(batchPerQueue(2));
         publish(List.of(batch(1, 5, 3, "alone")));
         HexFormat hex = HexFormat.of();
         List<String> lines = new ArrayList<>();

@@ -26,7 +26,7 @@ final class PublishTopicResolverTest {
         }
 
         @Override
-        public List<String> formerReaders(String topic) {
+        public List<String> formerConsumerGroups(String topic) {
             return List.of("late");
         }
     };
@@ -39,8 +39,8 @@ final class PublishTopicResolverTest {
     void consumerGroupBeginsWithTheFirstMessage() {
         int topicId = create(true);
 
-        assertThat(leader.progress.receivedTopics("late")).containsExactly(topicId);
-        assertThat(leader.progress.unread(topicId))
+        assertThat(leader.progress.ackModeTopicIds("late")).containsExactly(topicId);
+        assertThat(leader.progress.firstUnreadOffsets(topicId))
                 .hasSize(leader.autoCreate.queueCount())
                 .allMatch(unread -> unread.offset() == 0);
     }
@@ -61,7 +61,7 @@ final class PublishTopicResolverTest {
                 () -> maySpread,
                 OPEN_GATE,
                 leader.clock);
-        door.find(
+        door.resolve(
                 CALLER,
                 "orders",
                 TopicType.NORMAL,

@@ -43,35 +43,35 @@ final class SendBatcherTest {
     void stallLog() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(1, "orders", QUEUES, Duration.ofHours(1)));
-        leader.raft.hold();
+        leader.raft.pauseCommits();
     }
 
     @Test
-    void firstSendGoesAloneAndLaterOnesAreBatchedInOrder() {
+    void firstSendIsProposedImmediatelyAndLaterSendsAreBatchedInOrder() {
         List<Response> responses =
                 List.of(startSend(message("a")), startSend(message("b"), message("c")), startSend(message("d")));
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
-        assertThat(messagesOfEntries()).containsExactly(1, 3);
+        assertThat(messagesPerEntry()).containsExactly(1, 3);
         assertThat(results(responses)).extracting(SendResultEntry::getOffset).containsExactly(0L, 1L, 2L, 3L);
         assertThat(results(responses)).extracting(SendResultEntry::getMessageId).containsExactly("a", "b", "c", "d");
     }
 
     @Test
-    void badCallFailsAlone() {
+    void invalidSendDoesNotFailOthersInItsBatch() {
         List<Response> responses = List.of(
                 startSend(message("a")),
                 startSend(message("b")),
                 startSend(message("c").clearBody()),
                 startSend(message("d")));
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
         assertThat(results(responses))
                 .extracting(result -> result.getStatus().getCode())
                 .containsExactly(Code.OK, Code.OK, Code.MESSAGE_BODY_EMPTY, Code.OK);
-        assertThat(messagesOfEntries()).containsExactly(1, 2);
+        assertThat(messagesPerEntry()).containsExactly(1, 2);
     }
 
     @Test
@@ -80,29 +80,30 @@ final class SendBatcherTest {
                 .map(id -> startSend(message(id)))
                 .toList();
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
         assertThat(results(responses)).extracting(SendResultEntry::getOffset).containsExactly(0L, 1L, 0L, 1L, 2L);
     }
 
     @Test
-    void usersWithOneClientIdShareNothing() {
+    void usersWithTheSameClientIdAreIsolated() {
         List<Response> responses = new ArrayList<>(List.of(startSend(message("a")), startSend(message("b"))));
         leader.user = "bob";
         responses.add(startSend(message("b")));
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
         assertThat(results(responses)).extracting(SendResultEntry::getOffset).containsExactly(0L, 2L, 1L);
     }
 
     @Test
     void remotingFramesShareAnEntryWhileTheirSenderIsTheSameAndKeepTheirOrder() {
-        List<Response> responses = List.of(remoting(1, "a"), remoting(1, "b"), remoting(1, "c"), remoting(2, "c"));
+        List<Response> responses =
+                List.of(remotingSend(1, "a"), remotingSend(1, "b"), remotingSend(1, "c"), remotingSend(2, "c"));
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
-        assertThat(messagesOfEntries()).containsExactly(1, 2, 1);
+        assertThat(messagesPerEntry()).containsExactly(1, 2, 1);
         assertThat(results(responses)).extracting(SendResultEntry::getOffset).containsExactly(0L, 1L, 2L, 3L);
     }
 
@@ -111,15 +112,15 @@ final class SendBatcherTest {
         List<Response> halves = new ArrayList<>();
         List<Response> delayed = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            halves.add(startSend(half("half" + i)));
+            halves.add(startSend(halfMessage("half" + i)));
             delayed.add(startSend(delayed("soon" + i, 60)));
             startSend(message("normal" + i));
         }
         delayed.add(startSend(delayed("later", 61)));
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
-        assertThat(messagesOfEntries()).containsExactly(1, 1, 1, 1, 2, 2, 2);
+        assertThat(messagesPerEntry()).containsExactly(1, 1, 1, 1, 2, 2, 2);
         List<String> names = new ArrayList<>();
         results(halves).forEach(result -> names.add(result.getTransactionId()));
         results(delayed).forEach(result -> names.add(result.getRecallHandle()));
@@ -131,16 +132,16 @@ final class SendBatcherTest {
     }
 
     @Test
-    void sendsThatWaitForALostEntryReturnToTheirRouter() {
+    void sendsQueuedBehindALostEntryAreRerouted() {
         startSend(message("a"));
         Response lost = startSend(message("b").setBody(body(SendBatcher.ENTRY_BYTES - 1000)));
         leader.raft.rejectWith(new ProposeResult.Indeterminate(1));
         Response next = startSend(message("c").setBody(body(1000)));
         leader.raft.acceptAll();
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
-        assertThat(lost.unknown).isTrue();
+        assertThat(lost.outcomeUnknown).isTrue();
         assertThat(next.notLeader).isTrue();
         assertThat(results(List.of(startSend(message("b")), startSend(message("c")))))
                 .extracting(SendResultEntry::getOffset)
@@ -152,7 +153,7 @@ final class SendBatcherTest {
         startSend(message("a"));
         List<Response> rejected = List.of(startSend(message("b")), startSend(message("c")));
         leader.raft.rejectWith(new ProposeResult.Busy("too much"));
-        leader.raft.release();
+        leader.raft.resumeCommits();
         leader.raft.acceptAll();
 
         assertThat(results(rejected))
@@ -167,10 +168,10 @@ final class SendBatcherTest {
         Response stale = startSend(message("b"));
         leader.nowMillis.addAndGet(SendBatcher.WAIT_MILLIS_MAX + 1);
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
         assertThat(stale.notLeader).isTrue();
-        assertThat(messagesOfEntries()).containsExactly(1);
+        assertThat(messagesPerEntry()).containsExactly(1);
     }
 
     @Test
@@ -190,7 +191,7 @@ final class SendBatcherTest {
     @Test
     void callsOfEachThreadKeepTheirOrder() {
         startSend(message("first"));
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
         List<CompletableFuture<List<Response>>> threads = IntStream.range(0, 4)
                 .mapToObj(thread -> CompletableFuture.supplyAsync(
@@ -226,7 +227,7 @@ final class SendBatcherTest {
                 .setBody(body(1));
     }
 
-    private static Message.Builder half(String id) {
+    private static Message.Builder halfMessage(String id) {
         Message.Builder message = message(id);
         message.getSystemPropertiesBuilder().setMessageType(MessageType.TRANSACTION);
         return message;
@@ -239,7 +240,7 @@ final class SendBatcherTest {
         return message;
     }
 
-    private Response remoting(long sender, String id) {
+    private Response remotingSend(long sender, String id) {
         return leader.startSend(SendMessageRequest.newBuilder()
                 .addMessages(message(id))
                 .setUnknownFields(UnknownFieldSet.newBuilder()
@@ -266,7 +267,7 @@ final class SendBatcherTest {
     }
 
     /** Of those after the level and the topic. */
-    private List<Integer> messagesOfEntries() {
+    private List<Integer> messagesPerEntry() {
         return leader.raft.entries().stream()
                 .skip(2)
                 .map(LogEntry::payload)

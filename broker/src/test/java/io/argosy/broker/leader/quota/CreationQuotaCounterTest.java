@@ -10,47 +10,47 @@ import org.junit.jupiter.api.Test;
 final class CreationQuotaCounterTest {
 
     private final CreationQuotaCounter names = new CreationQuotaCounter();
-    private final Set<String> existing = new HashSet<>();
-    private int listings;
+    private final Set<String> existingNames = new HashSet<>();
+    private int listCallCount;
 
     private boolean reserve(String name, long nowNanos) {
         return names.reserve(
                 name,
                 2,
                 () -> {
-                    listings++;
-                    return Set.copyOf(existing);
+                    listCallCount++;
+                    return Set.copyOf(existingNames);
                 },
                 nowNanos);
     }
 
     @Test
-    void creationsInFlightCountAndRejectionsDoNotListAgain() {
+    void inFlightCreationsUseQuotaAndRejectionsUseTheCachedListing() {
         assertThat(reserve("a", 0)).isTrue();
         assertThat(reserve("b", 1)).isTrue();
 
         assertThat(reserve("c", 2)).isFalse();
         assertThat(reserve("a", 3)).isTrue();
-        assertThat(listings).isEqualTo(1);
+        assertThat(listCallCount).isEqualTo(1);
     }
 
     @Test
-    void createdNameCountsOnceAndItsDeletionFreesThePlace() {
+    void createdResourceCountsOnceAndItsDeletionFreesQuota() {
         assertThat(reserve("a", 0)).isTrue();
-        existing.add("a");
+        existingNames.add("a");
 
-        assertThat(reserve("b", CreationQuotaCounter.LISTING_NANOS)).isTrue();
-        assertThat(reserve("c", CreationQuotaCounter.LISTING_NANOS)).isFalse();
-        existing.remove("a");
-        assertThat(reserve("c", 2 * CreationQuotaCounter.LISTING_NANOS)).isTrue();
+        assertThat(reserve("b", CreationQuotaCounter.RECOUNT_NANOS)).isTrue();
+        assertThat(reserve("c", CreationQuotaCounter.RECOUNT_NANOS)).isFalse();
+        existingNames.remove("a");
+        assertThat(reserve("c", 2 * CreationQuotaCounter.RECOUNT_NANOS)).isTrue();
     }
 
     @Test
-    void releasedNameFreesItsPlaceAtOnceWhetherItWasListedOrOnlyReserved() {
-        existing.add("listed");
+    void releaseFreesQuotaImmediatelyForExistingAndReservedNames() {
+        existingNames.add("listed");
         assertThat(reserve("reserved", 0)).isTrue();
 
-        existing.clear();
+        existingNames.clear();
         names.release("listed");
         names.release("reserved");
 
@@ -71,7 +71,7 @@ final class CreationQuotaCounterTest {
 
     @Test
     void growthCountsOnceWhetherOrNotItIsListedYet() {
-        long later = CreationQuotaCounter.LISTING_NANOS;
+        long later = CreationQuotaCounter.RECOUNT_NANOS;
 
         assertThat(names.reserve("a", 2, 4, 10, () -> Map.of("a", 2L), 0)).isTrue();
         assertThat(names.reserve("a", 4, 8, 10, () -> Map.of("a", 4L), 1)).isTrue();

@@ -48,22 +48,22 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Remoting consumers of one group whose subscriptions differ, on virtual time. */
 final class MemberSubscriptionsTest {
 
-    private static final Duration MOMENT = Duration.ofMillis(1);
+    private static final Duration ONE_MILLI = Duration.ofMillis(1);
     private static final Resource GROUP = Resource.newBuilder().setName("g").build();
     private static final GroupQueueKey QUEUE = new GroupQueueKey("g", 1, 0);
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
-    private final FakeLeadership terms = new FakeLeadership();
+    private final FakeLeadership leadership = new FakeLeadership();
     private final TopicAccessChecker topicAccess = new TopicAccessChecker(leader.topics, ALLOW_ALL);
-    private final RemotingGroupCoordinator members = new RemotingGroupCoordinator(topicAccess, terms, timers);
+    private final RemotingGroupCoordinator members = new RemotingGroupCoordinator(topicAccess, leadership, timers);
     private final RemotingGroupRegistry groups = members.registry();
-    private final QueueLockTable locks = new QueueLockTable(topicAccess, terms, timers, groups);
+    private final QueueLockTable locks = new QueueLockTable(topicAccess, leadership, timers, groups);
 
     @BeforeEach
     void becomeLeader() {
-        terms.becomeLeader(1, 1);
-        timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
+        leadership.becomeLeader(1, 1);
+        timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(ONE_MILLI));
     }
 
     private CallContext context(String member) {
@@ -80,7 +80,7 @@ final class MemberSubscriptionsTest {
             String member, Parser<Q> parser, LeaderRpcHandler.OfRequest<Q> call, Q request) {
         LeaderFixture.Response response = new LeaderFixture.Response();
         LeaderRpcHandler.parsing(parser, call).handle(context(member), request.toByteString(), response);
-        timers.advance(MOMENT);
+        timers.advance(ONE_MILLI);
         return response;
     }
 
@@ -190,7 +190,7 @@ final class MemberSubscriptionsTest {
                 "t:*; t:*,u:*; a b; DIFFERENT_TOPICS u",
                 "t:*,u:*; t:*; a b; DIFFERENT_TOPICS u"
             })
-    void membersShareQueuesOnlyIfAMessageCanMatchBoth(String ofA, String ofB, String peers, String conflict)
+    void membersShareQueuesOnlyIfTheirFiltersOverlap(String ofA, String ofB, String peers, String conflict)
             throws Exception {
         watch(member("a", ofA));
         watch(member("b", ofB));
@@ -200,7 +200,7 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void memberThatOverlapsTwoSetsJoinsThem() throws Exception {
+    void memberOverlappingTwoSubscriptionSetsMergesThem() throws Exception {
         watch(member("a", "t:x"));
         watch(member("b", "t:y"));
         LeaderFixture.Response waiting = watch(member("a", "t:x").addKnown("a"));
@@ -213,7 +213,7 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void tooManyDistinctSubscriptionsAreOneSet() throws Exception {
+    void subscriptionsAboveTheCountLimitAreMergedIntoOneSet() throws Exception {
         for (int i = 0; i <= GroupMembership.SUBSCRIPTIONS_MAX; i++) {
             watch(member("m" + i, "t:tag" + i));
         }
@@ -234,7 +234,7 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void unknownCallerGetsNoListOfADividedGroup() throws Exception {
+    void unknownCallerGetsNoMemberListIfSubscriptionsAreDisjoint() throws Exception {
         watch(member("a", "t:x"));
         assertThat(peers("unknown")).isEqualTo("a");
 
@@ -244,8 +244,8 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void newLeaderKeepsTheSetsWhileMembersReturn() {
-        terms.becomeLeader(2, 1);
+    void newLeaderKeepsSubscriptionSetsWhileMembersReconnect() {
+        leadership.becomeLeader(2, 1);
 
         LeaderFixture.Response first = watch(member("a1", "t:x").addKnown("a1").addKnown("a2"));
         LeaderFixture.Response second = watch(member("b", "t:y").addKnown("b"));
@@ -276,7 +276,7 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void slowestSetHoldsBackTheStoredOffsetAndEachResumesAtItsOwn() {
+    void slowestSubscriptionCapsTheStoredOffsetAndEachResumesAtItsOwnOffset() {
         watch(member("a", "t:x"));
         watch(member("b", "t:y"));
 
@@ -290,28 +290,28 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void lowerCommitIsRaisedToAResetOnlyForMembersThatMayNotHaveAppliedIt() {
+    void commitBelowAResetOffsetIsClampedOnlyForMembersThatMayHaveMissedTheReset() {
         groups.reset(QUEUE, 500);
         watch(member("a", "t:x").addKnown("a"));
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(100);
 
         groups.reset(QUEUE, 500);
-        timers.advance(RemotingGroupRegistry.RESET_DELAY.minus(MOMENT));
+        timers.advance(RemotingGroupRegistry.RESET_DELAY.minus(ONE_MILLI));
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(500);
         assertThat(groups.commit(context("a"), QUEUE, 600)).isEqualTo(600);
         assertThat(groups.commit(context("tool"), QUEUE, 100)).isEqualTo(100);
 
-        timers.advance(MOMENT);
+        timers.advance(ONE_MILLI);
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(100);
     }
 
     @Test
-    void setThatHasLeftHoldsBackTheOffsetForALimitedTime() {
+    void departedSubscriptionCapsTheCommittedOffsetUntilItExpires() {
         watch(member("a", "t:x").addKnown("a"));
         watch(member("b", "t:y"));
         groups.commit(context("b"), QUEUE, 10);
 
-        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
+        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(ONE_MILLI));
         assertThat(conflicts()).isEmpty();
         assertThat(groups.commit(context("a"), QUEUE, 100)).isEqualTo(10);
 
@@ -320,18 +320,18 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void setResumesAtItsOwnOffsetAfterAllMembersRestart() {
+    void eachSubscriptionResumesAtItsOwnOffsetAfterAllMembersRestart() {
         watch(member("old", "t:x"));
         watch(member("new", "t:y"));
         groups.commit(context("old"), QUEUE, 10);
         groups.commit(context("new"), QUEUE, 100);
 
-        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
+        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(ONE_MILLI));
         assertThat(groups.names()).isEmpty();
         watch(member("restarted", "t:y"));
 
         assertThat(groups.resumeOffset(context("restarted"), QUEUE)).hasValue(100);
-        groups.forget("g", topicId -> topicId == QUEUE.topicId());
+        groups.discardCommits("g", topicId -> topicId == QUEUE.topicId());
         assertThat(groups.resumeOffset(context("restarted"), QUEUE)).isEmpty();
     }
 
@@ -349,7 +349,7 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void repeatedCallOfAMemberDoesNotDivideTheGroupAgain() {
+    void repeatedMemberPollDoesNotRecomputeSubscriptionSets() {
         watch(member("a", "t:x"));
         GroupMembership before = groups.membership("g");
 
@@ -359,7 +359,7 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void membersOfOneSetDoNotHoldEachOtherBack() {
+    void membersOfOneSubscriptionSetDoNotCapEachOthersOffsets() {
         watch(member("a", "t:x"));
         watch(member("b", "t:x"));
 
@@ -369,7 +369,7 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void retryGoesToTheSetThatSubscribesToItsMessage() {
+    void retryMessageIsDeliveredToMembersWithAMatchingSubscription() {
         watch(member("a", "t:x"));
         watch(member("b", "t:y,u:*"));
 
@@ -397,7 +397,7 @@ final class MemberSubscriptionsTest {
     }
 
     @Test
-    void eachSetHasItsOwnLockOnAQueue() throws Exception {
+    void queueLocksAreIndependentPerSubscriptionSet() throws Exception {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofDays(3)));
         watch(member("a1", "t:x"));
         watch(member("a2", "t:x"));

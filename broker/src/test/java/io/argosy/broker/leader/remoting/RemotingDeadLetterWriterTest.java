@@ -42,7 +42,7 @@ class RemotingDeadLetterWriterTest {
                 .setMessage(textMessage(propertiesWithId("a"), "body").build().toByteString())
                 .build();
         LeaderFixture.Response response = new LeaderFixture.Response();
-        LeaderRpcHandler.parsing(BuryCopyRequest.parser(), RemotingRpcMethods.buryCopy(deadLetters))
+        LeaderRpcHandler.parsing(BuryCopyRequest.parser(), RemotingRpcMethods.deadLetterCopy(deadLetters))
                 .handle(anonymousContext("c", "JAVA", "4", "", "", Long.MAX_VALUE), request.toByteString(), response);
         return response.response().orElseThrow().getStatus();
     }
@@ -58,7 +58,8 @@ class RemotingDeadLetterWriterTest {
 
     @Test
     void fullDeadLetterQueueRejectsTheMessageUntilItHasSpace() {
-        assertThat(deadLetter(LeaderFixture.allBut(QUEUE, "the topic is full")).getMessage())
+        assertThat(deadLetter(LeaderFixture.gateRejecting(QUEUE, "the topic is full"))
+                        .getMessage())
                 .contains("the topic is full");
         int topicId = leader.topics.topic(QUEUE).orElseThrow().topicId();
         assertThat(leader.messages(topicId, 0)).isEmpty();

@@ -33,22 +33,22 @@ import org.junit.jupiter.api.Test;
 /** Members of a group of classic consumers and their locks, on a clock that stands still. */
 final class RemotingGroupCoordinatorTest {
 
-    private static final Duration MOMENT = Duration.ofMillis(1);
-    private static final int WAITING_MAX = 100;
+    private static final Duration ONE_MILLI = Duration.ofMillis(1);
+    private static final int LONG_POLLS_MAX = 100;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
-    private final FakeLeadership terms = new FakeLeadership();
+    private final FakeLeadership leadership = new FakeLeadership();
     private final TopicAccessChecker topicAccess = new TopicAccessChecker(leader.topics, ALLOW_ALL);
     private final RemotingGroupCoordinator members =
-            new RemotingGroupCoordinator(topicAccess, terms, timers, WAITING_MAX);
-    private final QueueLockTable locks = new QueueLockTable(topicAccess, terms, timers, members.registry());
+            new RemotingGroupCoordinator(topicAccess, leadership, timers, LONG_POLLS_MAX);
+    private final QueueLockTable locks = new QueueLockTable(topicAccess, leadership, timers, members.registry());
     private AuthenticationResult caller = AuthenticationResult.NONE;
 
     @BeforeEach
-    void leadForLong() {
-        terms.becomeLeader(1, 1);
-        timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
+    void leadPastGracePeriod() {
+        leadership.becomeLeader(1, 1);
+        timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(ONE_MILLI));
     }
 
     private <Q extends MessageLite> LeaderFixture.Response call(
@@ -60,7 +60,7 @@ final class RemotingGroupCoordinatorTest {
                         new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0),
                         request.toByteString(),
                         response);
-        timers.advance(MOMENT);
+        timers.advance(ONE_MILLI);
         return response;
     }
 
@@ -78,21 +78,21 @@ final class RemotingGroupCoordinatorTest {
                         .build());
     }
 
-    private static List<String> list(LeaderFixture.Response response) throws InvalidProtocolBufferException {
+    private static List<String> memberIds(LeaderFixture.Response response) throws InvalidProtocolBufferException {
         assertThat(response.completed).isTrue();
         return WatchMembersResponse.parseFrom(response.bytes().get(0)).getMembersList();
     }
 
     @Test
     void allMembersAreNotifiedOfANewMember() throws Exception {
-        assertThat(list(watch("a"))).containsExactly("a");
+        assertThat(memberIds(watch("a"))).containsExactly("a");
         LeaderFixture.Response waiting = watch("a", "a");
         assertThat(waiting.completed).isFalse();
 
-        assertThat(list(watch("b"))).containsExactly("a", "b");
+        assertThat(memberIds(watch("b"))).containsExactly("a", "b");
 
-        assertThat(list(waiting)).containsExactly("a", "b");
-        assertThat(members.reads("g", "t")).isTrue();
+        assertThat(memberIds(waiting)).containsExactly("a", "b");
+        assertThat(members.isConsuming("g", "t")).isTrue();
     }
 
     @Test
@@ -101,8 +101,8 @@ final class RemotingGroupCoordinatorTest {
         watch("b");
         LeaderFixture.Response waiting = watch("a", "a", "b");
 
-        members.offsetsReset("g", "t", Map.of(0, 7L));
-        timers.advance(MOMENT);
+        members.notifyOffsetReset("g", "t", Map.of(0, 7L));
+        timers.advance(ONE_MILLI);
 
         SoughtPlaces moved =
                 SoughtPlaces.newBuilder().setTopic("t").putOffsets(0, 7).build();
@@ -116,25 +116,25 @@ final class RemotingGroupCoordinatorTest {
 
     @Test
     void memberThatStopsPollingIsRemoved() throws Exception {
-        list(watch("a"));
-        list(watch("b"));
+        memberIds(watch("a"));
+        memberIds(watch("b"));
         LeaderFixture.Response waiting = watch("a", "a", "b");
 
-        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
+        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(ONE_MILLI));
 
-        assertThat(list(waiting)).containsExactly("a");
+        assertThat(memberIds(waiting)).containsExactly("a");
     }
 
     /** Else its consumers would share the queues among the few that asked first, and again a moment later. */
     @Test
     void newLeaderKeepsPreviousMembersDuringAGracePeriod() throws Exception {
-        terms.becomeLeader(2, 1);
+        leadership.becomeLeader(2, 1);
 
         LeaderFixture.Response first = watch("a", "a", "b");
         assertThat(first.completed).isFalse();
 
-        timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(MOMENT));
-        assertThat(list(first)).containsExactly("a");
+        timers.advance(RemotingGroupCoordinator.GRACE_PERIOD.plus(ONE_MILLI));
+        assertThat(memberIds(first)).containsExactly("a");
     }
 
     @Test
@@ -162,7 +162,7 @@ final class RemotingGroupCoordinatorTest {
         lock("a", true);
         assertThat(lock("b", false)).containsExactly(0);
 
-        timers.advance(QueueLockTable.LOCK_DURATION.plus(MOMENT));
+        timers.advance(QueueLockTable.LOCK_DURATION.plus(ONE_MILLI));
         assertThat(lock("a", false)).containsExactly(0);
     }
 
@@ -210,14 +210,14 @@ final class RemotingGroupCoordinatorTest {
     }
 
     @Test
-    void oneUserGetsAboutHalfOfTheWaitingCalls() throws Exception {
+    void userIsLimitedToAboutHalfOfTheLongPollSlots() throws Exception {
         caller = new AuthenticationResult("greedy", "");
         int accepted = 0;
-        while (accepted < WAITING_MAX && isAccepted("g", "a", 20_000)) {
+        while (accepted < LONG_POLLS_MAX && isAccepted("g", "a", 20_000)) {
             accepted++;
         }
 
-        assertThat(accepted).isBetween(WAITING_MAX / 2, WAITING_MAX * 2 / 3);
+        assertThat(accepted).isBetween(LONG_POLLS_MAX / 2, LONG_POLLS_MAX * 2 / 3);
         caller = new AuthenticationResult("modest", "");
         assertThat(isAccepted("other", "a", 20_000)).isTrue();
     }
@@ -238,7 +238,7 @@ final class RemotingGroupCoordinatorTest {
         caller = new AuthenticationResult("modest", "");
         assertThat(isAccepted("other", "a", 0)).isTrue();
 
-        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(MOMENT));
+        timers.advance(RemotingGroupCoordinator.IDLE_TIMEOUT.plus(ONE_MILLI));
         caller = new AuthenticationResult("greedy", "");
         assertThat(isAccepted("later", longId, 0)).isTrue();
     }

@@ -11,7 +11,7 @@ class LogCapacityTest {
 
     /** Their space comes back by itself; if it did not count, one trim would ask for the next. */
     @Test
-    void filesThatATrimLeftCountAsFree() {
+    void trimmedSegmentFilesCountAsFreeSpace() {
         LogCapacity capacity = LogCapacity.freeSpace(
                 new ForwardingDisk(new FileSystemDisk()) {
                     @Override
@@ -36,7 +36,7 @@ class LogCapacityTest {
     }
 
     @Test
-    void adviceNamesTheSettingOnlyIfItIsTheLimit() {
+    void adviceMentionsTheSizeSettingOnlyIfItLimitsCapacity() {
         LogCapacity disk = (logBytes, spareBytes) -> 1000;
 
         assertThat(new LogSizeLimit(0, disk).limit()).startsWith("disk full").doesNotContain("raft.maxBytes");

@@ -53,10 +53,10 @@ class LogRetentionTest {
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
     private final AtomicLong nanos = new AtomicLong();
-    private final UnreadDeletionMonitor deletedUnread =
+    private final UnreadDeletionMonitor deletionMonitor =
             new UnreadDeletionMonitor(leader.progress, leader.topics, leader.queues::trimCount, nanos::get);
 
-    private final Set<String> expired = new HashSet<>();
+    private final Set<String> expiredGroups = new HashSet<>();
 
     private LogRetention retention(long logBytesMax) {
         return retention(LogCapacity.fixed(logBytesMax));
@@ -68,7 +68,7 @@ class LogRetentionTest {
                 leader.messageLog,
                 leader.state,
                 leader.proposer,
-                leader.reserves(capacity, expired::contains),
+                leader.reserves(capacity, expiredGroups::contains),
                 (deleted, full, then) -> then.run(),
                 leader.copier(),
                 RetentionConfig.of(capacity, 10 * MESSAGE_BYTES),
@@ -185,7 +185,7 @@ class LogRetentionTest {
     }
 
     /** @return their tickets */
-    private List<Long> holdHalves(int entries) {
+    private List<Long> storeHalfMessages(int entries) {
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         List<Long> tickets = new ArrayList<>();
         for (int i = 0; i < entries; i++) {
@@ -220,7 +220,7 @@ class LogRetentionTest {
     @Test
     void pendingMessagesOutliveLogRetention() {
         createTopic("orders", Duration.ofHours(2));
-        List<Long> tickets = holdHalves(1000);
+        List<Long> tickets = storeHalfMessages(1000);
         long last = leader.raft.status().lastIndex();
         advanceTime(Duration.ofHours(3));
 
@@ -231,9 +231,9 @@ class LogRetentionTest {
     }
 
     @Test
-    void fullLogOfWaitingMessagesGetsShorterAndNeverOverflows() {
+    void logFullOfPendingMessagesIsTrimmedAndNeverOverflows() {
         createTopic("orders", Duration.ofHours(2));
-        List<Long> tickets = holdHalves(100);
+        List<Long> tickets = storeHalfMessages(100);
         long logBytesMax = (long) (leader.raft.status().logBytes() / 0.91);
         LogRetention retention = retention(logBytesMax);
         retention.check();
@@ -249,7 +249,7 @@ class LogRetentionTest {
     }
 
     /** @return the first ticket */
-    private long holdCompact(int messages, int bodyBytes, String host) {
+    private long storePendingBatch(int messages, int bodyBytes, String host) {
         long now = leader.nowMillis.get();
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[messages * bodyBytes], host);
         for (int i = 0; i < messages; i++) {
@@ -263,12 +263,12 @@ class LogRetentionTest {
         ByteBuffer sealed = builder.seal(new HeaderFields(0, 0, 0, now, 1, 1)).toByteBuffer();
         byte[] bytes = new byte[sealed.remaining()];
         sealed.get(bytes);
-        CompactBatch.stamp(bytes, 0, now, 1);
+        CompactBatch.stampHeader(bytes, 0, now, 1);
         return PendingMessage.ticket(
                 leader.commit(new StorePendingBatch(now, "", "orders", CompactBatch.of(ByteBuffer.wrap(bytes)))), 0);
     }
 
-    private List<PendingMessage> allInLog() {
+    private List<PendingMessage> pendingInLog() {
         List<PendingMessage> all = new ArrayList<>();
         leader.pendingTable.scanInLog(
                 0,
@@ -291,9 +291,9 @@ class LogRetentionTest {
         createTopic("orders", Duration.ofHours(2));
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
         for (int i = 0; i < 20; i++) {
-            holdCompact(200, 16, "host");
+            storePendingBatch(200, 16, "host");
         }
-        List<PendingMessage> all = allInLog();
+        List<PendingMessage> all = pendingInLog();
         long logBytesMax = (long) (leader.raft.status().logBytes() / 0.91);
         LogRetention retention = retention(logBytesMax);
 
@@ -309,12 +309,12 @@ class LogRetentionTest {
     }
 
     @Test
-    void compactMessagesCountAsWhatTheyWillTakeInTheState() {
+    void compactPendingMessagesAreChargedAtTheirStateStoreSize() {
         createTopic("orders", Duration.ofHours(2));
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
-        holdCompact(200, 16, "host");
+        storePendingBatch(200, 16, "host");
         long counted = leader.pendingTable.totals().bytes();
-        long taken = allInLog().stream()
+        long taken = pendingInLog().stream()
                 .mapToLong(message -> message.bytes().remaining())
                 .sum();
         advanceTime(Duration.ofHours(3));
@@ -330,11 +330,11 @@ class LogRetentionTest {
         createTopic("orders", Duration.ofHours(2));
         long now = leader.nowMillis.get();
         leader.commit(new RaiseFeatureLevel(now, Feature.LEVEL_SUPPORTED));
-        long little = holdCompact(30, 16, "host");
-        long much = holdCompact(30, 16, "host");
+        long little = storePendingBatch(30, 16, "host");
+        long much = storePendingBatch(30, 16, "host");
         LongStream.range(2, 30).forEach(i -> leader.commit(new CancelPendingMessage(now, little + i, 1)));
         leader.commit(new CancelPendingMessage(now, much, 1));
-        List<PendingMessage> all = allInLog();
+        List<PendingMessage> all = pendingInLog();
         advanceTime(Duration.ofHours(3));
 
         retention(1 << 30).check();
@@ -356,9 +356,9 @@ class LogRetentionTest {
     void oneCopyCommandAddsBoundedDataToTheState() {
         createTopic("orders", Duration.ofHours(2));
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.LEVEL_SUPPORTED));
-        holdCompact(30, 16, "h".repeat(100_000));
-        holdCompact(30, 16, "h".repeat(100_000));
-        holdCompact(400, 16, "h".repeat(100_000));
+        storePendingBatch(30, 16, "h".repeat(100_000));
+        storePendingBatch(30, 16, "h".repeat(100_000));
+        storePendingBatch(400, 16, "h".repeat(100_000));
         advanceTime(Duration.ofHours(3));
 
         leader.copier().copy(leader.raft.status().lastIndex(), List.of(), 1 << 20, upToIndex -> {});
@@ -370,7 +370,7 @@ class LogRetentionTest {
     @Test
     void trimCommandsAreAcceptedBeyondTheLogLimit() {
         createTopic("orders", Duration.ofHours(2));
-        holdHalves(5);
+        storeHalfMessages(5);
         long last = leader.raft.status().lastIndex();
         advanceTime(Duration.ofHours(3));
 
@@ -386,16 +386,16 @@ class LogRetentionTest {
     @Test
     void trimStopsBeforeWaitingMessagesThatCannotBeReadAndContinuesOnceTheyCan() {
         createTopic("orders", Duration.ofHours(2));
-        List<Long> tickets = holdHalves(5);
+        List<Long> tickets = storeHalfMessages(5);
         long first = PendingMessage.logIndexOf(tickets.get(0));
         publish(100);
         LogRetention retention = retention((long) (leader.raft.status().logBytes() / 0.8));
-        leader.raft.loseUpTo(first);
+        leader.raft.makeUnreadableUpTo(first);
 
         retention.check();
         assertThat(leader.queues.trimIndex()).isEqualTo(first - 1);
 
-        leader.raft.loseUpTo(0);
+        leader.raft.makeUnreadableUpTo(0);
         for (int looks = 0; looks < 20; looks++) {
             retention.check();
         }
@@ -406,10 +406,10 @@ class LogRetentionTest {
     void shortRetentionHidesMessagesDuringAStuckTrimWithoutFillingTheLog() {
         createTopic("orders", Duration.ofHours(2));
         createTopic("archive", Duration.ofDays(2));
-        long first = PendingMessage.logIndexOf(holdHalves(1).get(0));
+        long first = PendingMessage.logIndexOf(storeHalfMessages(1).get(0));
         publish(100);
         LogRetention retention = retention((long) (leader.raft.status().logBytes() / 0.8));
-        leader.raft.loseUpTo(first);
+        leader.raft.makeUnreadableUpTo(first);
         retention.check();
         assertThat(leader.queues.trimIndex()).isEqualTo(first - 1);
         long last = leader.raft.status().lastIndex();
@@ -454,7 +454,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void idleGroupIsLeftAlone() {
+    void idleBrokerGroupIsNotTrimmed() {
         createTopic("orders", Duration.ofHours(2));
         LogRetention retention = retention(1 << 30);
         publish(1);
@@ -543,17 +543,17 @@ class LogRetentionTest {
     }
 
     @Test
-    void messagesAreRejectedWhenTheDiskIsFullAndTakenAgainWhenItIsNot() {
+    void sendsAreRejectedOnAFullDiskAndResumeOnceSpaceIsFreed() {
         createTopic("orders", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(95);
-        leader.raft.hold();
+        leader.raft.pauseCommits();
         retention.check();
         assertThat(retention.gate().closed())
                 .hasValueSatisfying(reason -> assertThat(reason).startsWith("log full"));
         assertThat(leader.raft.status().diskFull()).isTrue();
 
-        leader.raft.release();
+        leader.raft.resumeCommits();
         for (int i = 0; i < 5; i++) {
             retention.check();
         }
@@ -583,31 +583,31 @@ class LogRetentionTest {
         createTopic("orders", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(10);
-        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 4));
-        leader.commit(ConsumerProgressWorkload.read("done", 1, 0, 10));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", 1, 0, 4));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("done", 1, 0, 10));
         retention.check();
-        deletedUnread.scan(true);
-        assertThat(deletedUnread.losses()).isEmpty();
+        deletionMonitor.scan(true);
+        assertThat(deletionMonitor.losses()).isEmpty();
 
         publish(70);
         retention.check();
 
         long deleted = leader.queues.minOffset(1, 0);
         assertThat(deleted).isGreaterThan(10);
-        deletedUnread.scan(true);
-        assertThat(deletedUnread.losses())
+        deletionMonitor.scan(true);
+        assertThat(deletionMonitor.losses())
                 .containsExactly(
                         new Loss("slow", leader.topics.topic(1).orElseThrow(), deleted - 4),
                         new Loss("done", leader.topics.topic(1).orElseThrow(), deleted - 10));
     }
 
     @Test
-    void topicThatKeepsUnreadMessagesTakesNoNewOnesWhileOthersContinue() {
+    void fullTopicThatRetainsUnreadMessagesRejectsSendsWhileOthersAccept() {
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(1, 20, MESSAGE_BYTES);
-        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 5));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", 1, 0, 5));
         publish(2, 60, MESSAGE_BYTES);
 
         for (int i = 0; i < 5; i++) {
@@ -623,7 +623,7 @@ class LogRetentionTest {
                 .isEmpty();
         assertThat(retention.gate().closed()).isEmpty();
 
-        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 20));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", 1, 0, 20));
         for (int i = 0; i < 5; i++) {
             retention.check();
         }
@@ -639,9 +639,9 @@ class LogRetentionTest {
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(1, 20, MESSAGE_BYTES);
-        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 5));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", 1, 0, 5));
         publish(2, 60, MESSAGE_BYTES);
-        expired.add("slow");
+        expiredGroups.add("slow");
 
         for (int i = 0; i < 5; i++) {
             retention.check();
@@ -653,11 +653,11 @@ class LogRetentionTest {
 
     /** One log for all: a group that stands still may cost the other topics their room, but says so. */
     @Test
-    void fullLogTellsProducersTheCauseAndOnlyOperatorsTheNames() {
+    void fullLogErrorShowsTheCauseToProducersAndResourceNamesOnlyToOperators() {
         createTopic("kept", Duration.ofDays(3));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
-        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 0));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", 1, 0, 0));
         publish(1, 1, MESSAGE_BYTES);
         publish(2, 92, MESSAGE_BYTES);
 
@@ -677,7 +677,7 @@ class LogRetentionTest {
         createTopic("kept", Duration.ofHours(2));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
-        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 0));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", 1, 0, 0));
         publish(1, 20, MESSAGE_BYTES);
         advanceTime(Duration.ofHours(3));
         publish(2, 60, MESSAGE_BYTES);
@@ -696,7 +696,7 @@ class LogRetentionTest {
                 leader.nowMillis.get(), "kept", 2, Duration.ofDays(3), FullLogPolicy.REFUSE, TopicType.NORMAL));
         createTopic("others", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
-        leader.commit(ConsumerProgressWorkload.read("slow", 1, 1, 0));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", 1, 1, 0));
         publish(1, 20, MESSAGE_BYTES);
         publish(2, 70, MESSAGE_BYTES);
 
@@ -709,7 +709,7 @@ class LogRetentionTest {
     }
 
     @Test
-    void topicThatNoGroupReadsKeepsNothing() {
+    void topicWithoutConsumerGroupsIsNotProtectedFromTrimming() {
         createTopic("kept", Duration.ofDays(3));
         LogRetention retention = retention(100 * MESSAGE_BYTES);
         publish(80);
@@ -729,7 +729,7 @@ class LogRetentionTest {
         LogRetention retention =
                 retention(new LogSizeLimit(400 * MESSAGE_BYTES, LogCapacity.fixed(1200 * MESSAGE_BYTES)));
         publish(1, 250, MESSAGE_BYTES);
-        leader.commit(ConsumerProgressWorkload.read("slow", 1, 0, 0));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", 1, 0, 0));
 
         for (int i = 0; i < 400; i++) {
             publish(2, 1, MESSAGE_BYTES);

@@ -34,11 +34,11 @@ final class PendingMessageBudgetTest {
     private final InMemoryStateStore store = new InMemoryStateStore();
     private final LeaderFixture leader = new LeaderFixture(store);
     private final long now = leader.clock.millis();
-    private ReservePool pool = new ReservePool(ReservePool.bytesFor(LOG_BYTES), NamespaceReserves.NONE);
+    private ReservePool pool = new ReservePool(ReservePool.poolBytesFor(LOG_BYTES), NamespaceReserves.NONE);
     private PendingMessageBudget budget = new PendingMessageBudget(leader.state, () -> pool, leader.clock);
     private PendingReleaseCondition condition = new PendingReleaseCondition.Time(now + 60_000);
 
-    private void raiseTo(Feature feature) {
+    private void raiseLevelTo(Feature feature) {
         leader.commit(new RaiseFeatureLevel(now, feature.level()));
     }
 
@@ -61,7 +61,7 @@ final class PendingMessageBudgetTest {
     }
 
     /** Sends messages until one is rejected, and returns how many were accepted. */
-    private int flood(String name) {
+    private int sendUntilRejected(String name) {
         int sent = 0;
         for (; sent < 500 && budget.problem(topic(name)).isEmpty(); sent++) {
             var unused = storePending(name);
@@ -70,11 +70,11 @@ final class PendingMessageBudgetTest {
     }
 
     @Test
-    void floodStopsAtItsShareAndSurvivesTrimsThatRejectNoOtherSend() {
-        raiseTo(Feature.PENDING_BY_TOPIC);
+    void pendingMessagesAreCappedPerTopicAndSurviveTrimsWithoutBlockingOtherSends() {
+        raiseLevelTo(Feature.PENDING_BY_TOPIC);
         LogRetention retention = leader.retention(LOG_BYTES, 4 * BYTES, (deleted, full, then) -> then.run());
 
-        assertThat(flood("reminders")).isEqualTo(48);
+        assertThat(sendUntilRejected("reminders")).isEqualTo(48);
         for (int i = 0; i < 300; i++) {
             leader.commit(message("payments"));
             retention.check();
@@ -83,7 +83,7 @@ final class PendingMessageBudgetTest {
 
         assertThat(leader.pendingTable.totalsByTopic()).isEqualTo(Map.of(1, new Totals(48, 48 * BYTES)));
         condition = new PendingReleaseCondition.Commit();
-        assertThat(flood("payments")).isEqualTo(12);
+        assertThat(sendUntilRejected("payments")).isEqualTo(12);
         assertThat(budget.problem(topic("payments")).orElseThrow())
                 .contains("topic payments", "delayed and transactional", "share")
                 .doesNotContain("reminders");
@@ -91,64 +91,66 @@ final class PendingMessageBudgetTest {
 
     @Test
     void numberOfMessagesIsLimitedToo() {
-        raiseTo(Feature.PENDING_BY_TOPIC);
+        raiseLevelTo(Feature.PENDING_BY_TOPIC);
         budget = new PendingMessageBudget(leader.state, () -> pool, leader.clock, 16);
 
-        assertThat(flood("reminders")).isEqualTo(12);
-        assertThat(flood("payments")).isEqualTo(3);
+        assertThat(sendUntilRejected("reminders")).isEqualTo(12);
+        assertThat(sendUntilRejected("payments")).isEqualTo(3);
     }
 
     @Test
-    void manyTopicsOfOneNamespaceLeaveRoomForAnother() {
-        raiseTo(Feature.PENDING_BY_TOPIC);
+    void oneNamespaceCannotExhaustTheBudgetWithManyTopics() {
+        raiseLevelTo(Feature.PENDING_BY_TOPIC);
         pool = new ReservePool(pool.bytes(), new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()));
         int sent = 0;
         for (int i = 0; i < 20; i++) {
-            sent += flood("shop%t" + i);
+            sent += sendUntilRejected("shop%t" + i);
         }
 
         assertThat(sent)
                 .as("the namespace's share, and one message for each share below its size")
                 .isEqualTo(48 + 7);
-        assertThat(flood("bank%payments")).isEqualTo(9);
+        assertThat(sendUntilRejected("bank%payments")).isEqualTo(9);
     }
 
     @Test
-    void messagesAboveALoweredLimitStayAndStopOnlyTheirTopic() {
-        raiseTo(Feature.PENDING_BY_TOPIC);
-        assertThat(flood("reminders")).isEqualTo(48);
+    void loweredLimitKeepsPendingMessagesAndRejectsSendsOnlyToTheirTopic() {
+        raiseLevelTo(Feature.PENDING_BY_TOPIC);
+        assertThat(sendUntilRejected("reminders")).isEqualTo(48);
 
         pool = new ReservePool(pool.bytes() / 2, NamespaceReserves.NONE);
 
-        assertThat(flood("reminders")).isZero();
-        assertThat(flood("payments")).isEqualTo(6);
+        assertThat(sendUntilRejected("reminders")).isZero();
+        assertThat(sendUntilRejected("payments")).isEqualTo(6);
     }
 
     @Test
     void twoTopicsOrNamespacesAboveTheBudgetLeaveAShareForOthers() {
-        raiseTo(Feature.PENDING_BY_TOPIC);
+        raiseLevelTo(Feature.PENDING_BY_TOPIC);
         for (int i = 0; i < 2 * 64; i++) {
             var unused = storePending(i % 2 == 0 ? "shop%reminders" : "bank%reminders");
         }
 
-        assertThat(flood("shop%reminders") + flood("bank%reminders")).isZero();
-        assertThat(flood("payments")).isEqualTo(3);
+        assertThat(sendUntilRejected("shop%reminders") + sendUntilRejected("bank%reminders"))
+                .isZero();
+        assertThat(sendUntilRejected("payments")).isEqualTo(3);
 
         pool = new ReservePool(pool.bytes(), new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()));
-        assertThat(flood("shop%reminders") + flood("bank%reminders")).isZero();
-        assertThat(flood("invoices")).isEqualTo(2);
+        assertThat(sendUntilRejected("shop%reminders") + sendUntilRejected("bank%reminders"))
+                .isZero();
+        assertThat(sendUntilRejected("invoices")).isEqualTo(2);
     }
 
     @Test
     void messagesFromBeforeTheUpgradeCountForNoTopicAndTheTotalsSurviveARestart() {
-        raiseTo(Feature.RESERVES);
+        raiseLevelTo(Feature.RESERVES);
         long old = storePending("reminders");
-        assertThat(flood("reminders")).isEqualTo(63);
+        assertThat(sendUntilRejected("reminders")).isEqualTo(63);
         assertThat(leader.pendingTable.totalsByTopic()).isEmpty();
 
-        raiseTo(Feature.PENDING_BY_TOPIC);
+        raiseLevelTo(Feature.PENDING_BY_TOPIC);
         long recent = storePending("reminders");
-        assertThat(flood("reminders")).isEqualTo(11);
+        assertThat(sendUntilRejected("reminders")).isEqualTo(11);
         leader.pendingTable.reload(store);
         leader.commit(new CancelPendingMessage(now, old, 1));
         leader.commit(new CancelPendingMessage(now, recent, 1));
@@ -162,15 +164,15 @@ final class PendingMessageBudgetTest {
 
     @Test
     void onlyAPermanentDeletionOfATopicFreesItsShare() {
-        raiseTo(Feature.PENDING_BY_TOPIC);
-        assertThat(flood("purged")).isEqualTo(48);
-        assertThat(flood("restorable")).isEqualTo(12);
+        raiseLevelTo(Feature.PENDING_BY_TOPIC);
+        assertThat(sendUntilRejected("purged")).isEqualTo(48);
+        assertThat(sendUntilRejected("restorable")).isEqualTo(12);
         leader.commit(new DeleteTopic(now, "purged"));
         leader.commit(new DeleteTopic(now, "restorable", now + 1000));
 
-        new OrphanedMessageCanceler(leader.state, leader.proposer, budget::isScarce, leader.clock).check();
+        new OrphanedMessageCanceler(leader.state, leader.proposer, budget::isHalfUsed, leader.clock).continueScan();
 
         assertThat(leader.pendingTable.totalsByTopic()).containsOnlyKeys(2);
-        assertThat(flood("payments")).isEqualTo(39);
+        assertThat(sendUntilRejected("payments")).isEqualTo(39);
     }
 }

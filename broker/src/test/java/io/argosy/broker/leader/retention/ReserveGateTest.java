@@ -31,7 +31,7 @@ class ReserveGateTest {
 
     private static final int MESSAGE_BYTES = 10_000;
     /** A reserve that the tenth message fills, as each also takes a few bytes of framing. */
-    private static final long RESERVE = 10L * MESSAGE_BYTES;
+    private static final long RESERVE_BYTES = 10L * MESSAGE_BYTES;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final TopicBacklogs backlogs = new TopicBacklogs(leader.state, group -> false, () -> 0);
@@ -46,10 +46,10 @@ class ReserveGateTest {
     void start() {
         leader.machine.onApplied(gate::onApplied);
         leader.commit(new RaiseFeatureLevel(leader.nowMillis.get(), Feature.RESERVES.level()));
-        ReservedTopics.create(leader, "ledger", REFUSE, RESERVE);
+        ReservedTopics.create(leader, "ledger", REFUSE, RESERVE_BYTES);
     }
 
-    private void reserve(String name, long bytes) {
+    private void setReserve(String name, long bytes) {
         leader.commit(new ConfigureTopic(
                 leader.nowMillis.get(),
                 name,
@@ -78,12 +78,12 @@ class ReserveGateTest {
     }
 
     private void read(String name, long below) {
-        leader.commit(ConsumerProgressWorkload.read("slow", topic(name).topicId(), 0, below));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("slow", topic(name).topicId(), 0, below));
     }
 
     @Test
-    void stalledGroupStopsOnlyItsTopicWithoutWaitingForACheckUntilItReads() {
-        ReservedTopics.create(leader, "clicks", DELETE_OLDEST, RESERVE);
+    void stalledGroupImmediatelyBlocksSendsToOnlyItsTopicUntilItConsumes() {
+        ReservedTopics.create(leader, "clicks", DELETE_OLDEST, RESERVE_BYTES);
         read("ledger", 0);
 
         assertThat(send("ledger", 100)).isEqualTo(10);
@@ -106,17 +106,17 @@ class ReserveGateTest {
     }
 
     @Test
-    void topicWithoutAConsumerRejectsAtItsReserveAndAcceptsOnceItIsRaised() {
+    void unconsumedTopicRejectsSendsUntilItsFullReservedSpaceIsRaised() {
         assertThat(send("ledger", 100)).isEqualTo(10);
         assertThat(rejection("ledger").orElseThrow()).contains("no consumer group has read", "start a consumer");
 
-        reserve("ledger", 2 * RESERVE);
+        setReserve("ledger", 2 * RESERVE_BYTES);
 
         assertThat(send("ledger", 100)).isEqualTo(10);
     }
 
     @Test
-    void restartedReplicaKnowsAFullReserveFromItsFirstAppliedEntry() {
+    void restartedReplicaDetectsFullReservedSpaceAtItsFirstAppliedEntry() {
         send("ledger", 100);
         ReserveGate restarted =
                 new ReserveGate(leader.state, backlogs, () -> pool, logSpace, new ManualTimers(), () -> true);
@@ -127,9 +127,9 @@ class ReserveGateTest {
     }
 
     @Test
-    void reserveThatIsFullWithoutASendIsFoundByTheChecks() {
+    void periodicCheckDetectsFullReservedSpaceWithoutASend() {
         send("ledger", 9);
-        reserve("ledger", RESERVE / 2);
+        setReserve("ledger", RESERVE_BYTES / 2);
 
         for (int i = 0; i < ReserveGate.CHECKS_PER_SCAN; i++) {
             gate.check();
@@ -142,7 +142,7 @@ class ReserveGateTest {
     void onlyTheLeaderReportsFullTopicsAndOnlyWhileTheyExist() {
         send("ledger", 100);
         assertThat(gate.fullTopics())
-                .containsExactly(new WriteBlockedTopic(topic("ledger"), Optional.empty(), RESERVE));
+                .containsExactly(new WriteBlockedTopic(topic("ledger"), Optional.empty(), RESERVE_BYTES));
 
         leading = false;
         assertThat(gate.fullTopics()).isEmpty();
@@ -153,9 +153,9 @@ class ReserveGateTest {
     }
 
     /** Lets the topic {@code blocker} block the trim of a log of the given size, and returns the rejecting topics. */
-    private List<String> rejectingAt(int percent, boolean anyReserve) {
-        logSpace.logMeasured(percent, 100);
-        logSpace.trimPlanned(List.of(backlogs.of(topic("blocker"))), anyReserve, percent / 100.0);
+    private List<String> rejectingTopicsAt(int percent, boolean anyReserve) {
+        logSpace.onLogMeasured(percent, 100);
+        logSpace.onTrimPlanned(List.of(backlogs.of(topic("blocker"))), anyReserve, percent / 100.0);
         return leader.topics.all().stream()
                 .map(TopicView::name)
                 .filter(name -> rejection(name).isPresent())
@@ -163,28 +163,28 @@ class ReserveGateTest {
     }
 
     @Test
-    void blockedLogRejectsTheBlockerThenTopicsWithoutAReserveThenAll() {
+    void blockedTrimRejectsSendsToTheBlockingTopicThenUnreservedTopicsThenAll() {
         ReservedTopics.create(leader, "blocker", REFUSE, 0);
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
         read("blocker", 0);
         send("blocker", 1);
 
-        assertThat(rejectingAt(84, true)).containsExactly("blocker");
-        assertThat(rejectingAt(85, false)).containsExactly("blocker");
-        assertThat(rejectingAt(85, true)).containsExactly("blocker", "clicks");
+        assertThat(rejectingTopicsAt(84, true)).containsExactly("blocker");
+        assertThat(rejectingTopicsAt(85, false)).containsExactly("blocker");
+        assertThat(rejectingTopicsAt(85, true)).containsExactly("blocker", "clicks");
         assertThat(rejection("clicks").orElseThrow())
                 .contains("topic clicks", "85%", "only topics with a reserve", "cluster status")
                 .doesNotContain("blocker", "slow");
-        assertThat(rejectingAt(90, true)).containsExactly("blocker", "clicks", "ledger");
-        assertThat(rejectingAt(84, true)).containsExactly("blocker", "clicks");
-        assertThat(rejectingAt(82, true)).containsExactly("blocker");
+        assertThat(rejectingTopicsAt(90, true)).containsExactly("blocker", "clicks", "ledger");
+        assertThat(rejectingTopicsAt(84, true)).containsExactly("blocker", "clicks");
+        assertThat(rejectingTopicsAt(82, true)).containsExactly("blocker");
 
-        logSpace.trimPlanned(List.of(), true, 0.87);
+        logSpace.onTrimPlanned(List.of(), true, 0.87);
         assertThat(rejection("blocker").or(() -> rejection("clicks"))).isEmpty();
     }
 
     @Test
-    void topicWithoutAReserveRejectsAtItsShareLosesNothingAndBlocksNoTrim() {
+    void unreservedTopicRejectsSendsAtItsFairShareWithoutLossOrBlockingTrims() {
         LogRetention retention =
                 leader.retention(640 * MESSAGE_BYTES, 10 * MESSAGE_BYTES, (deleted, full, then) -> then.run());
         ReservedTopics.create(leader, "merger", REFUSE, 0);
@@ -207,7 +207,7 @@ class ReserveGateTest {
     }
 
     @Test
-    void topicsOfOneNamespaceThatGrowTogetherLeaveAShareForAnother() {
+    void growingTopicsOfOneNamespaceCannotStarveAnotherNamespace() {
         pool = new ReservePool(pool.bytes(), new NamespaceReserves(Namespaces.of(List.of("shop", "bank")), Map.of()));
         List.of("shop%0", "shop%1", "shop%2", "shop%3", "bank%events")
                 .forEach(name -> ReservedTopics.create(leader, name, REFUSE, 0));
@@ -225,9 +225,9 @@ class ReserveGateTest {
     }
 
     @Test
-    void reserveThatNoLongerFitsThePoolRejectsAtItsReducedSize() {
+    void reservationLargerThanThePoolRejectsSendsAtItsReducedSize() {
         assertThat(send("ledger", 1)).isOne();
-        pool = new ReservePool(RESERVE / 2, NamespaceReserves.NONE);
+        pool = new ReservePool(RESERVE_BYTES / 2, NamespaceReserves.NONE);
         gate.check();
 
         assertThat(send("ledger", 100)).isEqualTo(4);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 class ReservePoolTest {
 
-    private static final long POOL = 1000;
+    private static final long POOL_BYTES = 1000;
     private static final long TRIM_INDEX = 100;
     private static final List<String> PREFIXES = List.of("", "a%", "b%");
 
@@ -34,18 +34,18 @@ class ReservePoolTest {
     private final class Topic {
         final int id = topics.size() + 1;
         final String name;
-        long unread;
-        long reserve;
-        long saved;
+        long unreadBytes;
+        long reserveBytes;
+        long savedBytes;
         long oldestIndex = TRIM_INDEX;
         FullLogPolicy whenFull = DELETE_OLDEST;
         boolean hasGroup = true;
         boolean deleted;
         boolean lowerBound;
 
-        Topic(String name, long unread) {
+        Topic(String name, long unreadBytes) {
             this.name = name;
-            this.unread = unread;
+            this.unreadBytes = unreadBytes;
             topics.add(this);
         }
 
@@ -62,13 +62,13 @@ class ReservePoolTest {
                     0,
                     RetentionGracePeriod.NONE,
                     deleted ? 1 : 0,
-                    reserve);
-            boolean any = unread > 0 || lowerBound;
+                    reserveBytes);
+            boolean any = unreadBytes > 0 || lowerBound;
             return new TopicBacklog(
                     view,
-                    unread,
-                    unread,
-                    Math.max(0, unread - saved),
+                    unreadBytes,
+                    unreadBytes,
+                    Math.max(0, unreadBytes - savedBytes),
                     lowerBound,
                     any ? Map.of(0, 0L) : Map.of(),
                     Optional.of("slow").filter(group -> any && hasGroup),
@@ -77,12 +77,12 @@ class ReservePoolTest {
     }
 
     private ReserveAllocation allocate() {
-        return allocate(POOL);
+        return allocate(POOL_BYTES);
     }
 
     private ReserveAllocation allocate(long poolBytes) {
         return new ReservePool(poolBytes, new NamespaceReserves(Namespaces.of(List.of("a", "b")), limits))
-                .allocate(topics.stream().map(Topic::backlog).toList(), id -> topics.get(id - 1).saved, 0);
+                .allocate(topics.stream().map(Topic::backlog).toList(), id -> topics.get(id - 1).savedBytes, 0);
     }
 
     private static List<String> names(List<TopicBacklog> backlogs) {
@@ -100,10 +100,10 @@ class ReservePoolTest {
             for (int left = 1 + random.nextInt(20); left > 0; left--) {
                 long unread = random.nextBoolean() ? 50L * random.nextInt(4) : random.nextInt(1 << random.nextInt(12));
                 Topic topic = new Topic(PREFIXES.get(random.nextInt(3)) + "t" + left, unread);
-                topic.reserve = random.nextInt(6) == 0 ? random.nextInt(600) : 0;
+                topic.reserveBytes = random.nextInt(6) == 0 ? random.nextInt(600) : 0;
                 topic.whenFull = random.nextInt(4) == 0 ? REFUSE : DELETE_OLDEST;
                 topic.oldestIndex = 1L + random.nextInt(2 * (int) TRIM_INDEX);
-                topic.saved = topic.oldestIndex < TRIM_INDEX / 2 ? unread / 2 : 0;
+                topic.savedBytes = topic.oldestIndex < TRIM_INDEX / 2 ? unread / 2 : 0;
                 topic.deleted = random.nextInt(20) == 0;
             }
             try {
@@ -117,54 +117,56 @@ class ReservePoolTest {
     private List<String> risks(double logUsed) {
         return TopicAtRisk.find(allocate(), logUsed).stream()
                 .map(risk -> risk.topic().name() + (risk.isProtected() ? " protected " : " unprotected ")
-                        + risk.consequence() + " " + risk.largest().topic().name())
+                        + risk.consequence() + " "
+                        + risk.largestBacklog().topic().name())
                 .toList();
     }
 
     @Test
     void topicIsAtRiskBeforeItLosesProtectionOnceTheLogIsHalfFull() {
         Topic payments = new Topic("payments", 799);
-        new Topic("clicks", 6 * POOL);
+        new Topic("clicks", 6 * POOL_BYTES);
         new Topic("idle", 0);
         assertThat(risks(0.7)).containsExactly("clicks unprotected DELETES_UNREAD clicks");
 
-        payments.unread = 800;
+        payments.unreadBytes = 800;
         assertThat(risks(0.7)).startsWith("payments protected DELETES_UNREAD clicks");
         assertThat(risks(0.49)).isEmpty();
 
-        payments.unread = POOL + 1;
+        payments.unreadBytes = POOL_BYTES + 1;
         payments.whenFull = REFUSE;
         assertThat(risks(0.5)).startsWith("payments unprotected BLOCKS_TRIM clicks");
     }
 
     @Test
-    void topicThatRejectsAtItsReserveIsAtRiskHoweverEmptyTheLogIs() {
+    void rejectWhenFullTopicIsReportedAtRiskRegardlessOfLogUsage() {
         Topic ledger = new Topic("ledger", 79);
         ledger.whenFull = REFUSE;
-        ledger.reserve = 100;
+        ledger.reserveBytes = 100;
         assertThat(risks(0.01)).isEmpty();
 
-        ledger.unread = 80;
+        ledger.unreadBytes = 80;
         assertThat(risks(0.01)).containsExactly("ledger protected REJECTS_SENDS ledger");
     }
 
     @Test
-    void onlyTheExcessOfTopicsThatRefuseGoesBeyondThePool() {
+    void onlyTopicsThatRejectSendsWhenFullMayExceedThePoolSize() {
         forRandomTopics(random -> {
             ReserveAllocation allocation = allocate();
             long excess = 0;
             for (Topic topic : topics) {
                 if (topic.backlog().topic().rejectsWhenFull() && allocation.isProtected(topic.id)) {
-                    excess += Math.max(0, topic.unread - (topic.reserve > 0 ? allocation.shareBytes(topic.id) : 0));
+                    excess += Math.max(
+                            0, topic.unreadBytes - (topic.reserveBytes > 0 ? allocation.shareBytes(topic.id) : 0));
                 }
             }
-            long saved = allocation.planTrim(TRIM_INDEX).toSave().stream()
+            long saved = allocation.planTrim(TRIM_INDEX).topicsToSave().stream()
                     .mapToLong(TopicBacklog::unreadBytes)
                     .sum();
 
-            assertThat(excess).isLessThanOrEqualTo(POOL);
-            assertThat(allocation.usedBytes() - excess).isLessThanOrEqualTo(POOL);
-            assertThat(saved - excess).isLessThanOrEqualTo(POOL);
+            assertThat(excess).isLessThanOrEqualTo(POOL_BYTES);
+            assertThat(allocation.usedBytes() - excess).isLessThanOrEqualTo(POOL_BYTES);
+            assertThat(saved - excess).isLessThanOrEqualTo(POOL_BYTES);
         });
     }
 
@@ -179,7 +181,7 @@ class ReservePoolTest {
             for (long unread :
                     new long[] {0, random.nextInt((int) share + 1), share, share + 1, share + 1 + random.nextInt(500)
                     }) {
-                topic.unread = unread;
+                topic.unreadBytes = unread;
                 assertThat(allocate().isProtected(topic.id))
                         .as("%d of %d", unread, share)
                         .isEqualTo(unread <= share);
@@ -189,18 +191,18 @@ class ReservePoolTest {
     }
 
     @Test
-    void trimDeletesNoUnreadMessageOfAProtectedTopicOrOfOneThatRefuses() {
+    void trimKeepsUnreadMessagesOfProtectedAndRejectWhenFullTopics() {
         forRandomTopics(random -> {
             ReserveAllocation allocation = allocate();
             TrimPlan plan = allocation.planTrim(TRIM_INDEX);
 
             for (Topic topic : topics) {
-                if (topic.unread > 0 && topic.oldestIndex <= TRIM_INDEX) {
+                if (topic.unreadBytes > 0 && topic.oldestIndex <= TRIM_INDEX) {
                     if (allocation.isProtected(topic.id)) {
-                        assertThat(names(plan.toSave())).contains(topic.name);
+                        assertThat(names(plan.topicsToSave())).contains(topic.name);
                     }
                     if (topic.whenFull == REFUSE && !topic.deleted) {
-                        assertThat(plan.keepsSaved(topic.id)).isTrue();
+                        assertThat(plan.keepsSavedMessages(topic.id)).isTrue();
                     }
                 }
             }
@@ -208,14 +210,14 @@ class ReservePoolTest {
     }
 
     @Test
-    void manySmallTopicsOfOneNamespaceCannotTakeThePartOfAnother() {
+    void manySmallTopicsCannotTakeThePoolShareOfAnotherNamespace() {
         forRandomTopics(random -> {
             topics.clear();
             for (int i = random.nextInt(400); i >= 0; i--) {
                 var unused = new Topic((random.nextInt(5) == 0 ? "" : "a%") + "t" + i, 1 + random.nextInt(10));
             }
-            Topic first = new Topic("b%first", random.nextInt((int) POOL / 3));
-            Topic second = new Topic("%DLQ%b%group", POOL / 3 - first.unread);
+            Topic first = new Topic("b%first", random.nextInt((int) POOL_BYTES / 3));
+            Topic second = new Topic("%DLQ%b%group", POOL_BYTES / 3 - first.unreadBytes);
 
             assertThat(allocate().isProtected(first.id)).isTrue();
             assertThat(allocate().isProtected(second.id)).isTrue();
@@ -229,13 +231,13 @@ class ReservePoolTest {
             ReserveAllocation calm = allocate();
             Topic flood = new Topic(prefix + "flood", 0);
 
-            for (flood.unread = 1; flood.unread < 8 * POOL; flood.unread *= 2) {
+            for (flood.unreadBytes = 1; flood.unreadBytes < 8 * POOL_BYTES; flood.unreadBytes *= 2) {
                 ReserveAllocation flooded = allocate();
                 for (Topic topic : topics) {
-                    boolean smaller = topic.name.startsWith(prefix + "t") && topic.unread <= flood.unread;
-                    if (calm.isProtected(topic.id) && (smaller || flood.unread > POOL)) {
+                    boolean smaller = topic.name.startsWith(prefix + "t") && topic.unreadBytes <= flood.unreadBytes;
+                    if (calm.isProtected(topic.id) && (smaller || flood.unreadBytes > POOL_BYTES)) {
                         assertThat(flooded.isProtected(topic.id))
-                                .as("%s at %d", topic.name, flood.unread)
+                                .as("%s at %d", topic.name, flood.unreadBytes)
                                 .isTrue();
                     }
                 }
@@ -244,36 +246,36 @@ class ReservePoolTest {
     }
 
     @Test
-    void burstThatNoTrimReachesDropsNoSavedMessages() {
+    void burstAfterTheTrimIndexEvictsNoSavedMessages() {
         Topic quiet = new Topic("quiet", 700);
-        quiet.saved = 700;
+        quiet.savedBytes = 700;
         Topic burst = new Topic("burst", 500);
         burst.oldestIndex = TRIM_INDEX + 1;
 
         assertThat(allocate().isProtected(quiet.id)).isFalse();
-        assertThat(allocate().planTrim(TRIM_INDEX).keepsSaved(quiet.id)).isTrue();
-        assertThat(names(allocate().planTrim(TRIM_INDEX + 1).toSave())).containsExactly("burst");
+        assertThat(allocate().planTrim(TRIM_INDEX).keepsSavedMessages(quiet.id)).isTrue();
+        assertThat(names(allocate().planTrim(TRIM_INDEX + 1).topicsToSave())).containsExactly("burst");
     }
 
     @Test
-    void limitThatFollowsTheFreeSpaceChangesThePoolOnlyWhenItFallsByAFifth() {
+    void poolShrinksOnlyWhenTheDiskBasedLimitFallsByAFifth() {
         Random random = new Random(1);
-        long pool = ReservePool.steadyBytesFor(100_000, 0);
+        long pool = ReservePool.stablePoolBytesFor(100_000, 0);
 
         for (int i = 0; i < 100; i++) {
-            pool = ReservePool.steadyBytesFor(80_000 + random.nextInt(20_000), pool);
+            pool = ReservePool.stablePoolBytesFor(80_000 + random.nextInt(20_000), pool);
             assertThat(pool).isEqualTo(10_000);
         }
 
-        assertThat(ReservePool.steadyBytesFor(40_000, pool)).isEqualTo(5_000);
-        assertThat(ReservePool.steadyBytesFor(200_000, pool)).isEqualTo(20_000);
-        assertThat(ReservePool.steadyBytesFor(1L << 40, pool)).isEqualTo(16L << 30);
+        assertThat(ReservePool.stablePoolBytesFor(40_000, pool)).isEqualTo(5_000);
+        assertThat(ReservePool.stablePoolBytesFor(200_000, pool)).isEqualTo(20_000);
+        assertThat(ReservePool.stablePoolBytesFor(1L << 40, pool)).isEqualTo(16L << 30);
     }
 
     @Test
-    void reservesAreSetAsideInFullAndATopicCanUseTheRestToo() {
+    void topicGetsItsFullReservationAndCanAlsoUseUnreservedSpace() {
         Topic payments = new Topic("payments", 0);
-        payments.reserve = 600;
+        payments.reserveBytes = 600;
         Topic other = new Topic("other", 100);
 
         assertThat(allocate().shareBytes(other.id)).isEqualTo(400);
@@ -283,9 +285,9 @@ class ReservePoolTest {
     @Test
     void reservesShrinkInProportionToFitTheirNamespaceAndThePool() {
         Topic large = new Topic("a%large", 0);
-        large.reserve = 600;
+        large.reserveBytes = 600;
         Topic small = new Topic("a%small", 0);
-        small.reserve = 200;
+        small.reserveBytes = 200;
         topics.forEach(topic -> topic.whenFull = REFUSE);
 
         assertThat(allocate(400).shareBytes(large.id)).isEqualTo(300);
@@ -294,30 +296,30 @@ class ReservePoolTest {
     }
 
     @Test
-    void topicThatRejectsAtItsReserveBlocksTheTrimOnlyFarBeyondItsReserve() {
-        Topic ledger = new Topic("ledger", 2 * POOL - 100);
+    void rejectWhenFullTopicBlocksTrimsOnlyFarAboveItsReservedSpace() {
+        Topic ledger = new Topic("ledger", 2 * POOL_BYTES - 100);
         ledger.whenFull = REFUSE;
-        ledger.reserve = POOL - 100;
+        ledger.reserveBytes = POOL_BYTES - 100;
         Topic quiet = new Topic("quiet", 100);
 
-        assertThat(names(allocate().planTrim(TRIM_INDEX).toSave())).containsExactly("ledger", "quiet");
+        assertThat(names(allocate().planTrim(TRIM_INDEX).topicsToSave())).containsExactly("ledger", "quiet");
 
-        ledger.unread++;
+        ledger.unreadBytes++;
         assertThat(names(allocate().planTrim(TRIM_INDEX).blockers())).containsExactly("ledger");
         assertThat(allocate().isProtected(quiet.id)).isTrue();
     }
 
     @Test
-    void refusingTopicWithoutGroupAndReserveIsSavedButNeverBlocksTheTrim() {
-        Topic ledger = new Topic("ledger", POOL);
+    void unconsumedUnreservedRejectWhenFullTopicIsSavedButNeverBlocksTrims() {
+        Topic ledger = new Topic("ledger", POOL_BYTES);
         ledger.whenFull = REFUSE;
         ledger.hasGroup = false;
-        assertThat(names(allocate().planTrim(TRIM_INDEX).toSave())).containsExactly("ledger");
+        assertThat(names(allocate().planTrim(TRIM_INDEX).topicsToSave())).containsExactly("ledger");
 
-        ledger.unread = 3 * POOL;
+        ledger.unreadBytes = 3 * POOL_BYTES;
         assertThat(allocate().planTrim(TRIM_INDEX).blockers()).isEmpty();
 
-        ledger.reserve = 1;
+        ledger.reserveBytes = 1;
         assertThat(names(allocate().planTrim(TRIM_INDEX).blockers())).containsExactly("ledger");
     }
 
@@ -325,15 +327,15 @@ class ReservePoolTest {
     void messagesOfUnknownSizeCountOnceTheyAreSaved() {
         Topic old = new Topic("old", 0);
         old.lowerBound = true;
-        old.saved = POOL;
+        old.savedBytes = POOL_BYTES;
         assertThat(allocate().isProtected(old.id)).isTrue();
 
-        old.saved++;
-        assertThat(allocate().planTrim(TRIM_INDEX).keepsSaved(old.id)).isFalse();
+        old.savedBytes++;
+        assertThat(allocate().planTrim(TRIM_INDEX).keepsSavedMessages(old.id)).isFalse();
     }
 
     @Test
-    void withoutAPoolNothingIsSavedAndRefusingTopicsBlock() {
+    void withoutAPoolNoMessageIsSavedAndRejectWhenFullTopicsBlockTrims() {
         Topic ledger = new Topic("ledger", 1);
         ledger.whenFull = REFUSE;
         Topic other = new Topic("other", 1);
@@ -341,7 +343,7 @@ class ReservePoolTest {
         TrimPlan plan = ReserveAllocation.withoutPool(List.of(ledger.backlog(), other.backlog()))
                 .planTrim(TRIM_INDEX);
 
-        assertThat(plan.toSave()).isEmpty();
+        assertThat(plan.topicsToSave()).isEmpty();
         assertThat(names(plan.blockers())).containsExactly("ledger");
     }
 
@@ -364,14 +366,14 @@ class ReservePoolTest {
         Topic other = new Topic("other", 2100);
         own.whenFull = REFUSE;
         other.whenFull = REFUSE;
-        other.reserve = 100;
+        other.reserveBytes = 100;
         List<TopicBacklog> backlogs = List.of(own.backlog(), other.backlog(), new Topic("deletable", 9000).backlog());
         TopicView topic = own.backlog().topic();
-        ReservePool pool = new ReservePool(POOL, NamespaceReserves.NONE);
+        ReservePool pool = new ReservePool(POOL_BYTES, NamespaceReserves.NONE);
 
-        assertThat(pool.savableBytes(topic, 0, backlogs, 8000)).isEqualTo(8000 - POOL - 2000);
-        assertThat(pool.savableBytes(topic, 300, backlogs, 8000)).isEqualTo(300 + 8000 - POOL - 2000);
-        assertThat(pool.savableBytes(topic, 0, backlogs, 0)).isEqualTo(POOL * 3 / 4);
+        assertThat(pool.savableBytes(topic, 0, backlogs, 8000)).isEqualTo(8000 - POOL_BYTES - 2000);
+        assertThat(pool.savableBytes(topic, 300, backlogs, 8000)).isEqualTo(300 + 8000 - POOL_BYTES - 2000);
+        assertThat(pool.savableBytes(topic, 0, backlogs, 0)).isEqualTo(POOL_BYTES * 3 / 4);
         assertThat(pool.savableBytes(topic, 300, backlogs, 0)).isEqualTo(300);
     }
 }

@@ -57,8 +57,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Saving unread messages before a trim, reading them, and releasing them. */
 class SavedMessagesTest {
 
-    private static final int QUIET = 1;
-    private static final int FLOOD = 2;
+    private static final int QUIET_TOPIC = 1;
+    private static final int BUSY_TOPIC = 2;
     private static final int QUEUES = 4;
     private static final int LOG_BYTES_MAX = 400_000;
     private static final Duration RETENTION = Duration.ofDays(3);
@@ -101,7 +101,7 @@ class SavedMessagesTest {
     }
 
     private long publish(int queueId, int messageBytes) {
-        return leader.commit(batch(QUIET, queueId, 1, messageBytes));
+        return leader.commit(batch(QUIET_TOPIC, queueId, 1, messageBytes));
     }
 
     private CompactBatch compact(int queueId, int messages, int bodyBytes, boolean delayed) {
@@ -116,7 +116,7 @@ class SavedMessagesTest {
                 .toByteBuffer();
         byte[] bytes = new byte[sealed.remaining()];
         sealed.get(bytes);
-        CompactBatch.stamp(bytes, 0, now(), QUIET);
+        CompactBatch.stampHeader(bytes, 0, now(), QUIET_TOPIC);
         return CompactBatch.of(ByteBuffer.wrap(bytes));
     }
 
@@ -133,22 +133,23 @@ class SavedMessagesTest {
         CompactBatch batch = compact(queueId, messages, bodyBytes, true);
         long ticket = PendingMessage.ticket(leader.commit(new StorePendingBatch(now(), "", "quiet", batch)), 0);
         for (int i = 0; i < messages; i += 2) {
-            leader.commit(new CancelPendingMessage(now(), ticket + i, QUIET));
+            leader.commit(new CancelPendingMessage(now(), ticket + i, QUIET_TOPIC));
         }
         leader.commit(new ReleasePendingBatch(now(), ticket, batch));
     }
 
     private void sendAtomically(int queueId) {
         var targets = List.of(
-                new ConditionalEnqueue.QueueTarget(FLOOD, 0, 2), new ConditionalEnqueue.QueueTarget(QUIET, queueId, 1));
+                new ConditionalEnqueue.QueueTarget(BUSY_TOPIC, 0, 2),
+                new ConditionalEnqueue.QueueTarget(QUIET_TOPIC, queueId, 1));
         leader.commit(new ConditionalEnqueue(
-                now(), new ConditionalEnqueue.AtomicSend(targets, List.of()), batch(FLOOD, 0, 3, 40)));
+                now(), new ConditionalEnqueue.AtomicSend(targets, List.of()), batch(BUSY_TOPIC, 0, 3, 40)));
     }
 
     /** Writes the given number of bytes to the busy topic, and checks retention as the broker does. */
-    private void flood(long bytes) {
+    private void fillBusyTopic(long bytes) {
         for (long sent = 0; sent < bytes; sent += 4000) {
-            leader.commit(batch(FLOOD, 0, 1, 4000));
+            leader.commit(batch(BUSY_TOPIC, 0, 1, 4000));
             retention.check();
             assertThat(retention.gate().closed()).isEmpty();
         }
@@ -161,7 +162,7 @@ class SavedMessagesTest {
     }
 
     private List<StoredMessage> messages(int queueId) {
-        return leader.messages(QUIET, queueId);
+        return leader.messages(QUIET_TOPIC, queueId);
     }
 
     private <C> List<C> commands(Command.Kind kind, Function<ByteBuffer, C> decoder) {
@@ -178,7 +179,7 @@ class SavedMessagesTest {
     }
 
     private void seek(String group, int queueId, long offset) {
-        GroupQueueKey queue = new GroupQueueKey(group, QUIET, queueId);
+        GroupQueueKey queue = new GroupQueueKey(group, QUIET_TOPIC, queueId);
         leader.commit(new UpdateConsumerProgress(
                 now(),
                 List.of(),
@@ -193,7 +194,7 @@ class SavedMessagesTest {
         for (int round = 0; round < 40; round++) {
             int queueId = random.nextInt(QUEUES);
             switch (random.nextInt(5)) {
-                case 0 -> leader.commit(batch(QUIET, queueId, 3, 30));
+                case 0 -> leader.commit(batch(QUIET_TOPIC, queueId, 3, 30));
                 case 1 -> {
                     ByteBuffer payload = compact(queueId, 3, 8, false).bytes();
                     leader.raft.propose(payload, LogEntry.crcOf(payload), result -> {});
@@ -208,7 +209,7 @@ class SavedMessagesTest {
                 assertThat(now.subList(0, known.size())).isEqualTo(known);
                 known.addAll(now.subList(known.size(), now.size()));
             }
-            flood(random.nextInt(LOG_BYTES_MAX / 6));
+            fillBusyTopic(random.nextInt(LOG_BYTES_MAX / 6));
             if (random.nextInt(8) == 0) {
                 leader.machine.flush();
                 long now = now();
@@ -218,14 +219,14 @@ class SavedMessagesTest {
             }
             leader.nowMillis.addAndGet(1000);
         }
-        flood(LOG_BYTES_MAX);
+        fillBusyTopic(LOG_BYTES_MAX);
 
-        assertThat(leader.queues.minOffset(FLOOD, 0)).isPositive();
+        assertThat(leader.queues.minOffset(BUSY_TOPIC, 0)).isPositive();
         expected.forEach((queueId, all) -> {
             assertThat(messages(queueId)).isEqualTo(all);
-            assertThat(leader.queues.firstInLog(QUIET, queueId)).isEqualTo(all.size());
+            assertThat(leader.queues.firstInLog(QUIET_TOPIC, queueId)).isEqualTo(all.size());
             StoredMessage last = all.get(all.size() - 1);
-            assertThat(leader.queues.offsetAt(QUIET, queueId, last.timestampMillis()))
+            assertThat(leader.queues.offsetAt(QUIET_TOPIC, queueId, last.timestampMillis()))
                     .isEqualTo(all.stream()
                             .filter(message -> message.timestampMillis() < last.timestampMillis())
                             .count());
@@ -238,11 +239,11 @@ class SavedMessagesTest {
             publishToAllQueues(500);
         }
         IntStream.range(1, QUEUES)
-                .forEach(queueId -> leader.commit(ConsumerProgressWorkload.read("g", QUIET, queueId, 20)));
+                .forEach(queueId -> leader.commit(ConsumerProgressWorkload.consumeUpTo("g", QUIET_TOPIC, queueId, 20)));
 
         saveAndTrimAll(leader);
 
-        assertThat(leader.state.saved().bytesOf(QUIET)).isBetween(10_000L, 12_000L);
+        assertThat(leader.state.saved().bytesOf(QUIET_TOPIC)).isBetween(10_000L, 12_000L);
         assertThat(messages(0)).hasSize(20);
         assertThat(messages(1)).isEmpty();
     }
@@ -254,16 +255,16 @@ class SavedMessagesTest {
         saveAndTrimAll(leader);
 
         assertThat(messages(0)).hasSize(50);
-        assertThat(leader.state.saved().bytesOf(QUIET)).isBetween(50_000L, 65_000L);
+        assertThat(leader.state.saved().bytesOf(QUIET_TOPIC)).isBetween(50_000L, 65_000L);
     }
 
     @Test
     void manyTinyEntriesAreSavedWithOneCommand() {
         for (int i = 0; i < 2000; i++) {
             publish(i % QUEUES, 20);
-            leader.commit(batch(FLOOD, 0, 1, 20));
+            leader.commit(batch(BUSY_TOPIC, 0, 1, 20));
         }
-        leader.commit(ConsumerProgressWorkload.read("g", FLOOD, 0, 2000));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("g", BUSY_TOPIC, 0, 2000));
 
         saveAndTrimAll(leader);
 
@@ -273,7 +274,7 @@ class SavedMessagesTest {
     }
 
     @Test
-    void queueWithoutNewMessagesCostsLaterTrimsNoCommand() {
+    void unchangedQueueNeedsNoSaveCommandInLaterTrims() {
         publish(0, 100);
         saveAndTrimAll(leader);
         long last = leader.raft.status().lastIndex();
@@ -287,7 +288,7 @@ class SavedMessagesTest {
     void trimStopsBeforeTheFirstUnsavedMessageOfASavedQueue() {
         publish(0, 100);
         saveAndTrimAll(leader);
-        leader.commit(batch(FLOOD, 0, 1, 100));
+        leader.commit(batch(BUSY_TOPIC, 0, 1, 100));
         long next = publish(0, 100);
 
         trim(leader, next);
@@ -299,11 +300,11 @@ class SavedMessagesTest {
     @Test
     void messageThatArrivesWhileSavingNeitherIsLostNorStopsTheTrim() {
         long first = publish(0, 100);
-        leader.raft.hold();
-        leader.proposer.propose(batch(FLOOD, 0, 1, 100), outcome -> {});
-        leader.proposer.propose(batch(QUIET, 0, 1, 100), outcome -> {});
+        leader.raft.pauseCommits();
+        leader.proposer.propose(batch(BUSY_TOPIC, 0, 1, 100), outcome -> {});
+        leader.proposer.propose(batch(QUIET_TOPIC, 0, 1, 100), outcome -> {});
         save(leader, first, Long.MAX_VALUE);
-        leader.raft.release();
+        leader.raft.resumeCommits();
 
         trim(leader, first + 2);
         assertThat(leader.queues.trimIndex()).isEqualTo(first);
@@ -343,8 +344,8 @@ class SavedMessagesTest {
 
     @Test
     void trimThatWasPlannedInAnEarlierTermIsPlannedAgain() {
-        leader.commit(batch(FLOOD, 0, 1, 150_000));
-        leader.commit(batch(FLOOD, 0, 1, 160_000));
+        leader.commit(batch(BUSY_TOPIC, 0, 1, 150_000));
+        leader.commit(batch(BUSY_TOPIC, 0, 1, 160_000));
         loseAndRegainLeadershipBeforeEachDeletion();
 
         retention.check();
@@ -358,7 +359,7 @@ class SavedMessagesTest {
     @Test
     void releaseThatWasPlannedInAnEarlierTermIsPlannedAgain() {
         publish(0, 100);
-        flood(LOG_BYTES_MAX);
+        fillBusyTopic(LOG_BYTES_MAX);
         assertThat(storedRows()).isOne();
         loseAndRegainLeadershipBeforeEachDeletion();
 
@@ -372,11 +373,11 @@ class SavedMessagesTest {
 
     @Test
     void newLeaderKeepsSavedMessagesWhoseTrimItHasNotAppliedYet() {
-        leader.commit(batch(FLOOD, 0, 1, 150_000));
-        leader.commit(batch(FLOOD, 0, 1, 160_000));
+        leader.commit(batch(BUSY_TOPIC, 0, 1, 150_000));
+        leader.commit(batch(BUSY_TOPIC, 0, 1, 160_000));
         long index = publish(0, 100);
         List<TopicBacklog> quiet = TrimFixture.backlogs(leader).stream()
-                .filter(backlog -> backlog.topic().topicId() == QUIET)
+                .filter(backlog -> backlog.topic().topicId() == QUIET_TOPIC)
                 .toList();
         leader.copier()
                 .copy(
@@ -385,10 +386,10 @@ class SavedMessagesTest {
                         Long.MAX_VALUE,
                         clearUpTo -> assertThat(clearUpTo).isEqualTo(index));
         // The new leader's own trim would end before the message, so the saved copy looks unnecessary to it.
-        leader.raft.takeOverWith(new TrimLog(now(), index).encode());
+        leader.raft.becomeLeaderWithEntry(new TrimLog(now(), index).encode());
 
         retention.check();
-        leader.raft.release();
+        leader.raft.resumeCommits();
         checkAfter(Duration.ofSeconds(10));
 
         assertThat(leader.queues.trimIndex()).isGreaterThanOrEqualTo(index);
@@ -396,7 +397,7 @@ class SavedMessagesTest {
     }
 
     @Test
-    void rejectedCommandKeepsTheTrimBeforeItsMessages() {
+    void rejectedSaveCommandStopsTheTrimBeforeItsMessages() {
         long index = publish(0, 100);
         leader.raft.rejectWith(new ProposeResult.NotLeader(Optional.empty()));
 
@@ -414,20 +415,20 @@ class SavedMessagesTest {
         assertThat(leader.commit(save, Boolean.class)).isFalse();
         assertThat(leader.state.saved().totalBytes()).isEqualTo(bytes);
 
-        leader.commit(ConsumerProgressWorkload.read("g", QUIET, 0, 1));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("g", QUIET_TOPIC, 0, 1));
         checkAfter(Duration.ofSeconds(5));
         assertThat(leader.commit(save, Boolean.class)).isFalse();
         assertThat(messages(0)).isEmpty();
     }
 
     @Test
-    void unreadableEntryStopsTheTrimAndNamesAWayOut() {
+    void unreadableEntryStopsTheTrimAndReportsARemedy() {
         long index = publish(0, 100);
         publish(0, 100);
-        leader.commit(ConsumerProgressWorkload.read("g", QUIET, 0, 0));
-        leader.raft.loseUpTo(index);
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("g", QUIET_TOPIC, 0, 0));
+        leader.raft.makeUnreadableUpTo(index);
         while (retention.gate().closed().isEmpty()) {
-            leader.commit(batch(FLOOD, 0, 1, 4000));
+            leader.commit(batch(BUSY_TOPIC, 0, 1, 4000));
             retention.check();
         }
 
@@ -455,23 +456,23 @@ class SavedMessagesTest {
 
     @Test
     void readMessagesAreReleasedWithoutATrim() {
-        IntStream.range(0, 5).forEach(i -> leader.commit(batch(QUIET, 0, 2, 100)));
+        IntStream.range(0, 5).forEach(i -> leader.commit(batch(QUIET_TOPIC, 0, 2, 100)));
         saveAndTrimAll(leader);
-        long bytes = leader.state.saved().bytesOf(QUIET);
+        long bytes = leader.state.saved().bytesOf(QUIET_TOPIC);
 
-        leader.commit(ConsumerProgressWorkload.read("g", QUIET, 0, 5));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("g", QUIET_TOPIC, 0, 5));
         checkAfter(Duration.ofSeconds(5));
-        assertThat(leader.queues.minOffset(QUIET, 0)).isEqualTo(4);
-        assertThat(leader.state.saved().bytesOf(QUIET)).isEqualTo(bytes * 3 / 5);
+        assertThat(leader.queues.minOffset(QUIET_TOPIC, 0)).isEqualTo(4);
+        assertThat(leader.state.saved().bytesOf(QUIET_TOPIC)).isEqualTo(bytes * 3 / 5);
         assertThat(storedRows()).isEqualTo(3);
 
         seek("g", 0, 8);
         checkAfter(Duration.ofSeconds(5));
-        assertThat(leader.state.saved().bytesOf(QUIET)).isEqualTo(bytes / 5);
+        assertThat(leader.state.saved().bytesOf(QUIET_TOPIC)).isEqualTo(bytes / 5);
 
         seek("g", 0, 10);
         checkAfter(Duration.ofSeconds(5));
-        assertThat(leader.queues.minOffset(QUIET, 0)).isEqualTo(10);
+        assertThat(leader.queues.minOffset(QUIET_TOPIC, 0)).isEqualTo(10);
         assertThat(leader.state.saved().bytesByTopic()).isEmpty();
         assertThat(storedRows()).isZero();
     }
@@ -499,7 +500,7 @@ class SavedMessagesTest {
         leader.nowMillis.addAndGet(RETENTION.multipliedBy(2).toMillis());
         leader.commit(new MarkRestored(now(), 1000, Optional.empty()));
 
-        flood(LOG_BYTES_MAX);
+        fillBusyTopic(LOG_BYTES_MAX);
         checkAfter(Duration.ofHours(23));
         assertThat(messages(0)).hasSize(1);
         assertThat(messages(1)).hasSize(1);
@@ -522,7 +523,7 @@ class SavedMessagesTest {
     @Test
     void topicThatOutgrowsThePoolLosesItsSavedMessagesOnlyAtTheNextTrim() {
         publish(0, 100);
-        flood(LOG_BYTES_MAX);
+        fillBusyTopic(LOG_BYTES_MAX);
         while (retention.isShortOfSpace()) {
             retention.check();
         }
@@ -532,22 +533,22 @@ class SavedMessagesTest {
         checkAfter(Duration.ofMinutes(1));
         assertThat(messages(0)).hasSize(21);
 
-        flood(LOG_BYTES_MAX);
+        fillBusyTopic(LOG_BYTES_MAX);
         // The topic is protected again once the trims have left few enough of its messages.
-        assertThat(leader.queues.minOffset(QUIET, 0)).isGreaterThan(10);
+        assertThat(leader.queues.minOffset(QUIET_TOPIC, 0)).isGreaterThan(10);
         assertThat(leader.state.saved().totalBytes()).isLessThanOrEqualTo(LOG_BYTES_MAX / 10);
     }
 
     @Test
     void offsetResetToBeforeTheSavedMessagesSavesTheEarlierOnesToo() {
         IntStream.range(0, 4).forEach(i -> publish(0, 100));
-        leader.commit(ConsumerProgressWorkload.read("g", QUIET, 0, 2));
+        leader.commit(ConsumerProgressWorkload.consumeUpTo("g", QUIET_TOPIC, 0, 2));
         save(leader, leader.raft.status().lastIndex(), Long.MAX_VALUE);
-        assertThat(leader.state.saved().find(QUIET, 0).map(SavedQueue::firstOffset))
+        assertThat(leader.state.saved().find(QUIET_TOPIC, 0).map(SavedQueue::firstOffset))
                 .contains(2L);
 
         seek("g", 0, 1);
-        flood(LOG_BYTES_MAX);
+        fillBusyTopic(LOG_BYTES_MAX);
 
         assertThat(messages(0)).extracting(StoredMessage::offset).containsExactly(1L, 2L, 3L);
     }
@@ -571,7 +572,7 @@ class SavedMessagesTest {
         IntStream.range(0, 50).forEach(i -> publish(0, 20));
         saveAndTrimAll(leader);
 
-        IntStream.range(0, 50).forEach(i -> leader.commit(batch(FLOOD, 0, 1, 20)));
+        IntStream.range(0, 50).forEach(i -> leader.commit(batch(BUSY_TOPIC, 0, 1, 20)));
 
         assertThat(messages(0)).hasSize(50);
     }

@@ -15,10 +15,10 @@ class SendThrottleTest {
 
     private final ManualTimers timers = new ManualTimers();
     private boolean trimIsDue = true;
-    private long leftBytes = 300 * MIB;
+    private long freeBytes = 300 * MIB;
     private int inFlight;
     private final SendThrottle throttle =
-            new SendThrottle(() -> trimIsDue ? OptionalLong.of(leftBytes) : OptionalLong.empty(), timers);
+            new SendThrottle(() -> trimIsDue ? OptionalLong.of(freeBytes) : OptionalLong.empty(), timers);
 
     /** Sends 1 MiB per interval to topic 1, with at most 16 MiB in flight. */
     private void produce(int seconds, int intervalMillis) {
@@ -26,17 +26,17 @@ class SendThrottleTest {
             timers.advance(Duration.ofMillis(intervalMillis));
             if (inFlight < 16) {
                 inFlight++;
-                leftBytes -= MIB;
+                freeBytes -= MIB;
                 throttle.respond(1, MIB, () -> inFlight--);
             }
         }
     }
 
     @Test
-    void producerThatWouldFillTheLogInUnderASecondLeavesATrimEightSeconds() {
+    void fastProducerIsThrottledToGiveATrimEightSeconds() {
         produce(8, 2);
 
-        assertThat(leftBytes).isBetween(1L, 50L * MIB);
+        assertThat(freeBytes).isBetween(1L, 50L * MIB);
         timers.advance(Duration.ofSeconds(1));
         assertThat(inFlight).isZero();
     }
@@ -58,7 +58,7 @@ class SendThrottleTest {
         produce(5, 50);
 
         assertThat(inFlight).isZero();
-        assertThat(leftBytes).isEqualTo(200 * MIB);
+        assertThat(freeBytes).isEqualTo(200 * MIB);
     }
 
     @Test
@@ -70,7 +70,7 @@ class SendThrottleTest {
     }
 
     @Test
-    void quietTopicIsBarelyDelayedBesideAFlood() {
+    void lowTrafficTopicIsBarelyDelayedWhileAnotherIsThrottled() {
         produce(6, 2);
         AtomicBoolean responded = new AtomicBoolean();
 

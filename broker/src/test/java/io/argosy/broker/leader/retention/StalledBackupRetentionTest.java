@@ -22,11 +22,11 @@ import org.junit.jupiter.api.Test;
 final class StalledBackupRetentionTest {
 
     private static final int LOG_BYTES_MAX = 1_000_000;
-    private static final int PERCENT = LOG_BYTES_MAX / 100;
+    private static final int ONE_PERCENT_BYTES = LOG_BYTES_MAX / 100;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final LogRetention retention =
-            leader.retention(LOG_BYTES_MAX, 2 * PERCENT, (deleted, full, then) -> then.run());
+            leader.retention(LOG_BYTES_MAX, 2 * ONE_PERCENT_BYTES, (deleted, full, then) -> then.run());
 
     @BeforeEach
     void createTopicsAndEnableTheBackup() {
@@ -34,8 +34,9 @@ final class StalledBackupRetentionTest {
         leader.commit(new ConfigureBackup(leader.nowMillis.get(), ConfigureBackup.Action.ENABLE, Duration.ZERO));
         ReservedTopics.create(leader, "clicks", DELETE_OLDEST, 0);
         ReservedTopics.create(leader, "ledger", REFUSE, 0);
-        ReservedTopics.create(leader, "payments", DELETE_OLDEST, 9 * PERCENT);
-        leader.commit(ConsumerProgressWorkload.read("stopped", topic("ledger").topicId(), 0, 0));
+        ReservedTopics.create(leader, "payments", DELETE_OLDEST, 9 * ONE_PERCENT_BYTES);
+        leader.commit(
+                ConsumerProgressWorkload.consumeUpTo("stopped", topic("ledger").topicId(), 0, 0));
     }
 
     private TopicView topic(String name) {
@@ -44,7 +45,7 @@ final class StalledBackupRetentionTest {
 
     /** Sends one message of 1% of the log limit, and checks retention as the broker does. */
     private void send(String name) {
-        int bytes = PERCENT - 100;
+        int bytes = ONE_PERCENT_BYTES - 100;
         leader.commit(new PublishBatch.Builder(
                         topic(name).topicId(), 0, leader.nowMillis.get(), PublishBatch.ClientHash.NONE, 1, bytes)
                 .add(ByteBuffer.allocate(bytes), 0, bytes, 0)
@@ -56,11 +57,11 @@ final class StalledBackupRetentionTest {
     private void send(String name, int messages, String... mayReject) {
         for (int i = 0; i < messages; i++) {
             send(name);
-            assertThat(rejecting()).isSubsetOf(List.of(mayReject));
+            assertThat(rejectingTopics()).isSubsetOf(List.of(mayReject));
         }
     }
 
-    private List<String> rejecting() {
+    private List<String> rejectingTopics() {
         return leader.topics.all().stream()
                 .filter(topic -> retention.gate().closed().isPresent()
                         || retention.gate().closed(topic).isPresent())
@@ -69,7 +70,7 @@ final class StalledBackupRetentionTest {
     }
 
     @Test
-    void fullReserveIsSavedAcrossOneGapAndNoSendIsRejected() {
+    void reservedBacklogSurvivesOneBackupGapWithoutRejectedSends() {
         send("payments", 9);
 
         send("clicks", 200);
@@ -82,16 +83,16 @@ final class StalledBackupRetentionTest {
 
     @Test
     void topicThatBlocksTheTrimIsRejectedBeforeItTakesTheSpaceOfOtherTopics() {
-        for (int i = 0; i < 100 && rejecting().isEmpty(); i++) {
+        for (int i = 0; i < 100 && rejectingTopics().isEmpty(); i++) {
             send("ledger");
         }
 
-        assertThat(rejecting()).containsExactly("ledger");
-        assertThat(retention.gate().logUsed()).isLessThan(0.77);
+        assertThat(rejectingTopics()).containsExactly("ledger");
+        assertThat(retention.gate().logUsedRatio()).isLessThan(0.77);
     }
 
     @Test
-    void backlogThatOnlyTheLargerTrimOfAFullLogReachesRejectsNoSend() {
+    void backlogReachedOnlyByAFullLogTrimCausesNoRejectedSend() {
         send("clicks", 20);
         send("ledger", 15);
 
@@ -112,6 +113,6 @@ final class StalledBackupRetentionTest {
         for (int i = 0; i < 7; i++) {
             send("clicks");
         }
-        assertThat(rejecting()).containsExactly("clicks", "ledger");
+        assertThat(rejectingTopics()).containsExactly("clicks", "ledger");
     }
 }

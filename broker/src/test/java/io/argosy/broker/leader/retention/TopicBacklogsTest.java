@@ -62,16 +62,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Stored and unread bytes, compared with the sizes of the log entries that were applied. */
 class TopicBacklogsTest {
 
-    private static final int ORDERS = 1;
-    private static final int CLICKS = 2;
+    private static final int ORDERS_ID = 1;
+    private static final int CLICKS_ID = 2;
     private static final int QUEUES = 4;
     private static final Duration LONG_RETENTION = Duration.ofDays(3);
 
     private final List<LogEntry> log = new ArrayList<>();
-    private final Set<String> expired = new HashSet<>();
+    private final Set<String> expiredGroups = new HashSet<>();
     private final InMemoryStateStore store = new InMemoryStateStore();
     private final ReplicatedState state = ReplicatedState.of(store);
-    private final TopicBacklogs backlogs = new TopicBacklogs(state, expired::contains, () -> 0);
+    private final TopicBacklogs backlogs = new TopicBacklogs(state, expiredGroups::contains, () -> 0);
     private long now = 1_700_000_000_000L;
 
     @BeforeEach
@@ -98,13 +98,14 @@ class TopicBacklogsTest {
     }
 
     private TopicBacklog backlog(int topicId) {
-        TopicBacklog backlog = backlogs.of(state.topics().stored(topicId).orElseThrow());
-        assertThat(backlogs.all()).contains(backlog);
+        TopicBacklog backlog =
+                backlogs.of(state.topics().topicOrDeleted(topicId).orElseThrow());
+        assertThat(backlogs.measureAll()).contains(backlog);
         return backlog;
     }
 
     /** Builds a batch whose messages have the given body sizes, which are also their IDs. */
-    private PublishBatch plain(int topicId, int queueId, ClientHash client, int... bodyBytes) {
+    private PublishBatch plainBatch(int topicId, int queueId, ClientHash client, int... bodyBytes) {
         List<byte[]> messages = IntStream.of(bodyBytes)
                 .mapToObj(bytes -> Message.newBuilder()
                         .setSystemProperties(SystemProperties.newBuilder().setMessageId("id" + bytes))
@@ -119,7 +120,7 @@ class TopicBacklogsTest {
     }
 
     private long send(int topicId, int queueId, int... bodyBytes) {
-        return apply(plain(topicId, queueId, ClientHash.NONE, bodyBytes));
+        return apply(plainBatch(topicId, queueId, ClientHash.NONE, bodyBytes));
     }
 
     private CompactBatch compact(int topicId, int queueId, int bodyBytes) {
@@ -139,52 +140,54 @@ class TopicBacklogsTest {
     void everyMessageOfATopicWithoutConsumerGroupsIsUnread() {
         raiseLevel();
         long firstIndex = log.size() + 1L;
-        long bytes = send(ORDERS, 0, 10, 20)
-                + send(ORDERS, 2, 70_000)
-                + apply(compact(ORDERS, 2, 300).bytes());
+        long bytes = send(ORDERS_ID, 0, 10, 20)
+                + send(ORDERS_ID, 2, 70_000)
+                + apply(compact(ORDERS_ID, 2, 300).bytes());
 
-        TopicBacklog orders = backlog(ORDERS);
+        TopicBacklog orders = backlog(ORDERS_ID);
 
         assertThat(List.of(orders.storedBytes(), orders.unreadBytes(), orders.unreadLogBytes()))
                 .containsOnly(bytes);
-        assertThat(state.queues().appendedBytes(ORDERS)).isEqualTo(bytes);
+        assertThat(state.queues().appendedBytes(ORDERS_ID)).isEqualTo(bytes);
         assertThat(orders.lowerBound()).isFalse();
         assertThat(orders.firstUnreadOffsets()).isEqualTo(Map.of(0, 0L, 2, 0L));
         assertThat(orders.oldestUnreadLogIndex()).isEqualTo(firstIndex);
         assertThat(orders.slowestGroup()).isEmpty();
-        assertThat(backlog(CLICKS).storedBytes()).isZero();
-        assertThat(backlog(CLICKS).hasUnread()).isFalse();
+        assertThat(backlog(CLICKS_ID).storedBytes()).isZero();
+        assertThat(backlog(CLICKS_ID).hasUnread()).isFalse();
     }
 
     @Test
-    void slowestUnexpiredConsumerGroupOfEachQueueCounts() {
+    void slowestUnexpiredGroupDeterminesEachQueueBacklog() {
         raiseLevel();
-        long first = send(ORDERS, 0, 100);
-        long second = send(ORDERS, 0, 200);
-        long other = send(ORDERS, 1, 400);
-        progress("fast", ORDERS, 0, new ProgressChange.Opened(2));
-        progress("fast", ORDERS, 1, new ProgressChange.Opened(1));
-        assertThat(backlog(ORDERS).unreadBytes()).isZero();
+        long first = send(ORDERS_ID, 0, 100);
+        long second = send(ORDERS_ID, 0, 200);
+        long other = send(ORDERS_ID, 1, 400);
+        progress("fast", ORDERS_ID, 0, new ProgressChange.Opened(2));
+        progress("fast", ORDERS_ID, 1, new ProgressChange.Opened(1));
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isZero();
 
-        progress("slow", ORDERS, 0, new ProgressChange.PullCommitted(1));
+        progress("slow", ORDERS_ID, 0, new ProgressChange.PullCommitted(1));
 
-        assertThat(backlog(ORDERS).unreadBytes()).as("queue 1 is not started").isEqualTo(second + other);
-        assertThat(backlog(ORDERS).slowestGroup()).contains("slow");
-        assertThat(backlog(ORDERS).storedBytes()).isEqualTo(first + second + other);
-        expired.add("slow");
-        assertThat(backlog(ORDERS).unreadBytes()).isZero();
-        expired.add("fast");
-        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(first + second + other);
+        assertThat(backlog(ORDERS_ID).unreadBytes())
+                .as("queue 1 is not started")
+                .isEqualTo(second + other);
+        assertThat(backlog(ORDERS_ID).slowestGroup()).contains("slow");
+        assertThat(backlog(ORDERS_ID).storedBytes()).isEqualTo(first + second + other);
+        expiredGroups.add("slow");
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isZero();
+        expiredGroups.add("fast");
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(first + second + other);
     }
 
     @Test
     void partlyReadBatchCountsByItsUnreadMessages() {
         raiseLevel();
-        long bytes = send(ORDERS, 0, 100, 100, 100, 100);
+        long bytes = send(ORDERS_ID, 0, 100, 100, 100, 100);
 
-        progress("billing", ORDERS, 0, new ProgressChange.Opened(0), new ProgressChange.Acked(0, 3));
+        progress("billing", ORDERS_ID, 0, new ProgressChange.Opened(0), new ProgressChange.Acked(0, 3));
 
-        assertThat(backlog(ORDERS).unreadBytes()).isCloseTo(bytes / 4, within(1L));
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isCloseTo(bytes / 4, within(1L));
     }
 
     @Test
@@ -192,129 +195,131 @@ class TopicBacklogsTest {
         raiseLevel();
         long bytes = 0;
         for (int i = 0; i < 100; i++) {
-            bytes += apply(new PublishMultiQueue(now, List.of(compact(ORDERS, 0, 10), compact(ORDERS, 1, 1010))));
+            bytes += apply(new PublishMultiQueue(now, List.of(compact(ORDERS_ID, 0, 10), compact(ORDERS_ID, 1, 1010))));
         }
-        assertThat(backlog(ORDERS).unreadBytes()).isBetween(bytes - 100, bytes);
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isBetween(bytes - 100, bytes);
 
-        progress("billing", ORDERS, 0, new ProgressChange.Opened(100));
-        progress("billing", ORDERS, 1, new ProgressChange.Opened(70));
+        progress("billing", ORDERS_ID, 0, new ProgressChange.Opened(100));
+        progress("billing", ORDERS_ID, 1, new ProgressChange.Opened(70));
 
-        assertThat(backlog(ORDERS).unreadBytes()).isCloseTo(30 * (bytes / 200 + 500), within(60L));
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isCloseTo(30 * (bytes / 200 + 500), within(60L));
     }
 
     @Test
-    void duplicatesAreStoredButNotUnread() {
+    void duplicatesCountAsStoredBytesButNotAsBacklog() {
         raiseLevel();
         ClientHash client = ClientHash.of("producer");
-        long first = apply(plain(ORDERS, 0, client, 5000));
+        long first = apply(plainBatch(ORDERS_ID, 0, client, 5000));
 
-        long retry = apply(plain(ORDERS, 0, client, 100, 5000, 200));
+        long retry = apply(plainBatch(ORDERS_ID, 0, client, 100, 5000, 200));
 
-        assertThat(backlog(ORDERS).storedBytes()).isEqualTo(first + retry);
-        assertThat(backlog(ORDERS).unreadBytes()).isBetween(first + 300, first + retry - 5000);
+        assertThat(backlog(ORDERS_ID).storedBytes()).isEqualTo(first + retry);
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isBetween(first + 300, first + retry - 5000);
     }
 
     @Test
     void atomicSendCountsEachMessageForItsOwnTopic() {
         raiseLevel();
         var send = new ConditionalEnqueue.AtomicSend(
-                List.of(new QueueTarget(ORDERS, 0, 1), new QueueTarget(CLICKS, 1, 1)), List.of());
+                List.of(new QueueTarget(ORDERS_ID, 0, 1), new QueueTarget(CLICKS_ID, 1, 1)), List.of());
 
-        long bytes = apply(new ConditionalEnqueue(now, send, plain(ORDERS, 0, ClientHash.of("producer"), 200, 9200)));
+        long bytes = apply(
+                new ConditionalEnqueue(now, send, plainBatch(ORDERS_ID, 0, ClientHash.of("producer"), 200, 9200)));
 
-        assertThat(backlog(ORDERS).unreadBytes()).isCloseTo(bytes / 2 - 4500, within(2L));
-        assertThat(backlog(CLICKS).unreadBytes()).isCloseTo(bytes / 2 + 4500, within(2L));
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isCloseTo(bytes / 2 - 4500, within(2L));
+        assertThat(backlog(CLICKS_ID).unreadBytes()).isCloseTo(bytes / 2 + 4500, within(2L));
     }
 
     @Test
-    void pendingMessagesAreStoredAtOnceAndUnreadWhenReleased() {
+    void pendingMessagesCountAsStoredImmediatelyAndAsBacklogOnceEnqueued() {
         raiseLevel();
-        PublishBatch messages = plain(ORDERS, 0, ClientHash.NONE, 500);
+        PublishBatch messages = plainBatch(ORDERS_ID, 0, ClientHash.NONE, 500);
         long held = apply(new StorePendingMessages(now, List.of(new PendingReleaseCondition.Commit()), messages, ""));
         long ticket = PendingMessage.ticket(log.size(), 0);
-        assertThat(backlog(ORDERS).storedBytes()).isEqualTo(held);
-        assertThat(backlog(ORDERS).unreadBytes()).isZero();
+        assertThat(backlog(ORDERS_ID).storedBytes()).isEqualTo(held);
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isZero();
 
         long released =
                 apply(new ConditionalEnqueue(now, new ConditionalEnqueue.PendingDue(List.of(ticket)), messages));
 
-        assertThat(backlog(ORDERS).storedBytes()).isEqualTo(held + released);
-        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(released);
+        assertThat(backlog(ORDERS_ID).storedBytes()).isEqualTo(held + released);
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(released);
     }
 
     @Test
     void canceledMessageOfAReleasedCompactBatchIsNotUnread() {
         raiseLevel();
         long[] due = {now + 5, now + 5, now + 5, now + 5};
-        CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, due), now, ORDERS));
+        CompactBatch batch =
+                CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, due), now, ORDERS_ID));
         long held = apply(new StorePendingBatch(now, "", "orders", batch));
         long ticket = PendingMessage.ticket(log.size(), 0);
-        apply(new CancelPendingMessage(now, ticket + 1, ORDERS));
+        apply(new CancelPendingMessage(now, ticket + 1, ORDERS_ID));
 
         long released = apply(new ReleasePendingBatch(now, ticket, batch));
 
-        assertThat(backlog(ORDERS).unreadBytes()).isCloseTo(released * 3 / 4, within(2L));
-        assertThat(backlog(ORDERS).storedBytes())
-                .isEqualTo(held + backlog(ORDERS).unreadBytes());
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isCloseTo(released * 3 / 4, within(2L));
+        assertThat(backlog(ORDERS_ID).storedBytes())
+                .isEqualTo(held + backlog(ORDERS_ID).unreadBytes());
     }
 
     @Test
     void deadLettersAreUnreadUntilTheyAreRedriven() {
         raiseLevel();
         apply(new CreateTopic(now, "%DLQ%billing", 1, LONG_RETENTION));
-        int dlq = CLICKS + 1;
+        int dlq = CLICKS_ID + 1;
         ProgressChange[] delivery = {
             new ProgressChange.Opened(0), new ProgressChange.Leased(0, 1, new Lease(1, now + 9, 5, "c", 0, false))
         };
-        send(ORDERS, 0, 300);
-        progress("billing", ORDERS, 0, delivery);
+        send(ORDERS_ID, 0, 300);
+        progress("billing", ORDERS_ID, 0, delivery);
 
         long deadLetterBytes = apply(new ConditionalEnqueue(
-                now, new LeasedMessage("billing", ORDERS, 0, 0, 5), plain(dlq, 0, ClientHash.NONE, 300)));
+                now, new LeasedMessage("billing", ORDERS_ID, 0, 0, 5), plainBatch(dlq, 0, ClientHash.NONE, 300)));
 
-        assertThat(backlog(ORDERS).unreadBytes()).isZero();
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isZero();
         assertThat(backlog(dlq).unreadBytes()).isEqualTo(deadLetterBytes);
 
         progress("%REDRIVE%billing", dlq, 0, delivery);
         var redrive =
                 new ConditionalEnqueue.RedriveToGroup("billing", new LeasedMessage("%REDRIVE%billing", dlq, 0, 0, 5));
-        long redriven = apply(new ConditionalEnqueue(now, redrive, plain(ORDERS, 0, ClientHash.NONE, 300)));
+        long redriven = apply(new ConditionalEnqueue(now, redrive, plainBatch(ORDERS_ID, 0, ClientHash.NONE, 300)));
 
         assertThat(backlog(dlq).unreadBytes()).isZero();
         assertThat(backlog(dlq).storedBytes()).isEqualTo(deadLetterBytes);
-        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(redriven);
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(redriven);
     }
 
     @Test
     void expiredMessagesAreStoredUntilTheLogIsTrimmed() {
         raiseLevel();
-        long bytes = send(CLICKS, 0, 1000) + send(CLICKS, 0, 1000);
+        long bytes = send(CLICKS_ID, 0, 1000) + send(CLICKS_ID, 0, 1000);
         now += Duration.ofHours(2).toMillis();
 
         apply(new TrimLog(now, 0));
 
-        assertThat(backlog(CLICKS).unreadBytes()).isZero();
-        assertThat(backlog(CLICKS).storedBytes()).isEqualTo(bytes);
+        assertThat(backlog(CLICKS_ID).unreadBytes()).isZero();
+        assertThat(backlog(CLICKS_ID).storedBytes()).isEqualTo(bytes);
         apply(new TrimLog(now, log.size()));
-        assertThat(backlog(CLICKS).storedBytes()).isZero();
+        assertThat(backlog(CLICKS_ID).storedBytes()).isZero();
     }
 
     @Test
     void sizesAreLowerBoundsWhileMessagesFromBeforeLevel16Remain() {
-        apply(new PublishMultiQueue(now, List.of(compact(ORDERS, 3, 500))));
+        apply(new PublishMultiQueue(now, List.of(compact(ORDERS_ID, 3, 500))));
         long oldIndex = log.size();
-        assertThat(backlog(ORDERS).storedBytes()).isZero();
-        assertThat(backlog(ORDERS).hasUnread()).isTrue();
+        assertThat(backlog(ORDERS_ID).storedBytes()).isZero();
+        assertThat(backlog(ORDERS_ID).hasUnread()).isTrue();
         raiseLevel();
 
-        long bytes = apply(new PublishMultiQueue(now, List.of(compact(ORDERS, 3, 100))));
+        long bytes = apply(new PublishMultiQueue(now, List.of(compact(ORDERS_ID, 3, 100))));
 
-        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(bytes);
-        assertThat(backlog(ORDERS).lowerBound()).isTrue();
-        assertThat(backlog(CLICKS).lowerBound()).isFalse();
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(bytes);
+        assertThat(backlog(ORDERS_ID).lowerBound()).isTrue();
+        assertThat(backlog(CLICKS_ID).lowerBound()).isFalse();
         apply(new TrimLog(now, oldIndex));
-        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(bytes);
-        assertThat(backlog(ORDERS).lowerBound()).isFalse();
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(bytes);
+        assertThat(backlog(ORDERS_ID).lowerBound()).isFalse();
     }
 
     @Test
@@ -322,58 +327,58 @@ class TopicBacklogsTest {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         leader.commit(new RaiseFeatureLevel(now, Feature.RESERVES.level()));
         leader.commit(new CreateTopic(now, "orders", QUEUES, LONG_RETENTION));
-        TopicBacklogs measured = new TopicBacklogs(leader.state, expired::contains, () -> 0);
-        leader.commit(plain(ORDERS, 0, ClientHash.NONE, 1000));
-        long bytes = measured.all().get(0).unreadBytes();
+        TopicBacklogs measured = new TopicBacklogs(leader.state, expiredGroups::contains, () -> 0);
+        leader.commit(plainBatch(ORDERS_ID, 0, ClientHash.NONE, 1000));
+        long bytes = measured.measureAll().get(0).unreadBytes();
 
         TrimFixture.saveAndTrimAll(leader);
 
-        assertThat(measured.all().get(0).unreadBytes()).isEqualTo(bytes);
-        assertThat(measured.all().get(0).unreadLogBytes()).isZero();
-        assertThat(measured.all().get(0).storedBytes()).isGreaterThanOrEqualTo(bytes);
-        leader.commit(plain(ORDERS, 0, ClientHash.NONE, 1000));
-        assertThat(measured.all().get(0).unreadBytes()).isEqualTo(2 * bytes);
-        assertThat(measured.all().get(0).unreadLogBytes()).isEqualTo(bytes);
+        assertThat(measured.measureAll().get(0).unreadBytes()).isEqualTo(bytes);
+        assertThat(measured.measureAll().get(0).unreadLogBytes()).isZero();
+        assertThat(measured.measureAll().get(0).storedBytes()).isGreaterThanOrEqualTo(bytes);
+        leader.commit(plainBatch(ORDERS_ID, 0, ClientHash.NONE, 1000));
+        assertThat(measured.measureAll().get(0).unreadBytes()).isEqualTo(2 * bytes);
+        assertThat(measured.measureAll().get(0).unreadLogBytes()).isEqualTo(bytes);
     }
 
     @Test
     void deletedTopicIsMeasuredWhileItCanBeRestored() {
         raiseLevel();
-        long bytes = send(ORDERS, 0, 100);
+        long bytes = send(ORDERS_ID, 0, 100);
 
         apply(new DeleteTopic(now, "orders", now + 1000));
         apply(new DeleteTopic(now, "clicks"));
 
-        assertThat(backlogs.all()).extracting(TopicBacklog::storedBytes).containsExactly(bytes);
+        assertThat(backlogs.measureAll()).extracting(TopicBacklog::storedBytes).containsExactly(bytes);
     }
 
     @Test
     void appendsAndUnchangedBacklogsDoNotReadTheStore() {
         raiseLevel();
-        IntStream.range(0, QUEUES).forEach(queueId -> send(ORDERS, queueId, 100));
-        long before = backlog(ORDERS).unreadBytes();
-        long visited = store.visited();
+        IntStream.range(0, QUEUES).forEach(queueId -> send(ORDERS_ID, queueId, 100));
+        long before = backlog(ORDERS_ID).unreadBytes();
+        long visited = store.visitedRows();
 
-        long bytes = send(ORDERS, 1, 100) + apply(new PublishMultiQueue(now, List.of(compact(ORDERS, 2, 100))));
+        long bytes = send(ORDERS_ID, 1, 100) + apply(new PublishMultiQueue(now, List.of(compact(ORDERS_ID, 2, 100))));
 
-        assertThat(backlog(ORDERS).unreadBytes()).isEqualTo(before + bytes);
-        assertThat(store.visited()).isEqualTo(visited);
+        assertThat(backlog(ORDERS_ID).unreadBytes()).isEqualTo(before + bytes);
+        assertThat(store.visitedRows()).isEqualTo(visited);
     }
 
     @Test
-    void onlyASlowMeasurementIsReused() {
+    void onlySlowBacklogMeasurementsAreCached() {
         raiseLevel();
         long[] nanos = {0, 0};
         LongSupplier clock = () -> nanos[0] += nanos[1];
-        TopicBacklogs timed = new TopicBacklogs(state, expired::contains, clock);
-        assertThat(timed.recent()).isNotSameAs(timed.recent());
+        TopicBacklogs timed = new TopicBacklogs(state, expiredGroups::contains, clock);
+        assertThat(timed.recentBacklogs()).isNotSameAs(timed.recentBacklogs());
 
         nanos[1] = Duration.ofMillis(100).toNanos();
-        List<TopicBacklog> slow = timed.recent();
+        List<TopicBacklog> slow = timed.recentBacklogs();
 
-        assertThat(timed.recent()).isSameAs(slow);
+        assertThat(timed.recentBacklogs()).isSameAs(slow);
         nanos[0] += Duration.ofSeconds(2).toNanos();
-        assertThat(timed.recent()).isNotSameAs(slow);
+        assertThat(timed.recentBacklogs()).isNotSameAs(slow);
     }
 
     /** The second replica applies in other batches, restarts and installs snapshots. The level rises on the way. */
@@ -387,7 +392,7 @@ class TopicBacklogsTest {
         }
         StateStore otherStore = new InMemoryStateStore();
         ReplicatedState other = ReplicatedState.of(otherStore);
-        TopicBacklogs otherBacklogs = new TopicBacklogs(other, expired::contains, () -> 0);
+        TopicBacklogs otherBacklogs = new TopicBacklogs(other, expiredGroups::contains, () -> 0);
         for (int round = 0; round < 30; round++) {
             for (int left = random.nextInt(200); left >= 0; left--) {
                 applyRandomEntry(random, 1 + random.nextInt(1 + random.nextInt(topics)));
@@ -405,9 +410,9 @@ class TopicBacklogsTest {
             }
             if (random.nextInt(3) == 0) {
                 other = ReplicatedState.of(otherStore);
-                otherBacklogs = new TopicBacklogs(other, expired::contains, () -> 0);
+                otherBacklogs = new TopicBacklogs(other, expiredGroups::contains, () -> 0);
             }
-            assertThat(otherBacklogs.all()).as("round %d", round).isEqualTo(backlogs.all());
+            assertThat(otherBacklogs.measureAll()).as("round %d", round).isEqualTo(backlogs.measureAll());
             assertThat(logByteRows(otherStore)).as("round %d", round).isEqualTo(logByteRows(store));
         }
 
@@ -416,10 +421,12 @@ class TopicBacklogsTest {
                 .skip(state.queues().trimIndex())
                 .mapToLong(LogEntry::frameBytes)
                 .sum();
-        assertThat(backlogs.all().stream().mapToLong(TopicBacklog::storedBytes).sum())
+        assertThat(backlogs.measureAll().stream()
+                        .mapToLong(TopicBacklog::storedBytes)
+                        .sum())
                 .isCloseTo(logBytes, within(logBytes / 20));
         apply(new TrimLog(now, log.size()));
-        assertThat(backlogs.all()).allMatch(backlog -> backlog.storedBytes() == 0);
+        assertThat(backlogs.measureAll()).allMatch(backlog -> backlog.storedBytes() == 0);
         assertThat(logByteRows(store)).isEmpty();
     }
 

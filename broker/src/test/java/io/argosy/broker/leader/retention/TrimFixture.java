@@ -27,6 +27,6 @@ public final class TrimFixture {
     }
 
     static List<TopicBacklog> backlogs(LeaderFixture leader) {
-        return new TopicBacklogs(leader.state, group -> false, () -> 0).all();
+        return new TopicBacklogs(leader.state, group -> false, () -> 0).measureAll();
     }
 }

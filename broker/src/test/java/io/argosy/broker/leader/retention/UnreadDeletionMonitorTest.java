@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 
 class UnreadDeletionMonitorTest {
 
-    private static final int ORDERS = 1;
-    private static final int INVOICES = 2;
+    private static final int ORDERS_ID = 1;
+    private static final int INVOICES_ID = 2;
 
     private final AtomicLong nanos = new AtomicLong();
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
@@ -41,11 +41,12 @@ class UnreadDeletionMonitorTest {
     }
 
     private void startReading(String group, int queueId) {
-        GroupQueueKey queue = new GroupQueueKey(group, ORDERS, queueId);
+        GroupQueueKey queue = new GroupQueueKey(group, ORDERS_ID, queueId);
         leader.commit(new UpdateConsumerProgress(
                 leader.nowMillis.get(),
                 List.of(group),
-                List.of(new QueueChange(queue, new ProgressChange.Opened(leader.queues.minOffset(ORDERS, queueId))))));
+                List.of(new QueueChange(
+                        queue, new ProgressChange.Opened(leader.queues.minOffset(ORDERS_ID, queueId))))));
     }
 
     private void publishAndDelete(int topicId, int messages) {
@@ -66,8 +67,8 @@ class UnreadDeletionMonitorTest {
 
         int warnings = 0;
         for (int minute = 0; minute < 150; minute++) {
-            publishAndDelete(ORDERS, 2);
-            publishAndDelete(INVOICES, 1);
+            publishAndDelete(ORDERS_ID, 2);
+            publishAndDelete(INVOICES_ID, 1);
             warnings += monitor.scan(true);
             nanos.addAndGet(Duration.ofMinutes(1).toNanos());
         }
@@ -86,8 +87,8 @@ class UnreadDeletionMonitorTest {
     @Test
     void followerCountsButDoesNotWarn() {
         startReading("slow", 0);
-        publishAndDelete(ORDERS, 10);
-        publishAndDelete(INVOICES, 10);
+        publishAndDelete(ORDERS_ID, 10);
+        publishAndDelete(INVOICES_ID, 10);
 
         assertThat(monitor.scan(false)).isZero();
         assertThat(monitor.losses()).hasSize(1);
@@ -96,10 +97,10 @@ class UnreadDeletionMonitorTest {
 
     @Test
     void countOfATopicRemainsWhenAConsumerGroupStartsLater() {
-        publishAndDelete(ORDERS, 100);
+        publishAndDelete(ORDERS_ID, 100);
         monitor.scan(true);
         startReading("late", 0);
-        publishAndDelete(ORDERS, 7);
+        publishAndDelete(ORDERS_ID, 7);
         monitor.scan(true);
 
         assertThat(monitor.topicLosses()).extracting(TopicLoss::messages).containsExactly(100L);
@@ -110,14 +111,14 @@ class UnreadDeletionMonitorTest {
 
     @Test
     void belowLevel17ARestartedReplicaCountsOnlyNewDeletionsOfATopic() {
-        publishAndDelete(ORDERS, 100);
+        publishAndDelete(ORDERS_ID, 100);
         leader.progress.reload(leader.store);
         UnreadDeletionMonitor restarted = monitor(nanos::get);
         restarted.scan(true);
-        assertThat(restarted.hasCounted()).isTrue();
+        assertThat(restarted.hasLoadedCounts()).isTrue();
         assertThat(restarted.topicLosses()).isEmpty();
 
-        publishAndDelete(ORDERS, 3);
+        publishAndDelete(ORDERS_ID, 3);
         restarted.scan(true);
 
         assertThat(restarted.topicLosses()).extracting(TopicLoss::messages).containsExactly(3L);
@@ -127,9 +128,9 @@ class UnreadDeletionMonitorTest {
     void slowScanIsRepeatedOnlyAfterAPause() {
         UnreadDeletionMonitor slow =
                 monitor(() -> nanos.addAndGet(Duration.ofMillis(100).toNanos()));
-        publishAndDelete(ORDERS, 1);
+        publishAndDelete(ORDERS_ID, 1);
         slow.scan(true);
-        publishAndDelete(ORDERS, 1);
+        publishAndDelete(ORDERS_ID, 1);
 
         slow.scan(true);
         assertThat(slow.topicLosses()).extracting(TopicLoss::messages).containsExactly(1L);

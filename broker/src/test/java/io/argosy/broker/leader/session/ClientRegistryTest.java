@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
-import io.argosy.broker.leader.core.LeaderMemoryBudget.Use;
+import io.argosy.broker.leader.core.LeaderMemoryBudget.Category;
 import io.argosy.broker.leader.session.ClientRegistry.InvalidFilter;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.proto.v1.ClientReport;
@@ -29,11 +29,11 @@ class ClientRegistryTest {
     private static final int MEMORY_BYTES = 1 << 20;
 
     private final AtomicLong nanos = new AtomicLong();
-    private final LeaderMemoryBudget.Account memory = new LeaderMemoryBudget(MEMORY_BYTES).of(Use.SUBSCRIPTIONS);
+    private final LeaderMemoryBudget.Account memory = new LeaderMemoryBudget(MEMORY_BYTES).of(Category.SUBSCRIPTIONS);
     private final ClientRegistry clients = new ClientRegistry(0, nanos::get, memory);
     private final List<String> goneClients = new ArrayList<>();
-    private final Object first = new Object();
-    private final Object second = new Object();
+    private final Object firstConnection = new Object();
+    private final Object secondConnection = new Object();
 
     ClientRegistryTest() {
         clients.onGone(goneClients::add);
@@ -49,12 +49,14 @@ class ClientRegistryTest {
 
     @Test
     void clientWithoutConnectionsIsGoneWithinSeconds() {
-        assertThat(clients.touch("c1", first)).isTrue();
-        assertThat(clients.touch("c1", first)).as("its end is awaited already").isFalse();
+        assertThat(clients.touch("c1", firstConnection)).isTrue();
+        assertThat(clients.touch("c1", firstConnection))
+                .as("its end is awaited already")
+                .isFalse();
         advanceTime(60);
         assertThat(goneClients).isEmpty();
 
-        clients.onConnectionEnded("c1", first);
+        clients.onConnectionEnded("c1", firstConnection);
         advanceTime(5);
         assertThat(goneClients).as("it may come back").isEmpty();
         advanceTime(10);
@@ -66,17 +68,17 @@ class ClientRegistryTest {
     }
 
     @Test
-    void clientsOfAUserAreCountedUntilTheyAreForgotten() {
-        clients.touch(ClientKey.of("shop", "c1"), first);
-        clients.touch(ClientKey.of("shop", "c2"), first);
-        clients.touch(ClientKey.of("shop", "c2"), second);
-        clients.touch("c3", first);
-        assertThat(clients.countOf("shop")).isEqualTo(2);
-        assertThat(clients.countOf("neighbour")).isZero();
+    void clientsCountTowardTheirUserUntilEvicted() {
+        clients.touch(ClientKey.of("shop", "c1"), firstConnection);
+        clients.touch(ClientKey.of("shop", "c2"), firstConnection);
+        clients.touch(ClientKey.of("shop", "c2"), secondConnection);
+        clients.touch("c3", firstConnection);
+        assertThat(clients.clientCountOf("shop")).isEqualTo(2);
+        assertThat(clients.clientCountOf("neighbour")).isZero();
 
         advanceTime(200);
 
-        assertThat(clients.countOf("shop")).isZero();
+        assertThat(clients.clientCountOf("shop")).isZero();
     }
 
     @Test
@@ -94,23 +96,23 @@ class ClientRegistryTest {
         assertThat(clients.pullConsumers("orders", "billing"::equals)).isEmpty();
     }
 
-    private static final String OF_SHOP = ClientKey.of("shop", "c1");
-    private static final String OF_NEIGHBOUR = ClientKey.of("neighbour", "c1");
+    private static final String SHOP_CLIENT = ClientKey.of("shop", "c1");
+    private static final String OTHER_USER_CLIENT = ClientKey.of("neighbour", "c1");
 
     @Test
-    void twoUsersWithTheSameIdAreTwoClients() {
-        clients.touch(OF_SHOP, first);
-        clients.onActivity(OF_SHOP, ClientKind.PUSH_CONSUMER, "billing");
-        clients.touch(OF_NEIGHBOUR, second);
-        clients.onActivity(OF_NEIGHBOUR, ClientKind.PUSH_CONSUMER, "own");
+    void sameClientIdUnderTwoUsersIsTrackedSeparately() {
+        clients.touch(SHOP_CLIENT, firstConnection);
+        clients.onActivity(SHOP_CLIENT, ClientKind.PUSH_CONSUMER, "billing");
+        clients.touch(OTHER_USER_CLIENT, secondConnection);
+        clients.onActivity(OTHER_USER_CLIENT, ClientKind.PUSH_CONSUMER, "own");
 
-        clients.onTermination(OF_NEIGHBOUR);
+        clients.onTermination(OTHER_USER_CLIENT);
 
-        assertThat(goneClients).containsExactly(OF_NEIGHBOUR);
-        assertThat(clients.alive(OF_SHOP)).isTrue();
+        assertThat(goneClients).containsExactly(OTHER_USER_CLIENT);
+        assertThat(clients.alive(SHOP_CLIENT)).isTrue();
         assertThat(clients.clientsOf("billing")).containsExactly("c1");
         assertThat(clients.list("", 10, ""))
-                .extracting(ClientDescription::clientId, ClientDescription::group, ClientDescription::end)
+                .extracting(ClientDescription::clientId, ClientDescription::group, ClientDescription::departure)
                 .containsExactlyInAnyOrder(
                         tuple("c1", "billing", ClientDescription.DepartureKind.NONE),
                         tuple("c1", "own", ClientDescription.DepartureKind.GOODBYE));
@@ -119,50 +121,50 @@ class ClientRegistryTest {
     @Test
     void leaderLearnsTheUserOfEachClient() {
         ClientRegistry elsewhere = new ClientRegistry(0, nanos::get, memory);
-        elsewhere.touch(OF_SHOP);
-        elsewhere.touch(OF_NEIGHBOUR);
+        elsewhere.touch(SHOP_CLIENT);
+        elsewhere.touch(OTHER_USER_CLIENT);
         clients.merge(elsewhere.report(true));
-        elsewhere.onTermination(OF_NEIGHBOUR);
+        elsewhere.onTermination(OTHER_USER_CLIENT);
         clients.merge(elsewhere.report(false));
 
-        assertThat(goneClients).containsExactly(OF_NEIGHBOUR);
-        assertThat(clients.alive(OF_SHOP)).isTrue();
+        assertThat(goneClients).containsExactly(OTHER_USER_CLIENT);
+        assertThat(clients.alive(SHOP_CLIENT)).isTrue();
     }
 
     /** A rolling update: its calls tell the user, its reports do not. */
     @Test
     void reportOfAnOlderReplicaAppliesToAllUsersOfAClientId() {
-        clients.touch(OF_SHOP, first);
+        clients.touch(SHOP_CLIENT, firstConnection);
         advanceTime(100);
         clients.merge(ClientReport.newBuilder()
                 .addSeen(ClientSighting.newBuilder().setClientId("c1"))
                 .build());
         advanceTime(100);
-        assertThat(clients.alive(OF_SHOP)).isTrue();
+        assertThat(clients.alive(SHOP_CLIENT)).isTrue();
 
         clients.merge(ClientReport.newBuilder().addGone("c1").build());
-        assertThat(goneClients).containsExactly(OF_SHOP);
+        assertThat(goneClients).containsExactly(SHOP_CLIENT);
     }
 
     /** It keeps the messages that it works on. */
     @Test
     void clientThatAuthenticatesIsNotReportedGone() {
-        clients.touch("c1", first);
+        clients.touch("c1", firstConnection);
         advanceTime(100);
-        clients.touch(OF_SHOP, first);
+        clients.touch(SHOP_CLIENT, firstConnection);
         advanceTime(50);
         assertThat(goneClients).isEmpty();
         assertThat(clients.alive("c1")).isTrue();
 
-        clients.onTermination(OF_SHOP);
+        clients.onTermination(SHOP_CLIENT);
         assertThat(clients.alive("c1")).isFalse();
     }
 
     /** The other replica tells once a second whom it has seen. */
     @Test
-    void lateReportOfItsLastCallDoesNotBringAClientBack() {
-        clients.touch("c1", first);
-        clients.onConnectionEnded("c1", first);
+    void staleActivityReportDoesNotReviveADisconnectedClient() {
+        clients.touch("c1", firstConnection);
+        clients.onConnectionEnded("c1", firstConnection);
         nanos.addAndGet(Duration.ofSeconds(1).toNanos());
 
         clients.merge(ClientReport.newBuilder()
@@ -175,11 +177,11 @@ class ClientRegistryTest {
 
     @Test
     void gracefulDisconnectIsRememberedAfterTheConnectionEnds() {
-        clients.touch("c1", first);
+        clients.touch("c1", firstConnection);
         clients.onTermination("c1");
-        clients.onConnectionEnded("c1", first);
-        clients.touch("c2", second);
-        clients.onConnectionEnded("c2", second);
+        clients.onConnectionEnded("c1", firstConnection);
+        clients.touch("c2", secondConnection);
+        clients.onConnectionEnded("c2", secondConnection);
         advanceTime(20);
 
         assertThat(clients.closedCleanly("c1")).isTrue();
@@ -188,8 +190,8 @@ class ClientRegistryTest {
 
     @Test
     void gracefulDisconnectAtAnotherReplicaIsRecorded() {
-        clients.touch("c1", first);
-        clients.onConnectionEnded("c1", first);
+        clients.touch("c1", firstConnection);
+        clients.onConnectionEnded("c1", firstConnection);
         advanceTime(20);
         clients.merge(ClientReport.newBuilder()
                 .addSeen(ClientSighting.newBuilder().setClientId("c1"))
@@ -201,10 +203,10 @@ class ClientRegistryTest {
 
     @Test
     void anotherConnectionKeepsAClientAlive() {
-        clients.touch("c1", first);
-        clients.touch("c1", second);
+        clients.touch("c1", firstConnection);
+        clients.touch("c1", secondConnection);
 
-        clients.onConnectionEnded("c1", first);
+        clients.onConnectionEnded("c1", firstConnection);
         advanceTime(60);
 
         assertThat(goneClients).isEmpty();
@@ -212,13 +214,13 @@ class ClientRegistryTest {
 
     @Test
     void clientThatReconnectsOrIsSeenElsewhereIsAlive() {
-        clients.touch("back", first);
-        clients.touch("elsewhere", first);
-        clients.onConnectionEnded("back", first);
-        clients.onConnectionEnded("elsewhere", first);
+        clients.touch("back", firstConnection);
+        clients.touch("elsewhere", firstConnection);
+        clients.onConnectionEnded("back", firstConnection);
+        clients.onConnectionEnded("elsewhere", firstConnection);
         advanceTime(5);
 
-        clients.touch("back", second);
+        clients.touch("back", secondConnection);
         clients.touch("elsewhere");
         advanceTime(60);
 
@@ -228,8 +230,8 @@ class ClientRegistryTest {
     /** It talks to another replica since, which will tell. */
     @Test
     void newLeaderIgnoresDecisionsThatItMadeAsAFollower() {
-        clients.touch("c1", first);
-        clients.onConnectionEnded("c1", first);
+        clients.touch("c1", firstConnection);
+        clients.onConnectionEnded("c1", firstConnection);
         advanceTime(20);
         assertThat(clients.alive("c1")).isFalse();
 
@@ -241,8 +243,8 @@ class ClientRegistryTest {
     /** Streams from other replicas end when this one loses the lead, and their clients live on. */
     @Test
     void disconnectsBeforeTheLeadershipBeganAreIgnored() {
-        clients.touch("c1", first);
-        clients.onConnectionEnded("c1", first);
+        clients.touch("c1", firstConnection);
+        clients.onConnectionEnded("c1", firstConnection);
         advanceTime(5);
 
         clients.onBecameLeader();
@@ -258,7 +260,7 @@ class ClientRegistryTest {
         private final ClientRegistry leaderRegistry;
 
         Leader(int memoryBytes) {
-            memory = new LeaderMemoryBudget(memoryBytes).of(Use.SUBSCRIPTIONS);
+            memory = new LeaderMemoryBudget(memoryBytes).of(Category.SUBSCRIPTIONS);
             leaderRegistry = new ClientRegistry(0, nanos::get, memory);
             leaderRegistry.onBecameLeader();
         }
@@ -289,7 +291,7 @@ class ClientRegistryTest {
         subscribe("c1", 3, "a = ");
         assertThat(leader.deliverReport(true).getSeen(0).getSubscriptionsCount())
                 .isEqualTo(3);
-        nanos.addAndGet(ClientRegistry.GRACE.toNanos());
+        nanos.addAndGet(ClientRegistry.NEW_LEADER_GRACE.toNanos());
         assertThat(leader.filters()).contains(Set.of(MessageFilter.ofSql("a = 1")));
 
         subscribe("c1", 3, "a = ");
@@ -304,7 +306,7 @@ class ClientRegistryTest {
     }
 
     @Test
-    void operatorSeesWhoseFilterIsRejectedAndWhy() {
+    void rejectedFilterIsListedWithItsClientAndReason() {
         Leader leader = new Leader(MEMORY_BYTES);
         subscribe("good", 2, "a = ");
         subscribe("bad", 2, "a > 5 b = ");
@@ -326,9 +328,9 @@ class ClientRegistryTest {
                                 "expected AND, OR or the end, found 'b', at character 7"));
         assertThat(leader.leaderRegistry.invalidFilters("other")).isEmpty();
 
-        subscribe("many", 2 * ClientRegistry.INVALID_MAX, "NULL = ");
+        subscribe("many", 2 * ClientRegistry.INVALID_FILTERS_MAX, "NULL = ");
         leader.deliverReport(false);
-        assertThat(leader.leaderRegistry.invalidFilters("g")).hasSize(ClientRegistry.INVALID_MAX);
+        assertThat(leader.leaderRegistry.invalidFilters("g")).hasSize(ClientRegistry.INVALID_FILTERS_MAX);
         leader.leaderRegistry.onTermination("bad");
         leader.leaderRegistry.onTermination("many");
         assertThat(leader.leaderRegistry.invalidFilters("g")).isEmpty();
@@ -339,7 +341,7 @@ class ClientRegistryTest {
      * wants.
      */
     @Test
-    void leaderRelearnsTheListOfAnExpiredClientWithItsNextActivity() {
+    void leaderRelearnsSubscriptionsOfAnExpiredClientOnItsNextActivity() {
         Leader leader = new Leader(MEMORY_BYTES);
         subscribe("c1", 1, "a = ");
         leader.deliverReport(true);
@@ -355,7 +357,7 @@ class ClientRegistryTest {
     }
 
     @Test
-    void equalListsAndFiltersAreKeptOnce() {
+    void identicalSubscriptionListsAndFiltersAreInterned() {
         subscribe("c1", 100, "a = ");
         long one = memory.bytes();
         assertThat(one).isPositive();
@@ -375,12 +377,12 @@ class ClientRegistryTest {
 
     /** A filter that is not known may want anything: no message may be passed over. */
     @Test
-    void clientWhoseListDoesNotFitIntoMemoryMatchesEverythingUntilItFits() {
+    void clientMatchesAllMessagesWhileItsSubscriptionsExceedTheMemoryLimit() {
         Leader leader = new Leader(MEMORY_BYTES / 10);
         subscribe("small", 1, "a = ");
         subscribe("large", 200, "b = ");
         leader.deliverReport(true);
-        nanos.addAndGet(ClientRegistry.GRACE.toNanos());
+        nanos.addAndGet(ClientRegistry.NEW_LEADER_GRACE.toNanos());
         assertThat(leader.filters()).isEmpty();
         assertThat(leader.memory.bytes()).isBetween(1L, 2_000L);
 
@@ -396,7 +398,8 @@ class ClientRegistryTest {
     /** A leader reads a report on the threads that carry heartbeats. */
     @Test
     void largeSubscriptionListsAreDeferredToLaterReports() {
-        ClientRegistry many = new ClientRegistry(0, nanos::get, new LeaderMemoryBudget(1 << 30).of(Use.SUBSCRIPTIONS));
+        ClientRegistry many =
+                new ClientRegistry(0, nanos::get, new LeaderMemoryBudget(1 << 30).of(Category.SUBSCRIPTIONS));
         for (int client = 0; client < 100; client++) {
             String clientId = "c" + client;
             many.onActivity(clientId, ClientKind.PUSH_CONSUMER, "g" + client);
@@ -424,7 +427,7 @@ class ClientRegistryTest {
         assertThat(many.report(false).getSeenList()).isEmpty();
     }
 
-    private static final ClientLibraryInfo GO = new ClientLibraryInfo("GO", "5.1.0", "10.0.0.7:41234", "shop");
+    private static final ClientLibraryInfo GO_LIBRARY = new ClientLibraryInfo("GO", "5.1.0", "10.0.0.7:41234", "shop");
 
     private static ClientDescription singleClient(ClientRegistry registry) {
         List<ClientDescription> listed = registry.list("", 10, "");
@@ -433,12 +436,12 @@ class ClientRegistryTest {
     }
 
     @Test
-    void operatorsSeeWhatAClientOfAnotherReplicaDoes() {
+    void clientListIncludesActivityOnOtherReplicas() {
         ClientRegistry follower = new ClientRegistry(2, nanos::get, memory);
         follower.onActivity("p1", ClientKind.PRODUCER, "");
         follower.onSubscriptions("p1", List.of());
         follower.onPublishTopics("p1", List.of("orders"));
-        follower.onLibraryInfo("p1", GO);
+        follower.onLibraryInfo("p1", GO_LIBRARY);
 
         clients.merge(follower.report(true));
         nanos.addAndGet(Duration.ofSeconds(3).toNanos());
@@ -446,24 +449,24 @@ class ClientRegistryTest {
         ClientDescription seen = singleClient(clients);
         assertThat(seen.type()).isEqualTo(ClientKind.PRODUCER);
         assertThat(seen.topics().names()).containsExactly("orders");
-        assertThat(seen.library()).isEqualTo(GO);
+        assertThat(seen.library()).isEqualTo(GO_LIBRARY);
         assertThat(seen.replica()).isEqualTo(2);
         assertThat(seen.idleTime()).isEqualTo(Duration.ofSeconds(3));
-        assertThat(seen.end()).isEqualTo(ClientDescription.DepartureKind.NONE);
+        assertThat(seen.departure()).isEqualTo(ClientDescription.DepartureKind.NONE);
     }
 
     @Test
     void disconnectedClientsAreListedForAnHourWithTheReason() {
         clients.onActivity("c1", ClientKind.PUSH_CONSUMER, "g1");
-        clients.touch("c1", first);
+        clients.touch("c1", firstConnection);
         clients.onTermination("c1");
         clients.onActivity("c2", ClientKind.PUSH_CONSUMER, "g2");
-        clients.touch("c2", second);
-        clients.onConnectionEnded("c2", second);
+        clients.touch("c2", secondConnection);
+        clients.onConnectionEnded("c2", secondConnection);
         advanceTime(600);
 
         assertThat(clients.list("", 10, ""))
-                .extracting(ClientDescription::clientId, ClientDescription::end)
+                .extracting(ClientDescription::clientId, ClientDescription::departure)
                 .containsExactly(
                         tuple("c1", ClientDescription.DepartureKind.GOODBYE),
                         tuple("c2", ClientDescription.DepartureKind.SILENCE));
@@ -476,10 +479,10 @@ class ClientRegistryTest {
 
     @Test
     void clientThatOnlyQueriedARouteIsNotListed() {
-        clients.touch("c1", first);
+        clients.touch("c1", firstConnection);
         assertThat(clients.list("", 10, "")).isEmpty();
 
-        clients.onConnectionEnded("c1", first);
+        clients.onConnectionEnded("c1", firstConnection);
         advanceTime(20);
 
         assertThat(clients.list("", 10, "")).isEmpty();
@@ -491,17 +494,17 @@ class ClientRegistryTest {
         clients.onTermination("c1");
         clients.onActivity("c1", ClientKind.PUSH_CONSUMER, "g1");
 
-        assertThat(singleClient(clients).end()).isEqualTo(ClientDescription.DepartureKind.NONE);
+        assertThat(singleClient(clients).departure()).isEqualTo(ClientDescription.DepartureKind.NONE);
     }
 
     /** Only a leader hears of clients that went on elsewhere. */
     @Test
     void newLeaderDoesNotReportRemoteClientsAsTimedOut() {
         clients.onActivity("c1", ClientKind.PUSH_CONSUMER, "g1");
-        clients.touch("c1", first);
-        clients.onConnectionEnded("c1", first);
+        clients.touch("c1", firstConnection);
+        clients.onConnectionEnded("c1", firstConnection);
         advanceTime(20);
-        assertThat(singleClient(clients).end()).isEqualTo(ClientDescription.DepartureKind.SILENCE);
+        assertThat(singleClient(clients).departure()).isEqualTo(ClientDescription.DepartureKind.SILENCE);
 
         clients.onBecameLeader();
 

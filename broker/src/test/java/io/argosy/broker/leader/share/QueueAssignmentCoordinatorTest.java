@@ -34,12 +34,12 @@ import org.junit.jupiter.api.Test;
 /** The call as the leader answers it, over real topics and a clock that stands still. */
 final class QueueAssignmentCoordinatorTest {
 
-    private static final Duration MOMENT = Duration.ofMillis(1);
-    private static final int READERS_OF_ALL_MAX = QueueAssignmentCoordinator.READERS_MAX + 10;
+    private static final Duration ONE_MILLI = Duration.ofMillis(1);
+    private static final int READERS_OF_ALL_MAX = QueueAssignmentCoordinator.MEMBERS_MAX + 10;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
     private final ManualTimers timers = new ManualTimers();
-    private final FakeLeadership terms = new FakeLeadership();
+    private final FakeLeadership leadership = new FakeLeadership();
     private final Set<String> groups = new HashSet<>();
     private boolean logHasAllSharers = true;
     private AuthenticationResult caller = AuthenticationResult.NONE;
@@ -51,14 +51,14 @@ final class QueueAssignmentCoordinatorTest {
                         action.run();
                     }),
             new TopicAccessChecker(leader.topics, ALLOW_ALL),
-            terms,
+            leadership,
             timers,
             READERS_OF_ALL_MAX);
 
     @BeforeEach
     void becomeLeader() {
-        terms.becomeLeader(1, 1);
-        timers.advance(MOMENT);
+        leadership.becomeLeader(1, 1);
+        timers.advance(ONE_MILLI);
         leader.commit(new CreateTopic(1, "orders", 4, Duration.ofDays(3)));
     }
 
@@ -80,7 +80,7 @@ final class QueueAssignmentCoordinatorTest {
         long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(3).toNanos();
         LeaderRpcHandler.parsing(ShareQueuesRequest.parser(), new AssignmentHandler(coordinator))
                 .handle(new CallContext("client", caller, "", "JAVA", "", "", "", deadlineNanos, 0), request, response);
-        timers.advance(MOMENT);
+        timers.advance(ONE_MILLI);
         return response;
     }
 
@@ -127,13 +127,13 @@ final class QueueAssignmentCoordinatorTest {
         LeaderFixture.Response response = poll("a", 0, 1, 2, 3);
 
         alter(6, TopicPermission.READ_WRITE);
-        timers.advance(MOMENT);
+        timers.advance(ONE_MILLI);
 
         assertThat(queues(response)).containsExactly(0, 1, 2, 3, 4, 5);
     }
 
     @Test
-    void readersWaitForATopicThatIsNotThere() {
+    void assignmentRequestWaitsForAMissingTopic() {
         LeaderFixture.Response response = poll(ShareQueuesRequest.newBuilder()
                 .setGroup("billing")
                 .setTopic("later")
@@ -142,13 +142,13 @@ final class QueueAssignmentCoordinatorTest {
         assertThat(response.completed).isFalse();
 
         leader.commit(new CreateTopic(2, "later", 2, Duration.ofDays(3)));
-        timers.advance(MOMENT);
+        timers.advance(ONE_MILLI);
 
         assertThat(queues(response)).containsExactly(0, 1);
     }
 
     @Test
-    void topicThatMayNotBeReadGivesNoQueues() {
+    void unreadableTopicAssignsNoQueues() {
         alter(4, TopicPermission.WRITE);
 
         assertThat(response(poll("a")).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
@@ -170,16 +170,16 @@ final class QueueAssignmentCoordinatorTest {
     }
 
     @Test
-    void waitingMembersMoveToTheNextLeaderWhichAssignsNothingBeforeItKnowsAllReaders() {
+    void newLeaderAssignsNoQueuesUntilAllMembersHaveRejoined() {
         poll("a");
         LeaderFixture.Response waiting = poll("a", 0, 1, 2, 3);
-        terms.becomeFollower(2, 2);
-        timers.advance(MOMENT);
+        leadership.becomeFollower(2, 2);
+        timers.advance(ONE_MILLI);
         assertThat(waiting.notLeader).isTrue();
         assertThat(poll("a").notLeader).isTrue();
 
-        terms.becomeLeader(3, 1);
-        timers.advance(MOMENT);
+        leadership.becomeLeader(3, 1);
+        timers.advance(ONE_MILLI);
         assertThat(poll("a", 0, 1).completed).isFalse();
         LeaderFixture.Response other = poll("b");
         assertThat(other.completed).isFalse();
@@ -195,18 +195,18 @@ final class QueueAssignmentCoordinatorTest {
     }
 
     @Test
-    void groupThatIsNewerThanTheLeaderWaitsForNoEarlierMember() {
-        terms.becomeLeader(2, 1);
-        timers.advance(MOMENT);
+    void groupCreatedInTheCurrentTermSkipsTheRejoinWait() {
+        leadership.becomeLeader(2, 1);
+        timers.advance(ONE_MILLI);
 
         assertThat(queues(poll("a"))).containsExactly(0, 1, 2, 3);
     }
 
     @Test
-    void afterAnOlderLeaderAGroupThatIsNotInTheLogMayHaveMembers() {
+    void unloggedGroupWaitsForMembersAfterFailoverFromAnOlderVersion() {
         logHasAllSharers = false;
-        terms.becomeLeader(2, 1);
-        timers.advance(MOMENT);
+        leadership.becomeLeader(2, 1);
+        timers.advance(ONE_MILLI);
 
         assertThat(poll("a").completed).isFalse();
         timers.advance(QueueRebalancer.WAIT_MAX.plus(QueueRebalancer.SESSION_TIMEOUT));
@@ -215,7 +215,7 @@ final class QueueAssignmentCoordinatorTest {
 
     @Test
     void readersBeyondTheLimitAreRejectedWithTheReason() {
-        for (int i = 0; i < QueueAssignmentCoordinator.READERS_MAX; i++) {
+        for (int i = 0; i < QueueAssignmentCoordinator.MEMBERS_MAX; i++) {
             poll("member-" + i);
         }
 
@@ -233,7 +233,7 @@ final class QueueAssignmentCoordinatorTest {
     }
 
     @Test
-    void oneUserGetsHalfOfTheReadersOfAllGroups() {
+    void userIsLimitedToHalfOfTheTotalMemberCapacity() {
         ShareQueuesRequest.Builder request =
                 ShareQueuesRequest.newBuilder().setTopic("orders").setMember("a");
         caller = new AuthenticationResult("greedy", "");

@@ -18,13 +18,13 @@ final class QueueAssignorTest {
     private static final List<Strategy> STRATEGIES = List.of(Strategy.STICKY, Strategy.EVEN, Strategy.RANGE);
 
     @Test
-    void everyQueueHasOneReaderAndNoMemberHasTwoMoreThanAnother() {
+    void everyQueueHasOneOwnerAndQueueCountsDifferByAtMostOne() {
         for (int seed = 0; seed < 2_000; seed++) {
             Random random = new Random(seed);
             int queues = random.nextInt(40);
             SortedMap<String, BitSet> held = randomAssignment(random, queues);
             for (Strategy strategy : STRATEGIES) {
-                Map<String, BitSet> result = QueueAssignor.of(strategy, queues, held);
+                Map<String, BitSet> result = QueueAssignor.assign(strategy, queues, held);
 
                 assertThat(result.keySet()).as("seed %d", seed).isEqualTo(held.keySet());
                 assertThat(result.values().stream()
@@ -33,13 +33,13 @@ final class QueueAssignorTest {
                                 .toArray())
                         .as("seed %d", seed)
                         .isEqualTo(IntStream.range(0, queues).toArray());
-                assertThat(most(result.values()) - fewest(result.values()))
+                assertThat(maxQueueCount(result.values()) - minQueueCount(result.values()))
                         .as("seed %d", seed)
                         .isLessThanOrEqualTo(1);
-                assertThat(QueueAssignor.of(strategy, queues, new TreeMap<>(held)))
+                assertThat(QueueAssignor.assign(strategy, queues, new TreeMap<>(held)))
                         .as("seed %d", seed)
                         .isEqualTo(result);
-                assertThat(QueueAssignor.of(strategy, queues, new TreeMap<>(result)))
+                assertThat(QueueAssignor.assign(strategy, queues, new TreeMap<>(result)))
                         .as("seed %d: what was decided stays", seed)
                         .isEqualTo(result);
             }
@@ -48,13 +48,13 @@ final class QueueAssignorTest {
 
     /** Against all ways to say who gets one queue more than the others. */
     @Test
-    void stickyMovesTheFewestQueuesThatABalanceAsksFor() {
+    void stickyStrategyMovesTheFewestQueuesNeededForBalance() {
         for (int seed = 0; seed < 2_000; seed++) {
             Random random = new Random(seed);
             int queues = random.nextInt(30);
             SortedMap<String, BitSet> held = randomAssignment(random, queues);
 
-            Map<String, BitSet> result = QueueAssignor.of(Strategy.STICKY, queues, held);
+            Map<String, BitSet> result = QueueAssignor.assign(Strategy.STICKY, queues, held);
 
             int kept = held.entrySet().stream()
                     .mapToInt(entry -> {
@@ -63,7 +63,7 @@ final class QueueAssignorTest {
                         return both.cardinality();
                     })
                     .sum();
-            assertThat(kept).as("seed %d", seed).isEqualTo(mostKept(queues, List.copyOf(held.values())));
+            assertThat(kept).as("seed %d", seed).isEqualTo(maxRetainedQueues(queues, List.copyOf(held.values())));
         }
     }
 
@@ -71,13 +71,13 @@ final class QueueAssignorTest {
     void rangeAssignsAdjacentQueuesAndEvenAssignsRoundRobin() {
         SortedMap<String, BitSet> members = new TreeMap<>(Map.of("a", new BitSet(), "b", new BitSet()));
 
-        assertThat(QueueAssignor.of(Strategy.RANGE, 5, members))
+        assertThat(QueueAssignor.assign(Strategy.RANGE, 5, members))
                 .isEqualTo(Map.of("a", queues(0, 1, 2), "b", queues(3, 4)));
-        assertThat(QueueAssignor.of(Strategy.EVEN, 5, members))
+        assertThat(QueueAssignor.assign(Strategy.EVEN, 5, members))
                 .isEqualTo(Map.of("a", queues(0, 2, 4), "b", queues(1, 3)));
     }
 
-    private static int mostKept(int queues, List<BitSet> held) {
+    private static int maxRetainedQueues(int queues, List<BitSet> held) {
         int best = 0;
         for (int larger = 0; larger < 1 << held.size(); larger++) {
             if (Integer.bitCount(larger) == queues % held.size()) {
@@ -109,11 +109,11 @@ final class QueueAssignorTest {
         return held;
     }
 
-    private static int most(Collection<BitSet> sets) {
+    private static int maxQueueCount(Collection<BitSet> sets) {
         return sets.stream().mapToInt(BitSet::cardinality).max().orElse(0);
     }
 
-    private static int fewest(Collection<BitSet> sets) {
+    private static int minQueueCount(Collection<BitSet> sets) {
         return sets.stream().mapToInt(BitSet::cardinality).min().orElse(0);
     }
 

@@ -123,7 +123,7 @@ final class QueueRebalancerTest {
         }
     }
 
-    private int[] counts() {
+    private int[] queueCounts() {
         return members.stream()
                 .filter(member -> !member.dead)
                 .mapToInt(member -> member.ownedQueues.cardinality())
@@ -135,7 +135,7 @@ final class QueueRebalancerTest {
         QueueRebalancer before = leader;
         QueueRebalancer next = new QueueRebalancer(timers, queues, false, () -> {});
         leader = next;
-        before.end();
+        before.close();
         timers.schedule(
                 QueueRebalancer.WAIT_MAX.plus(QueueRebalancer.SESSION_TIMEOUT).toNanos(), next::endGracePeriod);
     }
@@ -146,13 +146,13 @@ final class QueueRebalancerTest {
         advanceTime(Duration.ofSeconds(1));
         Member second = new Member("b");
         advanceTime(Duration.ofSeconds(1));
-        assertThat(counts()).containsExactly(4, 4);
+        assertThat(queueCounts()).containsExactly(4, 4);
         int before = first.changes + second.changes;
 
         Member third = new Member("c");
         advanceTime(Duration.ofSeconds(1));
 
-        assertThat(counts()).containsExactly(2, 3, 3);
+        assertThat(queueCounts()).containsExactly(2, 3, 3);
         assertThat(first.changes + second.changes - before).isEqualTo(2);
         assertThat(third.changes).isEqualTo(2);
     }
@@ -163,13 +163,13 @@ final class QueueRebalancerTest {
         Member leaves = new Member("b");
         Member dies = new Member("c");
         advanceTime(Duration.ofSeconds(1));
-        assertThat(counts()).containsExactly(2, 3, 3);
+        assertThat(queueCounts()).containsExactly(2, 3, 3);
 
         leaves.dead = true;
         leaves.ownedQueues.clear();
         leader.leave("b", leaves.sequence + 1);
         advanceTime(Duration.ofMillis(500));
-        assertThat(counts()).containsExactly(4, 4);
+        assertThat(queueCounts()).containsExactly(4, 4);
 
         dies.dead = true;
         advanceTime(Duration.ofSeconds(10).plusMillis(500));
@@ -177,7 +177,7 @@ final class QueueRebalancerTest {
     }
 
     @Test
-    void queuesThatAreAddedAreReadAtOnceAndOthersStay() {
+    void addedQueuesAreAssignedImmediatelyWithoutMovingOthers() {
         Member first = new Member("a");
         Member second = new Member("b");
         advanceTime(Duration.ofSeconds(1));
@@ -186,7 +186,7 @@ final class QueueRebalancerTest {
         leader.resize(QUEUES + 4);
         advanceTime(Duration.ofMillis(500));
 
-        assertThat(counts()).containsExactly(6, 6);
+        assertThat(queueCounts()).containsExactly(6, 6);
         assertThat(first.changes + second.changes - before).isEqualTo(4);
     }
 
@@ -201,12 +201,12 @@ final class QueueRebalancerTest {
         newLeader();
         advanceTime(Duration.ofSeconds(15));
 
-        assertThat(counts()).containsExactly(2, 3, 3);
+        assertThat(queueCounts()).containsExactly(2, 3, 3);
         assertThat(first.changes + second.changes + third.changes).isEqualTo(before);
     }
 
     @Test
-    void newLeaderGivesNobodyAQueueThatASilentMemberMayStillRead() {
+    void newLeaderDoesNotReassignAQueueThatAnUnresponsiveMemberMayStillOwn() {
         Member silent = new Member("a");
         Member other = new Member("b");
         advanceTime(Duration.ofSeconds(1));
@@ -289,7 +289,7 @@ final class QueueRebalancerTest {
             assertThat(read.stream().toArray())
                     .as("seed %d", seed)
                     .isEqualTo(IntStream.range(0, queues).toArray());
-            int[] counts = counts();
+            int[] counts = queueCounts();
             assertThat(counts[counts.length - 1] - counts[0])
                     .as("seed %d", seed)
                     .isLessThanOrEqualTo(1);

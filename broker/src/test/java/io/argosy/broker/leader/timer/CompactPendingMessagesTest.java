@@ -56,7 +56,7 @@ class CompactPendingMessagesTest {
 
     private static final int TOPIC = 1;
     private static final int QUEUE = 2;
-    private static final CallContext SHOP =
+    private static final CallContext CALLER =
             new CallContext("c", new AuthenticationResult("shop", ""), "", "JAVA", "5", "", "grpc-java", 0, 0);
 
     private final InMemoryStateStore store = new InMemoryStateStore();
@@ -69,7 +69,7 @@ class CompactPendingMessagesTest {
 
     private Outcome<Long> publish(byte[] batch) {
         List<Outcome<Long>> outcomes = new ArrayList<>();
-        BatchWrites.publish(leader.publishCompact(), SHOP, "bills", batch, outcomes::add);
+        BatchWrites.publish(leader.batchPublisher(), CALLER, "bills", batch, outcomes::add);
         assertThat(outcomes).hasSize(1);
         return outcomes.get(0);
     }
@@ -80,7 +80,7 @@ class CompactPendingMessagesTest {
         return ((Outcome.Done<Long>) send(1, dueMillis)).result();
     }
 
-    private static TicketRun.Builder run(long first, int count, boolean commit) {
+    private static TicketRun.Builder ticketRange(long first, int count, boolean commit) {
         return TicketRun.newBuilder()
                 .setTopicId(TOPIC)
                 .setFirstTicket(first)
@@ -104,7 +104,7 @@ class CompactPendingMessagesTest {
                         EndTransactionsRequest.parser(),
                         ProducerRpcMethods.endTransactions(new EndTransactionProcessor(
                                 resolver, new TopicAccessChecker(leader.topics, authorizer))))
-                .handle(SHOP, request.build().toByteString(), response);
+                .handle(CALLER, request.build().toByteString(), response);
         while (!work.isEmpty()) {
             work.remove().run();
         }
@@ -147,7 +147,7 @@ class CompactPendingMessagesTest {
     }
 
     private ByteBuffer entry(long index) {
-        return leader.raft.log().cached(index).orElseThrow().payload();
+        return leader.raft.log().cachedEntry(index).orElseThrow().payload();
     }
 
     private Command.Kind lastKind() {
@@ -178,7 +178,8 @@ class CompactPendingMessagesTest {
 
         assertThat(send(1, 0, 0, 0)).isEqualTo(new Outcome.Done<>(first));
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(3);
-        assertThat(end(request(run(PendingMessage.ticket(leader.raft.status().lastIndex(), 0), 3, true))))
+        assertThat(end(request(
+                        ticketRange(PendingMessage.ticket(leader.raft.status().lastIndex(), 0), 3, true))))
                 .as("the entry of the repetition")
                 .containsExactly(0, 1, 2);
         assertThat(delivered()).isEmpty();
@@ -188,11 +189,11 @@ class CompactPendingMessagesTest {
     void fullyCommittedBatchIsReleasedUnchangedOnce() {
         long first = storePending(0, 0, 0);
 
-        assertThat(end(request(run(first, 3, true)))).isEmpty();
+        assertThat(end(request(ticketRange(first, 3, true)))).isEmpty();
         assertThat(lastKind()).isEqualTo(Command.Kind.RELEASE_COMPACT);
         long released = leader.raft.status().lastIndex();
-        assertThat(end(request(run(first, 3, true)))).isEmpty();
-        assertThat(end(request(run(first, 3, false)))).containsExactly(0, 1, 2);
+        assertThat(end(request(ticketRange(first, 3, true)))).isEmpty();
+        assertThat(end(request(ticketRange(first, 3, false)))).containsExactly(0, 1, 2);
         assertThat(leader.raft.status().lastIndex()).isEqualTo(released);
         assertThat(leader.commit(ReleasePendingBatch.decode(entry(released)), Integer.class))
                 .as("by a leader that had not seen it")
@@ -211,12 +212,12 @@ class CompactPendingMessagesTest {
     }
 
     @Test
-    void messageThatEndedBeforeTheRestOfItsBatchKeepsItsOutcome() {
+    void individuallyResolvedMessageKeepsItsOutcomeWhenItsBatchIsResolved() {
         long first = storePending(0, 0, 0, 0, 0);
-        assertThat(end(request(run(first + 1, 1, false), run(first + 3, 1, true))))
+        assertThat(end(request(ticketRange(first + 1, 1, false), ticketRange(first + 3, 1, true))))
                 .isEmpty();
 
-        assertThat(end(request(run(first, 5, true)))).containsExactly(1);
+        assertThat(end(request(ticketRange(first, 5, true)))).containsExactly(1);
 
         assertThat(bodies()).containsExactly("m3", "m0", "m2", "m4");
     }
@@ -225,7 +226,10 @@ class CompactPendingMessagesTest {
     void partsOfABatchAreReleasedAsSingleMessagesInAnyOrder() {
         long first = storePending(new long[100]);
 
-        assertThat(end(request(run(first + 70, 30, true), run(first + 33, 1, true), run(first, 33, true))))
+        assertThat(end(request(
+                        ticketRange(first + 70, 30, true),
+                        ticketRange(first + 33, 1, true),
+                        ticketRange(first, 33, true))))
                 .isEmpty();
 
         assertThat(lastKind()).isEqualTo(Command.Kind.RELEASE);
@@ -274,7 +278,7 @@ class CompactPendingMessagesTest {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[32_768], host);
         for (int i = 0; i < 32_768; i++) {
             builder.add(ByteBuffer.allocate(1), Optional.empty(), List.of(), Map.of());
-            builder.setDueTime(CompactBatch.HALF);
+            builder.setDueTime(CompactBatch.HALF_MESSAGE);
         }
         return publish(CompactBatches.sealed(builder, 9, QUEUE, 1));
     }
@@ -289,26 +293,29 @@ class CompactPendingMessagesTest {
     }
 
     @Test
-    void commitWhoseMessageCannotBeReadFailsAlone() {
+    void commitOfAnUnreadableMessageDoesNotFailOtherCommits() {
         long lost = storePending(0, 0);
         long readable = ((Outcome.Done<Long>) send(2, 0, 0)).result();
-        leader.raft.loseUpTo(PendingMessage.logIndexOf(lost));
+        leader.raft.makeUnreadableUpTo(PendingMessage.logIndexOf(lost));
 
-        EndTransactionsResponse response = endTransactions(request(run(readable, 2, true), run(lost, 2, true)));
+        EndTransactionsResponse response =
+                endTransactions(request(ticketRange(readable, 2, true), ticketRange(lost, 2, true)));
 
         assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(response.getFailuresList())
                 .extracting(FailedEnd::getNumber, failed -> failed.getStatus().getCode())
                 .containsExactly(tuple(2, Code.TOO_MANY_REQUESTS), tuple(3, Code.TOO_MANY_REQUESTS));
         assertThat(bodies()).containsExactly("m0", "m1");
-        assertThat(endTransactions(request(run(lost, 2, true))).getStatus().getCode())
+        assertThat(endTransactions(request(ticketRange(lost, 2, true)))
+                        .getStatus()
+                        .getCode())
                 .isEqualTo(Code.TOO_MANY_REQUESTS);
-        leader.raft.loseUpTo(0);
-        assertThat(end(request(run(lost, 2, true)))).isEmpty();
+        leader.raft.makeUnreadableUpTo(0);
+        assertThat(end(request(ticketRange(lost, 2, true)))).isEmpty();
     }
 
     @Test
-    void timeBeyondAYearIsRejected() {
+    void deliveryTimeBeyondAYearIsRejected() {
         storePending(0);
         long last = leader.nowMillis.get() + Duration.ofDays(366).toMillis();
 
@@ -322,12 +329,14 @@ class CompactPendingMessagesTest {
         long first = storePending(0, 0);
         long delayed = ((Outcome.Done<Long>) send(2, due, due)).result();
 
-        assertThat(end(request(run(first, 2, true)).setBrokerGroup("g2"))).containsExactly(0, 1);
-        assertThat(end(request(run(first, 2, true).setTopicId(TOPIC + 1)))).containsExactly(0, 1);
-        assertThat(end(request(run(delayed, 2, true)))).containsExactly(0, 1);
+        assertThat(end(request(ticketRange(first, 2, true)).setBrokerGroup("g2")))
+                .containsExactly(0, 1);
+        assertThat(end(request(ticketRange(first, 2, true).setTopicId(TOPIC + 1))))
+                .containsExactly(0, 1);
+        assertThat(end(request(ticketRange(delayed, 2, true)))).containsExactly(0, 1);
         assertThat(delivered()).isEmpty();
 
-        assertThat(end(request(run(first + 1, 2, true)))).containsExactly(1);
+        assertThat(end(request(ticketRange(first + 1, 2, true)))).containsExactly(1);
         assertThat(bodies()).containsExactly("m1");
     }
 
@@ -336,13 +345,15 @@ class CompactPendingMessagesTest {
         long first = storePending(0, 0);
 
         assertThat(List.of(
-                        request(run(first, 10_001, true)),
-                        request(run(first, -1, true), run(first, 3, true)),
-                        request(run(first, 2, true), run(first, 0, true)),
-                        request(run(first, 2, true)).addEnds(EndTransactionRequest.getDefaultInstance())))
+                        request(ticketRange(first, 10_001, true)),
+                        request(ticketRange(first, -1, true), ticketRange(first, 3, true)),
+                        request(ticketRange(first, 2, true), ticketRange(first, 0, true)),
+                        request(ticketRange(first, 2, true)).addEnds(EndTransactionRequest.getDefaultInstance())))
                 .allMatch(request -> endTransactions(request).getStatus().getCode() == Code.BAD_REQUEST);
         authorizer = (caller, action, resource, name) -> false;
-        assertThat(endTransactions(request(run(first, 2, true))).getStatus().getCode())
+        assertThat(endTransactions(request(ticketRange(first, 2, true)))
+                        .getStatus()
+                        .getCode())
                 .isEqualTo(Code.FORBIDDEN);
         assertThat(delivered()).isEmpty();
     }

@@ -16,7 +16,7 @@ import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.LeaderFixture.Response;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
-import io.argosy.broker.leader.core.LeaderMemoryBudget.Use;
+import io.argosy.broker.leader.core.LeaderMemoryBudget.Category;
 import io.argosy.broker.leader.core.LeadershipView;
 import io.argosy.broker.leader.core.TopicAccessChecker;
 import io.argosy.broker.leader.publish.CompactBatches;
@@ -76,7 +76,7 @@ class DelayedMessagesTest implements LeadershipView {
     private LeaderFixture leader = new LeaderFixture(store);
     private final List<Task> tasks = new ArrayList<>();
     private final List<Runnable> leadershipListeners = new ArrayList<>();
-    private long tasksGiven;
+    private long submittedTaskCount;
     private long term = 1;
     private boolean isLeader = true;
     private boolean clockIsCompared = true;
@@ -118,7 +118,7 @@ class DelayedMessagesTest implements LeadershipView {
 
             @Override
             public Runnable after(long millis, Runnable task) {
-                Task made = new Task(leader.nowMillis.get() + millis, tasksGiven++, task);
+                Task made = new Task(leader.nowMillis.get() + millis, submittedTaskCount++, task);
                 tasks.add(made);
                 return () -> tasks.remove(made);
             }
@@ -174,10 +174,11 @@ class DelayedMessagesTest implements LeadershipView {
         return response.getEntries(0).getTransactionId();
     }
 
-    private Code end(String transactionId, TransactionResolution resolution) {
+    private Code endTransaction(String transactionId, TransactionResolution resolution) {
         return parse(
                         EndTransactionResponse.parser(),
-                        handled(ProducerRpcMethods.endTransaction(transactions()), request(transactionId, resolution)))
+                        invokeHandler(
+                                ProducerRpcMethods.endTransaction(transactions()), request(transactionId, resolution)))
                 .getStatus()
                 .getCode();
     }
@@ -196,7 +197,7 @@ class DelayedMessagesTest implements LeadershipView {
                 .build();
     }
 
-    private static <Q> ByteString handled(LeaderRpcHandler.OfRequest<Q> call, Q request) {
+    private static <Q> ByteString invokeHandler(LeaderRpcHandler.OfRequest<Q> call, Q request) {
         Response response = new Response();
         call.handle(anonymousContext("c", "JAVA", "5", "", "grpc-java", 0), request, response);
         assertThat(response.bytes()).isNotEmpty();
@@ -210,7 +211,7 @@ class DelayedMessagesTest implements LeadershipView {
 
         EndTransactionsResponse response = parse(
                 EndTransactionsResponse.parser(),
-                handled(
+                invokeHandler(
                         ProducerRpcMethods.endTransactions(transactions()),
                         EndTransactionsRequest.newBuilder()
                                 .addEnds(request(ids.get(0), TransactionResolution.COMMIT))
@@ -223,7 +224,7 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(response.getResultsList())
                 .extracting(Status::getCode)
                 .containsExactly(Code.OK, Code.OK, Code.OK, Code.INVALID_TRANSACTION_ID, Code.OK);
-        assertThat(delivered()).containsExactlyInAnyOrder("a", "c");
+        assertThat(deliveredIds()).containsExactlyInAnyOrder("a", "c");
     }
 
     /** Some clients send each end to the address that they were started with. */
@@ -236,13 +237,15 @@ class DelayedMessagesTest implements LeadershipView {
                 new RecallHandle("g1", open.topicId() + 1, open.dueMillis(), open.ticket(), "b"));
 
         for (RecallHandle other : others) {
-            assertThat(end(other.encode(), TransactionResolution.COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
-            assertThat(end(other.encode(), TransactionResolution.ROLLBACK)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+            assertThat(endTransaction(other.encode(), TransactionResolution.COMMIT))
+                    .isEqualTo(Code.INVALID_TRANSACTION_ID);
+            assertThat(endTransaction(other.encode(), TransactionResolution.ROLLBACK))
+                    .isEqualTo(Code.INVALID_TRANSACTION_ID);
         }
 
-        assertThat(delivered()).isEmpty();
-        assertThat(end(open.encode(), TransactionResolution.COMMIT)).isEqualTo(Code.OK);
-        assertThat(delivered()).containsExactly("a");
+        assertThat(deliveredIds()).isEmpty();
+        assertThat(endTransaction(open.encode(), TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(deliveredIds()).containsExactly("a");
     }
 
     /** Those that come while two rounds are under way share an entry, and nothing is delivered twice. */
@@ -258,51 +261,51 @@ class DelayedMessagesTest implements LeadershipView {
         long before = leader.raft.status().lastIndex();
 
         for (String id : ids) {
-            resolver.end(RecallHandle.decode(id).orElseThrow(), true, responses::add);
+            resolver.resolve(RecallHandle.decode(id).orElseThrow(), true, responses::add);
         }
         while (!tasks.isEmpty()) {
             tasks.remove(0).run();
         }
 
         assertThat(responses).hasSize(100).containsOnly(EndResult.DONE);
-        assertThat(delivered()).hasSize(100).doesNotHaveDuplicates();
+        assertThat(deliveredIds()).hasSize(100).doesNotHaveDuplicates();
         assertThat(leader.raft.status().lastIndex() - before).isLessThan(20);
 
         long ended = leader.raft.status().lastIndex();
         advanceTime(Duration.ofMinutes(11).toMillis());
-        assertThat(leader.pendingTable.nextTime(0))
+        assertThat(leader.pendingTable.nextDueTime(0))
                 .as("when something is to be done")
                 .isEmpty();
         assertThat(leader.raft.status().lastIndex() - ended).isLessThan(10);
     }
 
     @Test
-    void halfMessageIsSeenOnceItsTransactionIsCommittedAndElseNever() {
+    void halfMessageIsVisibleOnlyAfterCommit() {
         raiseFeatureLevel();
         String committed = sendHalf("committed");
         String rolledBack = sendHalf("rolled back");
         String open = sendHalf("open");
         advanceTime(1000);
         failOver();
-        assertThat(delivered()).isEmpty();
+        assertThat(deliveredIds()).isEmpty();
 
-        assertThat(end(committed, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
-        assertThat(end(rolledBack, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
-        assertThat(end(open, TransactionResolution.TRANSACTION_RESOLUTION_UNSPECIFIED))
+        assertThat(endTransaction(committed, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(endTransaction(rolledBack, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
+        assertThat(endTransaction(open, TransactionResolution.TRANSACTION_RESOLUTION_UNSPECIFIED))
                 .isEqualTo(Code.OK);
         failOver();
-        assertThat(end(committed, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
-        assertThat(end(committed, TransactionResolution.ROLLBACK)).isEqualTo(Code.INVALID_TRANSACTION_ID);
-        assertThat(end(rolledBack, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
-        assertThat(end(rolledBack, TransactionResolution.COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
-        assertThat(end("M1", TransactionResolution.COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+        assertThat(endTransaction(committed, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(endTransaction(committed, TransactionResolution.ROLLBACK)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+        assertThat(endTransaction(rolledBack, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
+        assertThat(endTransaction(rolledBack, TransactionResolution.COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+        assertThat(endTransaction("M1", TransactionResolution.COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
 
-        assertThat(delivered()).containsExactly("committed");
+        assertThat(deliveredIds()).containsExactly("committed");
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(1);
         advanceTime(Duration.ofHours(25).toMillis());
-        assertThat(leader.pendingTable.nextTime(0)).isEmpty();
-        assertThat(end(open, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
-        assertThat(delivered()).containsExactlyInAnyOrder("committed", "open");
+        assertThat(leader.pendingTable.nextDueTime(0)).isEmpty();
+        assertThat(endTransaction(open, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(deliveredIds()).containsExactlyInAnyOrder("committed", "open");
     }
 
     /** Its producer gives a transaction up when it hears that there is none. */
@@ -317,7 +320,7 @@ class DelayedMessagesTest implements LeadershipView {
 
         new TransactionResolver(
                         "g1", elected.proposer, elected.pendingTable, elected.pendingReader, elected.clock, work::add)
-                .end(id, true, responses::add);
+                .resolve(id, true, responses::add);
         work.remove().run();
         elected.machine.apply(log.subList(log.size() - 1, log.size()));
         while (!work.isEmpty()) {
@@ -329,7 +332,7 @@ class DelayedMessagesTest implements LeadershipView {
 
     private final LeaderMemoryBudget memory = new LeaderMemoryBudget(4 << 20);
 
-    private TransactionCheckScheduler checks() {
+    private TransactionCheckScheduler checkScheduler() {
         return new TransactionCheckScheduler(
                 "g1",
                 this,
@@ -337,15 +340,15 @@ class DelayedMessagesTest implements LeadershipView {
                 leader.pendingReader,
                 leader.topics,
                 new DeliveredMessageEncoder("h"),
-                ProducerRpcMethods::statusCheck,
-                memory.of(Use.PRODUCER_QUESTIONS),
+                ProducerRpcMethods::encodeTransactionCheck,
+                memory.of(Category.PRODUCER_QUESTIONS),
                 leader.clock,
                 timer());
     }
 
-    private List<ProducerQuestion> questions(TransactionCheckScheduler checks, ClientReport.Builder report) {
+    private List<ProducerQuestion> dueChecks(TransactionCheckScheduler checks, ClientReport.Builder report) {
         List<ProducerQuestion> questions = new ArrayList<>();
-        checks.next(report.build(), questions::addAll);
+        checks.nextChecks(report.build(), questions::addAll);
         advanceTime(0);
         return questions;
     }
@@ -358,7 +361,7 @@ class DelayedMessagesTest implements LeadershipView {
                 .addAllAsked(asked);
     }
 
-    private static List<Long> numbers(List<ProducerQuestion> questions) {
+    private static List<Long> tickets(List<ProducerQuestion> questions) {
         return questions.stream().map(ProducerQuestion::getNumber).toList();
     }
 
@@ -369,7 +372,7 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void transactionCheckGoesToAReplicaWithAProducerOfTheUser() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checks();
+        TransactionCheckScheduler checks = checkScheduler();
         leader.user = "shop";
         sendHalf("a");
         leader.user = "";
@@ -378,30 +381,30 @@ class DelayedMessagesTest implements LeadershipView {
 
         ClientReport.Builder elsewhere = report(List.of("bills"), List.of());
         elsewhere.addProducersBuilder().setTopic("bills").addUsers("neighbour");
-        assertThat(questions(checks, elsewhere))
+        assertThat(dueChecks(checks, elsewhere))
                 .extracting(ProducerQuestion::getUser)
                 .as("of a client without an access key")
                 .containsExactly("");
         advanceTime(1);
         ClientReport.Builder here = report(List.of("bills"), List.of());
         here.addProducersBuilder().setTopic("bills").addUsers("neighbour").addUsers("shop");
-        assertThat(questions(checks, here))
+        assertThat(dueChecks(checks, here))
                 .extracting(ProducerQuestion::getUser)
                 .containsExactly("shop");
     }
 
     /** Fifteen times; then it waits for an operator. */
     @Test
-    void producersAreAskedHowATransactionEnded() throws InvalidProtocolBufferException {
+    void openTransactionsTriggerStatusChecksToProducers() throws InvalidProtocolBufferException {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checks();
+        TransactionCheckScheduler checks = checkScheduler();
         String id = sendHalf("a");
         long begin = leader.nowMillis.get();
         List<Long> asked = new ArrayList<>();
         List<Long> numbers = List.of();
         for (int second = 0; second < 3600; second++) {
-            List<ProducerQuestion> questions = questions(checks, report(List.of("bills"), numbers));
-            numbers = numbers(questions);
+            List<ProducerQuestion> questions = dueChecks(checks, report(List.of("bills"), numbers));
+            numbers = tickets(questions);
             for (ProducerQuestion question : questions) {
                 asked.add(leader.nowMillis.get() - begin);
                 assertThat(question.getTopic()).isEqualTo("bills");
@@ -414,18 +417,18 @@ class DelayedMessagesTest implements LeadershipView {
         }
 
         assertThat(asked).hasSize(TransactionCheckScheduler.CHECKS_MAX);
-        assertThat(asked.get(0)).isEqualTo(TransactionCheckScheduler.FIRST_MILLIS);
+        assertThat(asked.get(0)).isEqualTo(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         assertThat(asked.get(1) - asked.get(0))
-                .isBetween(TransactionCheckScheduler.NEXT_MILLIS, TransactionCheckScheduler.NEXT_MILLIS + 1000);
-        assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes()).isZero();
-        assertThat(end(id, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+                .isBetween(TransactionCheckScheduler.INTERVAL_MILLIS, TransactionCheckScheduler.INTERVAL_MILLIS + 1000);
+        assertThat(memory.of(Category.PRODUCER_QUESTIONS).bytes()).isZero();
+        assertThat(endTransaction(id, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
     }
 
-    private static Message.Builder immune(String id, String seconds) {
+    private static Message.Builder halfWithImmunity(String id, String seconds) {
         return halfMessage(id).putUserProperties(TransactionCheckImmunity.PROPERTY, seconds);
     }
 
-    private static Message checked(ProducerQuestion question) {
+    private static Message checkedMessage(ProducerQuestion question) {
         return parse(TelemetryCommand.parser(), question.getCommand())
                 .getRecoverOrphanedTransactionCommand()
                 .getMessage();
@@ -434,8 +437,8 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void firstCheckWaitsForTheImmunityOfItsMessageAlsoAfterAFailover() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checks();
-        long ticket = RecallHandle.decode(sendHalf(immune("property", "100")))
+        TransactionCheckScheduler checks = checkScheduler();
+        long ticket = RecallHandle.decode(sendHalf(halfWithImmunity("property", "100")))
                 .orElseThrow()
                 .ticket();
         Message.Builder withField = halfMessage("field");
@@ -444,10 +447,10 @@ class DelayedMessagesTest implements LeadershipView {
                 .getOrphanedTransactionRecoveryDurationBuilder()
                 .setSeconds(45);
         sendHalf(withField);
-        sendHalf(immune("shorter", "1"));
-        sendHalf(immune("negative", "-1"));
-        sendHalf(immune("no number", "soon"));
-        sendHalf(immune("huge", Long.toString(Long.MAX_VALUE)));
+        sendHalf(halfWithImmunity("shorter", "1"));
+        sendHalf(halfWithImmunity("negative", "-1"));
+        sendHalf(halfWithImmunity("no number", "soon"));
+        sendHalf(halfWithImmunity("huge", Long.toString(Long.MAX_VALUE)));
         assertThat(checks.nextCheckMillis(pendingMessage(ticket))).isEqualTo(100_000);
 
         Map<String, Integer> firstSeconds = new HashMap<>();
@@ -457,12 +460,14 @@ class DelayedMessagesTest implements LeadershipView {
             if (second == 40) {
                 term++;
             }
-            List<ProducerQuestion> questions = questions(checks, report(List.of("bills"), asked));
-            asked = numbers(questions);
+            List<ProducerQuestion> questions = dueChecks(checks, report(List.of("bills"), asked));
+            asked = tickets(questions);
             for (ProducerQuestion question : questions) {
-                firstSeconds.putIfAbsent(checked(question).getSystemProperties().getMessageId(), second);
+                firstSeconds.putIfAbsent(
+                        checkedMessage(question).getSystemProperties().getMessageId(), second);
                 if (question.getNumber() == ticket) {
-                    counts.add(checked(question).getUserPropertiesOrThrow(TransactionCheckScheduler.CHECK_TIMES));
+                    counts.add(checkedMessage(question)
+                            .getUserPropertiesOrThrow(TransactionCheckScheduler.CHECK_COUNT_PROPERTY));
                 }
             }
             advanceTime(1000);
@@ -476,45 +481,45 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void transactionThatEndsDuringItsImmunityFreesItsMemory() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checks();
-        String id = sendHalf(immune("a", "900"));
-        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
-        assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
-        assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes()).isPositive();
+        TransactionCheckScheduler checks = checkScheduler();
+        String id = sendHalf(halfWithImmunity("a", "900"));
+        advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
+        assertThat(dueChecks(checks, report(List.of("bills"), List.of()))).isEmpty();
+        assertThat(memory.of(Category.PRODUCER_QUESTIONS).bytes()).isPositive();
 
-        assertThat(end(id, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
-        advanceTime(TransactionCheckScheduler.NEXT_MILLIS);
+        assertThat(endTransaction(id, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS);
 
-        assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
-        assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes()).isZero();
+        assertThat(dueChecks(checks, report(List.of("bills"), List.of()))).isEmpty();
+        assertThat(memory.of(Category.PRODUCER_QUESTIONS).bytes()).isZero();
     }
 
     @Test
     void manyImmuneTransactionsTakeBoundedMemoryAndDelayNoOtherTopic() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checks();
+        TransactionCheckScheduler checks = checkScheduler();
         int count = TransactionCheckTracker.IMMUNE_MAX + 10;
         SendMessageRequest.Builder many = SendMessageRequest.newBuilder();
         for (int i = 0; i < count; i++) {
-            many.addMessages(immune("m" + i, "20"));
+            many.addMessages(halfWithImmunity("m" + i, "20"));
         }
         assertThat(leader.send(many.build()).getStatus().getCode()).isEqualTo(Code.OK);
         sendHalf(halfMessage("other").setTopic(resource("others")));
-        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
+        advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         List<String> topics = List.of("bills", "others");
 
-        assertThat(questions(checks, report(topics, List.of()))).isEmpty();
-        assertThat(questions(checks, report(topics, List.of())))
+        assertThat(dueChecks(checks, report(topics, List.of()))).isEmpty();
+        assertThat(dueChecks(checks, report(topics, List.of())))
                 .extracting(ProducerQuestion::getTopic)
                 .containsExactly("others");
-        assertThat(memory.of(Use.PRODUCER_QUESTIONS).bytes())
+        assertThat(memory.of(Category.PRODUCER_QUESTIONS).bytes())
                 .isEqualTo((TransactionCheckTracker.IMMUNE_MAX + 1L) * TransactionCheckTracker.TRANSACTION_BYTES);
 
         advanceTime(20_000);
         List<Long> all = new ArrayList<>();
         List<Long> asked = List.of();
         do {
-            asked = numbers(questions(checks, report(List.of("bills"), asked)));
+            asked = tickets(dueChecks(checks, report(List.of("bills"), asked)));
             all.addAll(asked);
         } while (!asked.isEmpty());
         assertThat(all).hasSize(count).doesNotHaveDuplicates();
@@ -523,18 +528,18 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void openTransactionsOfOneUserDelayNoCheckOfAnother() {
         raiseFeatureLevel();
-        LeaderMemoryBudget.Account account = memory.of(Use.PRODUCER_QUESTIONS);
+        LeaderMemoryBudget.Account account = memory.of(Category.PRODUCER_QUESTIONS);
         account.forceReserve(memory.maxBytes() / 2 - 10L * TransactionCheckTracker.TRANSACTION_BYTES);
-        TransactionCheckScheduler checks = checks();
+        TransactionCheckScheduler checks = checkScheduler();
         leader.user = "greedy";
         for (int i = 0; i < 20; i++) {
             sendHalf("m" + i);
         }
         leader.user = "modest";
         sendHalf(halfMessage("other").setTopic(resource("others")));
-        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
+        advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
 
-        assertThat(questions(checks, report(List.of("bills", "others"), List.of())))
+        assertThat(dueChecks(checks, report(List.of("bills", "others"), List.of())))
                 .extracting(ProducerQuestion::getUser)
                 .containsExactly("greedy", "greedy", "greedy", "greedy", "greedy", "modest");
     }
@@ -542,29 +547,29 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void onlyDeliveredTransactionChecksAreCounted() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checks();
+        TransactionCheckScheduler checks = checkScheduler();
         sendHalf("a");
         advanceTime(Duration.ofMinutes(20).toMillis());
-        assertThat(questions(checks, report(List.of("others"), List.of()))).isEmpty();
-        List<ProducerQuestion> given = questions(checks, report(List.of("bills"), List.of()));
+        assertThat(dueChecks(checks, report(List.of("others"), List.of()))).isEmpty();
+        List<ProducerQuestion> given = dueChecks(checks, report(List.of("bills"), List.of()));
         assertThat(given)
                 .as("its producers were away for longer than all questions take")
                 .hasSize(1);
         long ticket = given.get(0).getNumber();
-        assertThat(checks.checks(pendingMessage(ticket))).isZero();
-        assertThat(questions(checks, report(List.of("bills"), List.of())))
+        assertThat(checks.checkCount(pendingMessage(ticket))).isZero();
+        assertThat(dueChecks(checks, report(List.of("bills"), List.of())))
                 .as("another replica has it")
                 .isEmpty();
 
         advanceTime(10_000);
-        assertThat(numbers(questions(checks, report(List.of("bills"), List.of()))))
+        assertThat(tickets(dueChecks(checks, report(List.of("bills"), List.of()))))
                 .as("that one has died, or its producer did not read")
                 .containsExactly(ticket);
-        assertThat(checks.checks(pendingMessage(ticket))).isZero();
-        assertThat(questions(checks, report(List.of("bills"), List.of(ticket)))).isEmpty();
-        questions(checks, report(List.of(), List.of(ticket)));
-        assertThat(checks.checks(pendingMessage(ticket))).as("told twice").isEqualTo(1);
-        assertThat(checks.nextCheckMillis(pendingMessage(ticket))).isEqualTo(TransactionCheckScheduler.NEXT_MILLIS);
+        assertThat(checks.checkCount(pendingMessage(ticket))).isZero();
+        assertThat(dueChecks(checks, report(List.of("bills"), List.of(ticket)))).isEmpty();
+        dueChecks(checks, report(List.of(), List.of(ticket)));
+        assertThat(checks.checkCount(pendingMessage(ticket))).as("told twice").isEqualTo(1);
+        assertThat(checks.nextCheckMillis(pendingMessage(ticket))).isEqualTo(TransactionCheckScheduler.INTERVAL_MILLIS);
     }
 
     /** Even if there is no room to remember all of them at once, and with messages that would fill any heap. */
@@ -572,21 +577,22 @@ class DelayedMessagesTest implements LeadershipView {
     void everyTransactionIsCheckedDespiteLowMemory() {
         raiseFeatureLevel();
         int room = (int) (memory.maxBytes() / 2 / TransactionCheckTracker.TRANSACTION_BYTES);
-        memory.of(Use.PRODUCER_QUESTIONS).forceReserve((room - 10L) * TransactionCheckTracker.TRANSACTION_BYTES);
-        TransactionCheckScheduler checks = checks();
+        memory.of(Category.PRODUCER_QUESTIONS).forceReserve((room - 10L) * TransactionCheckTracker.TRANSACTION_BYTES);
+        TransactionCheckScheduler checks = checkScheduler();
         Map<Long, String> open = new HashMap<>();
         for (int i = 0; i < 50; i++) {
             String id = sendHalf("m" + i);
             open.put(RecallHandle.decode(id).orElseThrow().ticket(), id);
         }
-        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
+        advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
 
         List<Long> numbers = List.of();
         for (int i = 0; i < 100 && !open.isEmpty(); i++) {
-            numbers = numbers(questions(checks, report(List.of("bills"), numbers)));
+            numbers = tickets(dueChecks(checks, report(List.of("bills"), numbers)));
             assertThat(numbers).hasSizeLessThanOrEqualTo(10);
-            numbers.forEach(ticket -> end(String.valueOf(open.remove(ticket)), TransactionResolution.COMMIT));
-            advanceTime(TransactionCheckScheduler.NEXT_MILLIS);
+            numbers.forEach(
+                    ticket -> endTransaction(String.valueOf(open.remove(ticket)), TransactionResolution.COMMIT));
+            advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS);
         }
 
         assertThat(open).isEmpty();
@@ -595,16 +601,16 @@ class DelayedMessagesTest implements LeadershipView {
     @Test
     void manyChecksAreSplitIntoBoundedResponses() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checks();
+        TransactionCheckScheduler checks = checkScheduler();
         for (int i = 0; i < 2500; i++) {
             sendHalf("m" + i);
         }
-        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
+        advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
 
         List<Integer> sizes = new ArrayList<>();
         List<Long> numbers = List.of();
         do {
-            numbers = numbers(questions(checks, report(List.of("bills"), numbers)));
+            numbers = tickets(dueChecks(checks, report(List.of("bills"), numbers)));
             sizes.add(numbers.size());
         } while (!numbers.isEmpty());
 
@@ -613,54 +619,54 @@ class DelayedMessagesTest implements LeadershipView {
 
     /** A replica that was started while it was cut off does not know that its clock is hours ahead. */
     @Test
-    void newLeaderComparesItsClockFirstButNotForLong() {
+    void newLeaderWaitsABoundedTimeForItsClockCheck() {
         raiseFeatureLevel();
         handle("a", 10_000);
         clockIsCompared = false;
         failOver();
         advanceTime(20_000);
-        assertThat(delivered()).containsExactly("a");
+        assertThat(deliveredIds()).containsExactly("a");
 
         handle("b", 10_000);
         failOver();
         leader.nowMillis.addAndGet(3_600_000);
         advanceTime(1_500);
-        assertThat(delivered()).containsExactly("a");
+        assertThat(deliveredIds()).containsExactly("a");
         leader.nowMillis.addAndGet(-3_600_000);
         clockIsCompared = true;
         advanceTime(1_500);
-        assertThat(delivered()).containsExactly("a");
+        assertThat(deliveredIds()).containsExactly("a");
     }
 
     /** It does not know which of them the last one asked, and asks again. */
     @Test
     void newLeaderChecksTransactionsImmediately() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checks();
+        TransactionCheckScheduler checks = checkScheduler();
         sendHalf("a");
         isLeader = false;
-        advanceTime(TransactionCheckScheduler.FIRST_MILLIS + 3000);
-        assertThat(questions(checks, report(List.of("bills"), List.of()))).isEmpty();
+        advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS + 3000);
+        assertThat(dueChecks(checks, report(List.of("bills"), List.of()))).isEmpty();
 
         isLeader = true;
         term++;
-        assertThat(questions(checks, report(List.of("bills"), List.of()))).hasSize(1);
+        assertThat(dueChecks(checks, report(List.of("bills"), List.of()))).hasSize(1);
     }
 
     /** It says neither which producers it has nor whether they were asked. */
     @Test
     void olderReplicaStillGetsTransactionChecks() {
         raiseFeatureLevel();
-        TransactionCheckScheduler checks = checks();
+        TransactionCheckScheduler checks = checkScheduler();
         sendHalf("a");
-        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
+        advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
 
-        assertThat(questions(checks, ClientReport.newBuilder())).hasSize(1);
-        advanceTime(TransactionCheckScheduler.NEXT_MILLIS - 1);
-        assertThat(questions(checks, ClientReport.newBuilder().setHeardQuestion(7)))
+        assertThat(dueChecks(checks, ClientReport.newBuilder())).hasSize(1);
+        advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS - 1);
+        assertThat(dueChecks(checks, ClientReport.newBuilder().setHeardQuestion(7)))
                 .isEmpty();
         advanceTime(1);
-        assertThat(questions(checks, ClientReport.newBuilder())).hasSize(1);
+        assertThat(dueChecks(checks, ClientReport.newBuilder())).hasSize(1);
     }
 
     /** Of a million messages that wait, few may be those of a topic. */
@@ -733,7 +739,7 @@ class DelayedMessagesTest implements LeadershipView {
         }
     }
 
-    private List<String> delivered() {
+    private List<String> deliveredIds() {
         List<String> ids = new ArrayList<>();
         for (int queueId = 0; queueId < 8; queueId++) {
             for (StoredMessage stored : leader.messages(1, queueId)) {
@@ -752,23 +758,23 @@ class DelayedMessagesTest implements LeadershipView {
     }
 
     @Test
-    void messageComesAtItsTimeAndNotBefore() {
+    void delayedMessageIsDeliveredWhenDueAndNotEarlier() {
         raiseFeatureLevel();
         handle("a", 5000);
         handle("b", 1234);
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(2);
 
         advanceTime(1233);
-        assertThat(delivered()).isEmpty();
+        assertThat(deliveredIds()).isEmpty();
         advanceTime(1);
-        assertThat(delivered()).containsExactly("b");
+        assertThat(deliveredIds()).containsExactly("b");
         advanceTime(3765);
-        assertThat(delivered()).containsExactly("b");
+        assertThat(deliveredIds()).containsExactly("b");
         advanceTime(1);
-        assertThat(delivered()).containsExactlyInAnyOrder("a", "b");
+        assertThat(deliveredIds()).containsExactlyInAnyOrder("a", "b");
         assertThat(leader.pendingTable.totals()).isEqualTo(new PendingMessageTable.Totals(0, 0));
         assertThat(handle("now", -5)).isEmpty();
-        assertThat(delivered()).hasSize(3);
+        assertThat(deliveredIds()).hasSize(3);
     }
 
     /** This leader was cut off, and looked past the time of a message that another one took meanwhile. */
@@ -787,10 +793,10 @@ class DelayedMessagesTest implements LeadershipView {
 
         setLeader(false);
         leader.machine.restore(snapshot);
-        leader.raft.fetch(itsLog);
+        leader.raft.replaceLog(itsLog);
         setLeader(true);
 
-        assertThat(delivered()).containsExactly("brought");
+        assertThat(deliveredIds()).containsExactly("brought");
     }
 
     /** A client that does not know that its message was stored sends it again. */
@@ -803,7 +809,7 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(handle("a", 5000)).isEqualTo(first);
 
         advanceTime(60_000);
-        assertThat(delivered()).containsExactly("a");
+        assertThat(deliveredIds()).containsExactly("a");
     }
 
     /** Its time was over at the first try, and the clock of the next leader is behind. */
@@ -817,7 +823,7 @@ class DelayedMessagesTest implements LeadershipView {
                 .isZero();
         assertThat(recall(handle("b", 5000)).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
         advanceTime(60_000);
-        assertThat(delivered()).containsExactly("a", "b");
+        assertThat(deliveredIds()).containsExactly("a", "b");
     }
 
     @Test
@@ -827,11 +833,11 @@ class DelayedMessagesTest implements LeadershipView {
         advanceTime(6000);
 
         assertThat(send("a", -1000).getEntries(0).getOffset()).isZero();
-        assertThat(delivered()).containsExactly("a");
+        assertThat(deliveredIds()).containsExactly("a");
     }
 
     @Test
-    void recallHasADefiniteAnswer() {
+    void recallReportsADefiniteOutcome() {
         raiseFeatureLevel();
         String early = handle("early", 1000);
         String late = handle("late", 3_600_000);
@@ -844,11 +850,11 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(recall(late).getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(recall("bm9uc2Vuc2U").getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
         advanceTime(3_700_000);
-        assertThat(delivered()).containsExactly("early");
+        assertThat(deliveredIds()).containsExactly("early");
         assertThat(leader.pendingTable.totals().messages()).isZero();
 
         advanceTime(Duration.ofDays(1).toMillis());
-        assertThat(leader.pendingTable.nextTime(0)).isEmpty();
+        assertThat(leader.pendingTable.nextDueTime(0)).isEmpty();
         assertThat(recall(late).getStatus().getCode()).isEqualTo(Code.NOT_FOUND);
     }
 
@@ -859,7 +865,7 @@ class DelayedMessagesTest implements LeadershipView {
         leader.commit(new DeleteTopic(1, "bills"));
         advanceTime(2000);
         assertThat(leader.pendingTable.totals().messages()).isZero();
-        assertThat(leader.pendingTable.nextTime(0)).isEmpty();
+        assertThat(leader.pendingTable.nextDueTime(0)).isEmpty();
     }
 
     @Test
@@ -873,22 +879,22 @@ class DelayedMessagesTest implements LeadershipView {
         // The clock is set forward: a look in each second of a year would take a minute.
         leader.nowMillis.addAndGet(year - 5000);
         advanceTime(4999);
-        assertThat(delivered()).isEmpty();
+        assertThat(deliveredIds()).isEmpty();
         advanceTime(1);
-        assertThat(delivered()).containsExactly("a");
+        assertThat(deliveredIds()).containsExactly("a");
     }
 
     @Test
-    void transactionThatIsRolledBackAfterDaysIsForgottenToo() {
+    void outcomeOfATransactionRolledBackAfterDaysAlsoExpires() {
         raiseFeatureLevel();
         String id = sendHalf("a");
         leader.nowMillis.addAndGet(Duration.ofDays(2).toMillis());
         advanceTime(2000);
 
-        assertThat(end(id, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
+        assertThat(endTransaction(id, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
         advanceTime(2000);
 
-        assertThat(leader.pendingTable.nextTime(0)).isEmpty();
+        assertThat(leader.pendingTable.nextDueTime(0)).isEmpty();
     }
 
     /** As on a leader that has taken a snapshot, or whose disk has damaged the entries. */
@@ -900,20 +906,20 @@ class DelayedMessagesTest implements LeadershipView {
         String transaction = sendHalf("b");
         long lastMissing = leader.raft.status().lastIndex();
         handle("c", 200);
-        leader.raft.loseUpTo(lastMissing);
-        TransactionCheckScheduler checks = checks();
+        leader.raft.makeUnreadableUpTo(lastMissing);
+        TransactionCheckScheduler checks = checkScheduler();
         ClientReport.Builder report = ClientReport.newBuilder();
 
-        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
-        assertThat(end(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(questions(checks, report)).isEmpty();
-        assertThat(delivered()).containsExactly("c");
+        advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
+        assertThat(endTransaction(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(dueChecks(checks, report)).isEmpty();
+        assertThat(deliveredIds()).containsExactly("c");
 
-        leader.raft.loseUpTo(0);
-        advanceTime(TransactionCheckScheduler.NEXT_MILLIS);
-        assertThat(questions(checks, report)).hasSize(1);
-        assertThat(end(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
-        assertThat(delivered()).containsExactlyInAnyOrder("a", "b", "c");
+        leader.raft.makeUnreadableUpTo(0);
+        advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS);
+        assertThat(dueChecks(checks, report)).hasSize(1);
+        assertThat(endTransaction(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(deliveredIds()).containsExactlyInAnyOrder("a", "b", "c");
     }
 
     /** More than one look takes, and more than may be under way. */
@@ -924,17 +930,17 @@ class DelayedMessagesTest implements LeadershipView {
         sendHalf("lost");
         long now = leader.nowMillis.get();
         long[] times = new long[33_000];
-        Arrays.fill(times, now + TransactionCheckScheduler.FIRST_MILLIS - 1);
+        Arrays.fill(times, now + TransactionCheckScheduler.FIRST_CHECK_MILLIS - 1);
         CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, times), now, 1));
-        leader.raft.loseUpTo(leader.commit(new StorePendingBatch(now, "", "bills", batch)));
-        handle("a", TransactionCheckScheduler.FIRST_MILLIS);
+        leader.raft.makeUnreadableUpTo(leader.commit(new StorePendingBatch(now, "", "bills", batch)));
+        handle("a", TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         sendHalf("b");
 
-        advanceTime(TransactionCheckScheduler.FIRST_MILLIS);
-        assertThat(delivered()).containsExactly("a");
-        assertThat(questions(checks(), ClientReport.newBuilder())).hasSize(1);
+        advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
+        assertThat(deliveredIds()).containsExactly("a");
+        assertThat(dueChecks(checkScheduler(), ClientReport.newBuilder())).hasSize(1);
 
-        leader.raft.loseUpTo(0);
+        leader.raft.makeUnreadableUpTo(0);
         advanceTime(1000);
         assertThat(leader.pendingTable.totals().messages()).as("the half ones").isEqualTo(2);
     }
@@ -954,7 +960,7 @@ class DelayedMessagesTest implements LeadershipView {
                 handles.put(id, handle(id, 1 + random.nextInt(20_000)));
             } else if (roll < 7 && !handles.isEmpty()) {
                 String id = List.copyOf(handles.keySet()).get(random.nextInt(handles.size()));
-                boolean wasThere = delivered().contains(id);
+                boolean wasThere = deliveredIds().contains(id);
                 Code code = recall(String.valueOf(handles.get(id))).getStatus().getCode();
                 assertThat(code).isEqualTo(wasThere ? Code.NOT_FOUND : Code.OK);
                 if (code == Code.OK && !recalled.contains(id)) {
@@ -969,7 +975,7 @@ class DelayedMessagesTest implements LeadershipView {
         advanceTime(20_000);
         List<String> expected = new ArrayList<>(handles.keySet());
         expected.removeAll(recalled);
-        assertThat(delivered()).containsExactlyInAnyOrderElementsOf(expected);
+        assertThat(deliveredIds()).containsExactlyInAnyOrderElementsOf(expected);
     }
 
     // ---- leadership ----

@@ -37,39 +37,39 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     private final List<Task> tasks = new ArrayList<>();
     private final LeaderFixture leader = new LeaderFixture(countingStore(new InMemoryStateStore()));
     private long rowsScanned;
-    private boolean producersSend;
+    private boolean producersActive;
     private long sendCount;
 
     @Test
     void indexIsScannedAboutOnce() {
-        holdBacklog();
+        storeDelayedBacklog();
 
         advanceTime(1);
 
-        assertThat(released()).isEqualTo(MESSAGES);
+        assertThat(enqueuedCount()).isEqualTo(MESSAGES);
         assertThat(rowsScanned).isBetween((long) ENTRIES, ENTRIES * 3L / 2);
     }
 
     @Test
-    void releasesYieldToSendsAndSpeedUpWhenTheyStop() {
-        holdBacklog();
-        producersSend = true;
+    void dueMessageDeliveryIsThrottledOnlyWhileProducersSend() {
+        storeDelayedBacklog();
+        producersActive = true;
 
         long first = releasedInOneCommit();
         assertThat(first * BODY_BYTES).isBetween(1L << 20, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
 
         advanceTime(COMMIT_MILLIS - 1);
-        assertThat(released()).as("during the pause").isEqualTo(first);
+        assertThat(enqueuedCount()).as("during the pause").isEqualTo(first);
         assertThat(releasedInOneCommit() * BODY_BYTES).isBetween(1L << 20, DelayedDeliveryPacer.SHARED_WINDOW_BYTES);
 
-        producersSend = false;
+        producersActive = false;
         advanceTime(DelayedDeliveryPacer.IDLE_MILLIS);
-        assertThat(released()).isEqualTo(MESSAGES);
+        assertThat(enqueuedCount()).isEqualTo(MESSAGES);
     }
 
     @Test
     void busyLogIsNotRetriedInALoop() {
-        holdBacklog();
+        storeDelayedBacklog();
         leader.raft.rejectWith(new ProposeResult.Busy("full"));
 
         advanceTime(1);
@@ -77,7 +77,7 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
 
         leader.raft.acceptAll();
         advanceTime(100);
-        assertThat(released()).isEqualTo(MESSAGES);
+        assertThat(enqueuedCount()).isEqualTo(MESSAGES);
     }
 
     @Test
@@ -93,7 +93,7 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
     }
 
     /** All messages are due in one millisecond. */
-    private void holdBacklog() {
+    private void storeDelayedBacklog() {
         long now = leader.nowMillis.get();
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         leader.commit(new CreateTopic(now, "bills", 8, CreateTopic.RETENTION_DEFAULT));
@@ -115,23 +115,23 @@ class DueBacklogTest implements LeadershipView, ScheduledTaskThread {
                 leader.features,
                 leader.clock,
                 () -> true,
-                () -> producersSend ? ++sendCount : sendCount,
+                () -> producersActive ? ++sendCount : sendCount,
                 this);
         advanceTime(0);
-        assertThat(released()).isZero();
+        assertThat(enqueuedCount()).isZero();
         rowsScanned = 0;
     }
 
     /** Lets a millisecond pass, and commits what was proposed in it after {@link #COMMIT_MILLIS}. */
     private long releasedInOneCommit() {
-        long before = released();
-        leader.raft.hold();
+        long before = enqueuedCount();
+        leader.raft.pauseCommits();
         advanceTime(1 + COMMIT_MILLIS);
-        leader.raft.release();
-        return released() - before;
+        leader.raft.resumeCommits();
+        return enqueuedCount() - before;
     }
 
-    private long released() {
+    private long enqueuedCount() {
         return MESSAGES - leader.pendingTable.totals().messages();
     }
 

@@ -32,9 +32,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Replica 1 leads, 2 votes, 3 learns; time passes when the test says so. */
 final class FeatureLevelUpgraderTest {
 
-    private static final int OLD = Feature.LEVEL_FIRST;
-    private static final int NEW = Feature.LEVEL_SUPPORTED;
-    private static final Duration MOMENT = Duration.ofSeconds(1);
+    private static final int OLD_LEVEL = Feature.LEVEL_FIRST;
+    private static final int NEW_LEVEL = Feature.LEVEL_SUPPORTED;
+    private static final Duration ONE_SECOND = Duration.ofSeconds(1);
 
     @TempDir
     private Path directory;
@@ -60,9 +60,9 @@ final class FeatureLevelUpgraderTest {
                 () -> inUse,
                 () -> Instant.EPOCH,
                 nanos::get);
-        raft.belongTo(group(2, 1));
-        supportedLevels.put(2, NEW);
-        supportedLevels.put(3, NEW);
+        raft.setMembers(group(2, 1));
+        supportedLevels.put(2, NEW_LEVEL);
+        supportedLevels.put(3, NEW_LEVEL);
     }
 
     private static Membership group(int voters, int learners) {
@@ -74,8 +74,8 @@ final class FeatureLevelUpgraderTest {
     }
 
     private void advanceTime(Duration time) {
-        for (Duration left = time; left.compareTo(Duration.ZERO) > 0; left = left.minus(MOMENT)) {
-            nanos.addAndGet(MOMENT.toNanos());
+        for (Duration left = time; left.compareTo(Duration.ZERO) > 0; left = left.minus(ONE_SECOND)) {
+            nanos.addAndGet(ONE_SECOND.toNanos());
             upgrader.check(this::queryLevel);
         }
     }
@@ -88,36 +88,36 @@ final class FeatureLevelUpgraderTest {
 
     private Outcome raiseNow() {
         CompletableFuture<Outcome> outcome = upgrader.raiseNow();
-        advanceTime(MOMENT);
+        advanceTime(ONE_SECOND);
         return outcome.join();
     }
 
     @Test
-    void levelRisesOnceAllMembersHaveKnownItForTenMinutes() {
+    void levelRisesAfterAllMembersHaveSupportedItForTenMinutes() {
         advanceTime(Duration.ofMinutes(9));
-        assertThat(level.current()).isEqualTo(OLD);
-        assertThat(upgrader.risesIn())
-                .hasValueSatisfying(left -> assertThat(left).isBetween(MOMENT, Duration.ofMinutes(2)));
+        assertThat(level.current()).isEqualTo(OLD_LEVEL);
+        assertThat(upgrader.timeUntilUpgrade())
+                .hasValueSatisfying(left -> assertThat(left).isBetween(ONE_SECOND, Duration.ofMinutes(2)));
 
         advanceTime(Duration.ofMinutes(2));
 
-        assertThat(level.current()).isEqualTo(NEW);
-        assertThat(upgrader.risesIn()).isEmpty();
-        assertThat(new FeatureLevel(store).current()).isEqualTo(NEW);
+        assertThat(level.current()).isEqualTo(NEW_LEVEL);
+        assertThat(upgrader.timeUntilUpgrade()).isEmpty();
+        assertThat(new FeatureLevel(store).current()).isEqualTo(NEW_LEVEL);
     }
 
     @Test
     void brieflyOldOrUnresponsiveReplicaRestartsTheWaitingPeriod() {
-        for (Optional<Integer> gap : List.of(Optional.of(OLD), Optional.<Integer>empty())) {
+        for (Optional<Integer> gap : List.of(Optional.of(OLD_LEVEL), Optional.<Integer>empty())) {
             advanceTime(Duration.ofMinutes(9));
             supportedLevels.remove(3);
             gap.ifPresent(old -> supportedLevels.put(3, old));
             advanceTime(Duration.ofSeconds(10));
-            supportedLevels.put(3, NEW);
+            supportedLevels.put(3, NEW_LEVEL);
         }
         advanceTime(Duration.ofMinutes(9));
 
-        assertThat(level.current()).isEqualTo(OLD);
+        assertThat(level.current()).isEqualTo(OLD_LEVEL);
     }
 
     @Test
@@ -125,29 +125,29 @@ final class FeatureLevelUpgraderTest {
         advanceTime(Duration.ofMinutes(9));
         raft.setLeader(true);
         advanceTime(Duration.ofMinutes(9));
-        assertThat(level.current()).isEqualTo(OLD);
+        assertThat(level.current()).isEqualTo(OLD_LEVEL);
 
-        raft.belongTo(group(2, 0));
+        raft.setMembers(group(2, 0));
         advanceTime(Duration.ofMinutes(9));
-        assertThat(level.current()).isEqualTo(OLD);
+        assertThat(level.current()).isEqualTo(OLD_LEVEL);
     }
 
     @Test
-    void groupWithoutTopicsDoesNotWait() {
+    void groupWithoutTopicsUpgradesImmediately() {
         inUse = false;
         supportedLevels.remove(2);
         advanceTime(Duration.ofMinutes(1));
-        assertThat(level.current()).isEqualTo(OLD);
+        assertThat(level.current()).isEqualTo(OLD_LEVEL);
 
-        supportedLevels.put(2, NEW);
+        supportedLevels.put(2, NEW_LEVEL);
         advanceTime(Duration.ofSeconds(11));
 
-        assertThat(level.current()).isEqualTo(NEW);
+        assertThat(level.current()).isEqualTo(NEW_LEVEL);
     }
 
     @Test
     void manualRaiseSkipsTheWaitButStillChecksAllMembers() {
-        supportedLevels.put(2, OLD);
+        supportedLevels.put(2, OLD_LEVEL);
         supportedLevels.remove(3);
 
         assertThat(raiseNow())
@@ -157,47 +157,47 @@ final class FeatureLevelUpgraderTest {
                                 .contains(
                                         "replica 2 supports only level 1: upgrade it",
                                         "argosy raft remove --replica 3"));
-        supportedLevels.put(2, NEW);
-        supportedLevels.put(3, NEW);
+        supportedLevels.put(2, NEW_LEVEL);
+        supportedLevels.put(3, NEW_LEVEL);
 
-        assertThat(raiseNow()).isEqualTo(new Outcome.Raised(NEW));
-        assertThat(raiseNow()).isEqualTo(new Outcome.Newest(NEW));
+        assertThat(raiseNow()).isEqualTo(new Outcome.Raised(NEW_LEVEL));
+        assertThat(raiseNow()).isEqualTo(new Outcome.AlreadyLatest(NEW_LEVEL));
     }
 
     @Test
-    void onlyTheLeaderRaises() {
+    void onlyTheLeaderRaisesTheFeatureLevel() {
         raft.setLeader(false);
 
         assertThat(raiseNow()).isEqualTo(new Outcome.NotLeader(Optional.empty()));
         advanceTime(Duration.ofMinutes(11));
-        assertThat(level.current()).isEqualTo(OLD);
+        assertThat(level.current()).isEqualTo(OLD_LEVEL);
     }
 
     @Test
-    void singleReplicaCanHoldTheLevelAcrossARestart() throws IOException {
-        hold.hold(OLD);
+    void singleReplicaCanPinTheFeatureLevelAcrossARestart() throws IOException {
+        hold.capLevel(OLD_LEVEL);
         advanceTime(Duration.ofMinutes(11));
-        assertThat(level.current()).isEqualTo(OLD);
-        assertThat(FeatureLevelHold.open(directory).level()).isEqualTo(OLD);
+        assertThat(level.current()).isEqualTo(OLD_LEVEL);
+        assertThat(FeatureLevelHold.open(directory).level()).isEqualTo(OLD_LEVEL);
 
-        hold.hold(NEW);
+        hold.capLevel(NEW_LEVEL);
 
-        assertThat(raiseNow()).isEqualTo(new Outcome.Raised(NEW));
-        assertThat(FeatureLevelHold.open(directory).level()).isEqualTo(NEW);
+        assertThat(raiseNow()).isEqualTo(new Outcome.Raised(NEW_LEVEL));
+        assertThat(FeatureLevelHold.open(directory).level()).isEqualTo(NEW_LEVEL);
     }
 
     @Test
     void addingAnOldReplicaAndRaisingTheLevelAreMutuallyExclusive() {
         CompletableFuture<RaftAdminResult> added = new CompletableFuture<>();
-        assertThat(upgrader.admit(OLD, () -> added)).isPresent();
+        assertThat(upgrader.admitReplica(OLD_LEVEL, () -> added)).isPresent();
         advanceTime(Duration.ofMinutes(11));
-        assertThat(level.current()).isEqualTo(OLD);
+        assertThat(level.current()).isEqualTo(OLD_LEVEL);
 
         added.complete(new RaftAdminResult.Done());
         advanceTime(Duration.ofSeconds(11));
 
-        assertThat(level.current()).isEqualTo(NEW);
-        assertThat(upgrader.admit(OLD, () -> added)).isEmpty();
-        assertThat(upgrader.admit(NEW, () -> added)).isPresent();
+        assertThat(level.current()).isEqualTo(NEW_LEVEL);
+        assertThat(upgrader.admitReplica(OLD_LEVEL, () -> added)).isEmpty();
+        assertThat(upgrader.admitReplica(NEW_LEVEL, () -> added)).isPresent();
     }
 }

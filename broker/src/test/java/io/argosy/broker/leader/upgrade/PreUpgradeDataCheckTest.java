@@ -10,27 +10,27 @@ import org.junit.jupiter.api.Test;
 
 class PreUpgradeDataCheckTest {
 
-    private static final long STARTED = 1_000;
+    private static final long START_TIME = 1_000;
 
     private final LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
 
-    private boolean usedEarlier() {
-        return new PreUpgradeDataCheck(leader.topics, leader.messageLog, STARTED).getAsBoolean();
+    private boolean hasPreUpgradeData() {
+        return new PreUpgradeDataCheck(leader.topics, leader.messageLog, START_TIME).getAsBoolean();
     }
 
     @Test
     void newlyBootstrappedGroupHasNoPreUpgradeData() {
-        assertThat(usedEarlier()).isFalse();
+        assertThat(hasPreUpgradeData()).isFalse();
 
-        leader.commit(new CreateTopic(STARTED, "orders", 1, Duration.ofDays(1)));
+        leader.commit(new CreateTopic(START_TIME, "orders", 1, Duration.ofDays(1)));
 
-        assertThat(usedEarlier()).isFalse();
+        assertThat(hasPreUpgradeData()).isFalse();
     }
 
     @Test
     void groupWithTopicsAtStartupHasPreUpgradeData() {
-        leader.commit(new CreateTopic(STARTED - 1, "orders", 1, Duration.ofDays(1)));
+        leader.commit(new CreateTopic(START_TIME - 1, "orders", 1, Duration.ofDays(1)));
 
-        assertThat(usedEarlier()).isTrue();
+        assertThat(hasPreUpgradeData()).isTrue();
     }
 }

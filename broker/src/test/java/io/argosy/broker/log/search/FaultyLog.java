@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /** A replica's log on a disk with damaged entries, of which it may not have the older part yet. */
 final class FaultyLog implements LogReader {
 
-    final Set<Long> damaged = ConcurrentHashMap.newKeySet();
+    final Set<Long> corruptIndexes = ConcurrentHashMap.newKeySet();
     volatile long missingBelow;
     volatile long uncachedBelow;
     final AtomicLong diskReads = new AtomicLong();
@@ -34,20 +34,20 @@ final class FaultyLog implements LogReader {
     }
 
     @Override
-    public Optional<LogEntry> cached(long index) {
-        return damaged.contains(index) || index < uncachedBelow ? Optional.empty() : delegate.cached(index);
+    public Optional<LogEntry> cachedEntry(long index) {
+        return corruptIndexes.contains(index) || index < uncachedBelow ? Optional.empty() : delegate.cachedEntry(index);
     }
 
     @Override
     public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
-        return damaged.contains(fromIndex)
+        return corruptIndexes.contains(fromIndex)
                 ? CompletableFuture.failedFuture(new CorruptEntryException("entry " + fromIndex))
                 : delegate.read(fromIndex, bytesMax);
     }
 
     @Override
     public List<LogEntry> readBlocking(long fromIndex, int bytesMax) {
-        if (damaged.contains(fromIndex)) {
+        if (corruptIndexes.contains(fromIndex)) {
             throw new CorruptEntryException("entry " + fromIndex);
         }
         diskReads.incrementAndGet();

@@ -86,9 +86,9 @@ class MessageSearchTest {
     private Path directory;
 
     /** Keys of messages that wait, which is what a scan of their family visits. */
-    private final AtomicLong visited = new AtomicLong();
+    private final AtomicLong scannedKeyCount = new AtomicLong();
 
-    private final LeaderFixture leader = new LeaderFixture(countingStore(new InMemoryStateStore(), visited));
+    private final LeaderFixture leader = new LeaderFixture(countingStore(new InMemoryStateStore(), scannedKeyCount));
     private final FaultyLog log = new FaultyLog(leader.raft.log());
     private final MessageLog messageLog = new MessageLog(() -> log);
     private Optional<LogIndexer> indexer = Optional.empty();
@@ -140,7 +140,7 @@ class MessageSearchTest {
     /** Until all but the last entries have their filter. */
     private void awaitIndex() {
         MessageSearch search = search();
-        await().until(() -> search.index().files().parts().values().stream()
+        await().until(() -> search.index().files().ranges().values().stream()
                         .mapToLong(IndexedLogRange::logBytes)
                         .sum()
                 > leader.raft.status().logBytes() - 3 * PART_BYTES);
@@ -201,7 +201,7 @@ class MessageSearchTest {
                         first))
                 .toByteBuffer()
                 .array();
-        CompactBatch.stamp(
+        CompactBatch.stampHeader(
                 batch,
                 0,
                 leader.nowMillis.get(),
@@ -222,14 +222,14 @@ class MessageSearchTest {
         }
     }
 
-    private List<String> all(String topic, String key, boolean newestFirst, int limit) {
+    private List<String> searchAllPages(String topic, String key, boolean newestFirst, int limit) {
         List<String> found = new ArrayList<>();
         String next = "";
         do {
             MessageSearch.Page page = search().find(query(topic, key, newestFirst, limit, next));
             assertThat(page.messages()).hasSizeLessThanOrEqualTo(limit);
             page.messages().forEach(message -> found.add(idOf(message)));
-            next = page.next();
+            next = page.nextToken();
         } while (!next.isEmpty());
         return found;
     }
@@ -251,11 +251,11 @@ class MessageSearchTest {
                 .mapToObj(MessageSearchTest::id)
                 .toList();
 
-        assertThat(all("orders", "k", false, limit)).isEqualTo(expected);
-        List<String> newestFirst = all("orders", "k", true, limit);
+        assertThat(searchAllPages("orders", "k", false, limit)).isEqualTo(expected);
+        List<String> newestFirst = searchAllPages("orders", "k", true, limit);
         Collections.reverse(newestFirst);
         assertThat(newestFirst).isEqualTo(expected);
-        assertThat(all("orders", "", false, limit)).hasSize(9);
+        assertThat(searchAllPages("orders", "", false, limit)).hasSize(9);
         MessageSearchQuery byId =
                 new MessageSearchQuery(id(7), Set.of(), "", MessageFilter.ALL, 0, Long.MAX_VALUE, false, limit, "");
         assertThat(search().find(byId).messages()).map(MessageSearchTest::idOf).containsExactly(id(7));
@@ -263,7 +263,7 @@ class MessageSearchTest {
         // Every page now reaches its time limit at once.
         AtomicLong nanos = new AtomicLong();
         nanoClock = () -> nanos.addAndGet(Duration.ofMinutes(1).toNanos());
-        assertThat(all("orders", "k", false, limit)).isEqualTo(expected);
+        assertThat(searchAllPages("orders", "k", false, limit)).isEqualTo(expected);
     }
 
     /** Whatever comes in, in whichever pages it is asked for: each message once, in order. */
@@ -305,17 +305,18 @@ class MessageSearchTest {
         for (int round = 0; round < 3; round++) {
             for (String topic : topics) {
                 for (int limit : new int[] {1000, 7, 1}) {
-                    assertThat(all(topic, "", false, limit)).isEqualTo(byTopic.get(topic));
-                    assertThat(all(topic, "k3", false, limit)).isEqualTo(withKey.get(topic));
-                    assertThat(all(topic, "", true, limit)).isEqualTo(reversed(byTopic.getOrDefault(topic, List.of())));
-                    assertThat(all(topic, "k3", true, limit))
+                    assertThat(searchAllPages(topic, "", false, limit)).isEqualTo(byTopic.get(topic));
+                    assertThat(searchAllPages(topic, "k3", false, limit)).isEqualTo(withKey.get(topic));
+                    assertThat(searchAllPages(topic, "", true, limit))
+                            .isEqualTo(reversed(byTopic.getOrDefault(topic, List.of())));
+                    assertThat(searchAllPages(topic, "k3", true, limit))
                             .isEqualTo(reversed(withKey.getOrDefault(topic, List.of())));
                 }
             }
             if (round == 0) {
                 awaitIndex();
             } else {
-                restartWithDamage(random);
+                restartWithCorruptIndex(random);
             }
         }
     }
@@ -327,7 +328,7 @@ class MessageSearchTest {
     }
 
     /** A byte is wrong somewhere in the index, and its last file is cut. */
-    private void restartWithDamage(Random random) throws IOException {
+    private void restartWithCorruptIndex(Random random) throws IOException {
         stop();
         indexer = Optional.empty();
         try (Stream<Path> files = Files.list(directory)) {
@@ -353,21 +354,21 @@ class MessageSearchTest {
 
         assertThat(page.messages()).extracting(MessageSearchTest::idOf).containsExactly(id(700));
         assertThat(page.readBytes()).isLessThan(leader.raft.status().logBytes() / 10);
-        assertThat(search().find(ofId(id(1234))).messages()).hasSize(1);
-        assertThat(search().find(ofId(id(5000))).messages()).isEmpty();
+        assertThat(search().find(queryById(id(1234))).messages()).hasSize(1);
+        assertThat(search().find(queryById(id(5000))).messages()).isEmpty();
     }
 
     private int topicId(String topic) {
         return leader.topics.topic(topic).orElseThrow().topicId();
     }
 
-    private MessageSearch.Page inTopics(Set<Integer> topicIds, String key) {
+    private MessageSearch.Page searchTopics(Set<Integer> topicIds, String key) {
         return search().find(new MessageSearchQuery(
                 "", topicIds, key, MessageFilter.ALL, 0, Long.MAX_VALUE, false, 100, ""));
     }
 
     @Test
-    void searchInManyTopicsReadsAsLittleAndFindsNothingOfOthers() {
+    void multiTopicSearchReadsFewEntriesAndExcludesOtherTopics() {
         for (int i = 0; i < 2000; i++) {
             send(List.of("orders", "bills", "hidden").get(i % 3), i, "order-" + i / 3);
         }
@@ -377,7 +378,7 @@ class MessageSearchTest {
         Set<Integer> topicIds = new HashSet<>(Set.of(topicId("orders"), topicId("bills")));
         IntStream.range(100, 5000).forEach(topicIds::add);
 
-        MessageSearch.Page page = inTopics(topicIds, "order-200");
+        MessageSearch.Page page = searchTopics(topicIds, "order-200");
 
         assertThat(page.messages()).extracting(MessageSearchTest::idOf).containsExactly(id(600), id(601), id(3001));
         assertThat(page.readBytes()).isLessThan(leader.raft.status().logBytes() / 10);
@@ -400,10 +401,11 @@ class MessageSearchTest {
         file.putInt(LogEntry.crcOf(file.slice(0, 56))).put(filter);
         Files.write(directory.resolve("0000000001.filters"), file.array());
 
-        assertThat(inTopics(Set.of(topicId("orders"), topicId("bills")), "order-1")
+        assertThat(searchTopics(Set.of(topicId("orders"), topicId("bills")), "order-1")
                         .messages())
                 .hasSize(2);
-        assertThat(inTopics(Set.of(topicId("orders")), "order-1").messages()).isEmpty();
+        assertThat(searchTopics(Set.of(topicId("orders")), "order-1").messages())
+                .isEmpty();
     }
 
     /** As the client for Rust writes it. */
@@ -416,13 +418,13 @@ class MessageSearchTest {
         }
         awaitIndex();
 
-        assertThat(search().find(ofId(id)).messages())
+        assertThat(search().find(queryById(id)).messages())
                 .extracting(MessageSearchTest::idOf)
                 .containsExactly(id);
         assertThat(history(id).events()).extracting(MessageHistory.Event::type).containsExactly(EventType.STORED);
     }
 
-    private static MessageSearchQuery ofId(String id) {
+    private static MessageSearchQuery queryById(String id) {
         return new MessageSearchQuery(id, Set.of(), "", MessageFilter.ALL, 0, Long.MAX_VALUE, false, 100, "");
     }
 
@@ -457,7 +459,7 @@ class MessageSearchTest {
     }
 
     @Test
-    void searchForAKeyMayEndInTheFuture() {
+    void keySearchAcceptsAnEndTimeInTheFuture() {
         send("orders", 0x10, "4711");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
         long later = leader.nowMillis.get() + 1000;
@@ -477,7 +479,7 @@ class MessageSearchTest {
         send("orders", 1, "4711");
         send("orders", 1, "4711");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
-        int queueId = search().find(ofId(id(1))).messages().get(0).queueId();
+        int queueId = search().find(queryById(id(1))).messages().get(0).queueId();
         GroupQueueKey billing = new GroupQueueKey("billing", topicId, queueId);
         GroupQueueKey audit = new GroupQueueKey("audit", topicId, queueId);
         consume(billing, new ProgressChange.Opened(0));
@@ -509,8 +511,8 @@ class MessageSearchTest {
     }
 
     /** Of the group "billing", which has the only message. */
-    private GroupQueueKey opened() {
-        MessageSearchHit found = search().find(ofId(id(1))).messages().get(0);
+    private GroupQueueKey openQueue() {
+        MessageSearchHit found = search().find(queryById(id(1))).messages().get(0);
         GroupQueueKey queue = new GroupQueueKey("billing", found.topicId(), found.queueId());
         consume(queue, new ProgressChange.Opened(0));
         return queue;
@@ -522,7 +524,7 @@ class MessageSearchTest {
     void lateCommitEvidenceIsNotUsedAsTheCommitTime(long afterMillis, boolean known) {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
-        GroupQueueKey billing = opened();
+        GroupQueueKey billing = openQueue();
         long taken = leader.nowMillis.addAndGet(afterMillis);
         consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, taken + 1000, 5, "c1", 0, true)));
 
@@ -535,17 +537,17 @@ class MessageSearchTest {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("letters", 9, "k");
         send("orders", 1, "4711");
-        GroupQueueKey billing = opened();
+        GroupQueueKey billing = openQueue();
         long now = leader.nowMillis.get();
         for (int attempt = 1; attempt <= 2; attempt++) {
             Lease rejected = new Lease(attempt, now + 100, 5, "", 0, Lease.Kind.TIMED, "failure " + attempt);
             consume(billing, new ProgressChange.Leased(0, 1, new Lease(attempt, now + 1000, 5, "c1", 0, true)));
             consume(billing, new ProgressChange.Leased(0, 1, rejected));
             // As while it is moved.
-            consume(billing, new ProgressChange.Leased(0, 1, rejected.released(true, now + 60_000)));
+            consume(billing, new ProgressChange.Leased(0, 1, rejected.asReleased(true, now + 60_000)));
         }
         assertThat(history(id(1)).groupStatuses())
-                .extracting(MessageHistory.GroupStatus::last)
+                .extracting(MessageHistory.GroupStatus::lastAttempt)
                 .containsExactly(true);
         List<MessageHistory.Event> before = history(id(1)).events();
 
@@ -556,7 +558,7 @@ class MessageSearchTest {
                     .filteredOn(event -> event.type() == EventType.RETURNED)
                     .extracting(
                             MessageHistory.Event::failure,
-                            MessageHistory.Event::last,
+                            MessageHistory.Event::lastAttempt,
                             MessageHistory.Event::untilMillis)
                     .containsExactly(tuple("failure 1", false, now + 100), tuple("failure 2", true, 0L));
         }
@@ -580,12 +582,12 @@ class MessageSearchTest {
     }
 
     @Test
-    void messageOfATransactionIsFoundWhileItWaits() {
+    void uncommittedHalfMessageIsFound() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         assertThat(send("bills", id(1), "4711", SystemProperties.newBuilder().setMessageType(MessageType.TRANSACTION)))
                 .isEqualTo(Code.OK);
 
-        MessageSearchHit found = search().find(ofId(id(1))).messages().get(0);
+        MessageSearchHit found = search().find(queryById(id(1))).messages().get(0);
 
         assertThat(found.offset()).isEmpty();
         assertThat(found.dueMillis()).isEmpty();
@@ -629,7 +631,7 @@ class MessageSearchTest {
 
         leader.commit(new CancelPendingMessage(leader.nowMillis.get(), tickets.get(2), topicId("bills")));
 
-        assertThat(all("bills", "half", false, 9)).containsExactly(id(1), id(4), id(2), id(5));
+        assertThat(searchAllPages("bills", "half", false, 9)).containsExactly(id(1), id(4), id(2), id(5));
         assertThat(history(id(2)).events())
                 .extracting(MessageHistory.Event::type)
                 .containsExactly(EventType.WAITS_FOR_COMMIT);
@@ -650,7 +652,7 @@ class MessageSearchTest {
         CompactBatch batch = CompactBatch.of(
                 CompactBatches.command(CompactBatches.pending(9, 0, 1, 0, 0, 0), now, topicId("bills")));
         long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(now, "", "bills", batch)), 0);
-        assertThat(all("bills", "key1", true, 9)).containsExactly(batch.messageId(1));
+        assertThat(searchAllPages("bills", "key1", true, 9)).containsExactly(batch.messageId(1));
 
         leader.commit(new CancelPendingMessage(now, first + 1, batch.topicId()));
         leader.commit(new ReleasePendingBatch(now + 5, first, batch));
@@ -683,25 +685,25 @@ class MessageSearchTest {
         AtomicLong now = new AtomicLong();
         nanoClock = () -> now.addAndGet(Duration.ofSeconds(3).toNanos());
 
-        assertThat(all("orders", "k", true, 1000)).isEqualTo(reversed(sent));
-        assertThat(all("orders", "k", false, 1000)).isEqualTo(sent);
+        assertThat(searchAllPages("orders", "k", true, 1000)).isEqualTo(reversed(sent));
+        assertThat(searchAllPages("orders", "k", false, 1000)).isEqualTo(sent);
         MessageSearchQuery query = query("orders", "k", true, 1000, "");
         MessageFilter oldest = MessageFilter.ofSql("number = '0000'");
-        MessageSearch.Page page = search().find(with(query, oldest, ""));
+        MessageSearch.Page page = search().find(withFilter(query, oldest, ""));
         for (int pages = 1; page.messages().isEmpty(); pages++) {
-            assertThat(page.next()).isNotEmpty();
+            assertThat(page.nextToken()).isNotEmpty();
             assertThat(pages).isLessThan(sent.size());
-            page = search().find(with(query, oldest, page.next()));
+            page = search().find(withFilter(query, oldest, page.nextToken()));
         }
         assertThat(page.messages()).extracting(MessageSearchTest::idOf).containsExactly(id(0));
     }
 
-    private static MessageSearchQuery with(MessageSearchQuery query, MessageFilter filter, String next) {
+    private static MessageSearchQuery withFilter(MessageSearchQuery query, MessageFilter filter, String next) {
         return new MessageSearchQuery(
                 "", query.topicIds(), query.key(), filter, 0, Long.MAX_VALUE, query.newestFirst(), query.limit(), next);
     }
 
-    private void delay(int number, int days) {
+    private void sendDelayed(int number, int days) {
         Timestamp due = Timestamp.newBuilder()
                 .setSeconds(leader.nowMillis.get() / 1000 + 86_400L * days)
                 .build();
@@ -716,7 +718,7 @@ class MessageSearchTest {
     }
 
     /** The log ends with the entry that moves all that waits into the state. */
-    private void keepAndTrim() {
+    private void copyPendingAndTrim() {
         long last = leader.raft.status().lastIndex();
         List<CopyPendingToStore.Message> kept = new ArrayList<>();
         leader.pendingTable.scanInLog(0, Long.MAX_VALUE, message -> {
@@ -733,20 +735,22 @@ class MessageSearchTest {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         int count = 200;
         for (int i = 0; i < count; i++) {
-            delay(i, 1 + i % 7);
+            sendDelayed(i, 1 + i % 7);
         }
-        visited.set(0);
-        assertThat(all("orders", "other", true, 9)).isEmpty();
-        assertThat(visited).as("the log has all").hasValue(0);
+        scannedKeyCount.set(0);
+        assertThat(searchAllPages("orders", "other", true, 9)).isEmpty();
+        assertThat(scannedKeyCount).as("the log has all").hasValue(0);
 
-        keepAndTrim();
+        copyPendingAndTrim();
         AtomicLong now = new AtomicLong();
         nanoClock = () -> now.addAndGet(Duration.ofSeconds(3).toNanos());
         for (boolean newestFirst : new boolean[] {true, false}) {
-            visited.set(0);
-            assertThat(all("orders", "other", newestFirst, 9)).isEmpty();
-            assertThat(visited).hasValueBetween(count, 3L * count);
-            assertThat(all("orders", "later", newestFirst, 1000)).hasSize(count).doesNotHaveDuplicates();
+            scannedKeyCount.set(0);
+            assertThat(searchAllPages("orders", "other", newestFirst, 9)).isEmpty();
+            assertThat(scannedKeyCount).hasValueBetween(count, 3L * count);
+            assertThat(searchAllPages("orders", "later", newestFirst, 1000))
+                    .hasSize(count)
+                    .doesNotHaveDuplicates();
         }
     }
 
@@ -754,23 +758,23 @@ class MessageSearchTest {
     void pendingMessageIsFoundAfterItsLogIsTrimmed() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         for (int i = 0; i < 3; i++) {
-            delay(i, 3 - i);
+            sendDelayed(i, 3 - i);
         }
-        keepAndTrim();
+        copyPendingAndTrim();
         send("orders", 3, "later");
 
-        assertThat(search().find(ofId(id(1))).messages())
+        assertThat(search().find(queryById(id(1))).messages())
                 .extracting(
                         MessageSearchTest::idOf, message -> message.dueMillis().isPresent())
                 .containsExactly(tuple(id(1), true));
         for (int limit : new int[] {1, 9}) {
-            assertThat(all("orders", "later", false, limit)).containsExactly(id(0), id(1), id(2), id(3));
-            assertThat(all("orders", "later", true, limit)).containsExactly(id(3), id(2), id(1), id(0));
+            assertThat(searchAllPages("orders", "later", false, limit)).containsExactly(id(0), id(1), id(2), id(3));
+            assertThat(searchAllPages("orders", "later", true, limit)).containsExactly(id(3), id(2), id(1), id(0));
         }
         assertThat(history(id(2)).events())
                 .extracting(MessageHistory.Event::type)
                 .containsExactly(EventType.WAITS_FOR_TIME);
-        assertThat(search().find(ofId(id(9))).messages()).isEmpty();
+        assertThat(search().find(queryById(id(9))).messages()).isEmpty();
     }
 
     @Test
@@ -779,15 +783,15 @@ class MessageSearchTest {
             send("orders", i, "k" + i);
         }
         long damaged = leader.raft.status().lastIndex() - 50;
-        log.damaged.add(damaged);
+        log.corruptIndexes.add(damaged);
         awaitIndex();
-        assertThat(all("orders", "", true, 1000)).hasSize(99);
-        assertThat(all("orders", "", false, 1000)).hasSize(99);
+        assertThat(searchAllPages("orders", "", true, 1000)).hasSize(99);
+        assertThat(searchAllPages("orders", "", false, 1000)).hasSize(99);
 
-        log.damaged.clear();
+        log.corruptIndexes.clear();
 
-        assertThat(search().find(ofId(id(49))).messages()).hasSize(1);
-        assertThat(all("orders", "k49", true, 9)).containsExactly(id(49));
+        assertThat(search().find(queryById(id(49))).messages()).hasSize(1);
+        assertThat(searchAllPages("orders", "k49", true, 9)).containsExactly(id(49));
     }
 
     @Test
@@ -797,7 +801,7 @@ class MessageSearchTest {
         }
         log.missingBelow = 150;
         search();
-        NavigableMap<Long, IndexedLogRange> parts = search().index().files().parts();
+        NavigableMap<Long, IndexedLogRange> parts = search().index().files().ranges();
         await().until(() -> parts.containsKey(150L));
 
         log.missingBelow = 0;
@@ -813,7 +817,7 @@ class MessageSearchTest {
             send("orders", i, "k" + i);
         }
         awaitIndex();
-        assertThat(all("orders", "k7", true, 9)).containsExactly(id(7));
+        assertThat(searchAllPages("orders", "k7", true, 9)).containsExactly(id(7));
     }
 
     @Test
@@ -825,8 +829,8 @@ class MessageSearchTest {
         for (String key : List.of("", "k")) {
             MessageSearch.Page page = search().find(query("orders", key, false, 9, ahead));
             assertThat(page.messages()).isEmpty();
-            assertThat(page.next()).isEmpty();
-            assertThat(page.end()).isEqualTo(ahead);
+            assertThat(page.nextToken()).isEmpty();
+            assertThat(page.endToken()).isEqualTo(ahead);
             assertThat(search().find(query("orders", key, true, 9, ahead)).messages())
                     .hasSize(1);
         }
@@ -844,17 +848,17 @@ class MessageSearchTest {
             for (int i = 0; i < 20; i++) {
                 send("orders", i, "late");
             }
-            return !index.files().parts().isEmpty();
+            return !index.files().ranges().isEmpty();
         });
-        assertThat(index.files().parts().firstKey()).isGreaterThanOrEqualTo(log.uncachedBelow);
+        assertThat(index.files().ranges().firstKey()).isGreaterThanOrEqualTo(log.uncachedBelow);
         assertThat(log.diskReads).hasValue(0);
 
         busy = false;
 
-        long last = index.files().parts().lastEntry().getValue().to();
+        long last = index.files().ranges().lastEntry().getValue().toIndex();
         await().until(() -> LongStream.rangeClosed(1, last)
-                .allMatch(at -> index.files().parts().values().stream()
-                                .filter(part -> part.from() <= at && at <= part.to())
+                .allMatch(at -> index.files().ranges().values().stream()
+                                .filter(part -> part.fromIndex() <= at && at <= part.toIndex())
                                 .count()
                         == 1));
     }
@@ -866,11 +870,11 @@ class MessageSearchTest {
         LogIndexer index = search().index();
         await().until(() -> {
             send("orders", 2, "k");
-            return index.committedBy(leader.raft.status().lastIndex() - 1).isPresent();
+            return index.commitTimeOf(leader.raft.status().lastIndex() - 1).isPresent();
         });
-        assertThat(index.committedBy(before)).isEmpty();
+        assertThat(index.commitTimeOf(before)).isEmpty();
         awaitIndex();
-        assertThat(index.committedBy(before)).isEmpty();
+        assertThat(index.commitTimeOf(before)).isEmpty();
     }
 
     /**
@@ -882,13 +886,13 @@ class MessageSearchTest {
         send("letters", 9, "k");
         send("orders", 1, "4711");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
-        int queueId = search().find(ofId(id(1))).messages().get(0).queueId();
+        int queueId = search().find(queryById(id(1))).messages().get(0).queueId();
         GroupQueueKey billing = new GroupQueueKey("billing", topicId, queueId);
         consume(billing, new ProgressChange.Opened(0));
         long now = leader.nowMillis.get();
         Lease lease = new Lease(1, now + 1000, 5, "c1", 0, true);
 
-        consume(billing, new ProgressChange.Leased(0, 1, lease.undelivered()));
+        consume(billing, new ProgressChange.Leased(0, 1, lease.asUndelivered()));
         assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::state)
                 .containsExactly(MessageHistory.DeliveryState.UNREAD);
@@ -916,7 +920,7 @@ class MessageSearchTest {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         int topicId = leader.topics.topic("orders").orElseThrow().topicId();
-        int queueId = search().find(ofId(id(1))).messages().get(0).queueId();
+        int queueId = search().find(queryById(id(1))).messages().get(0).queueId();
         GroupQueueKey billing = new GroupQueueKey("billing", topicId, queueId);
         GroupQueueKey audit = new GroupQueueKey("audit", topicId, queueId);
         consume(audit, new ProgressChange.Opened(0));
@@ -955,7 +959,7 @@ class MessageSearchTest {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         assertThat(send("bills", id(1), "4711", SystemProperties.newBuilder().setMessageType(MessageType.TRANSACTION)))
                 .isEqualTo(Code.OK);
-        delay(2, 1);
+        sendDelayed(2, 1);
         List<Long> tickets = new ArrayList<>();
         leader.pendingTable.scanInLog(0, Long.MAX_VALUE, message -> tickets.add(message.ticket()));
         long last = leader.raft.status().lastIndex();
@@ -996,7 +1000,7 @@ class MessageSearchTest {
 
     /** Moves the group's first message to the topic "letters". */
     private ConditionalEnqueueApplier.Outcome moveToDlq(GroupQueueKey queue, long nonce) {
-        ByteBuffer message = search().find(ofId(id(1))).messages().get(0).bytes();
+        ByteBuffer message = search().find(queryById(id(1))).messages().get(0).bytes();
         PublishBatch deadLetter =
                 batch(leader.topics.topic("letters").orElseThrow().topicId(), message);
         return leader.commit(
@@ -1015,11 +1019,11 @@ class MessageSearchTest {
         }
         awaitIndex();
         indexer.orElseThrow().close();
-        Set<Long> made = Set.copyOf(indexer.orElseThrow().files().parts().keySet());
+        Set<Long> made = Set.copyOf(indexer.orElseThrow().files().ranges().keySet());
         Files.move(directory.resolve("0000000001.filters"), directory.resolve("\u06F0".repeat(9) + "\u06F1.filters"));
 
         try (SearchIndexFiles files = SearchIndexFiles.open(new FileSystemDisk(), directory)) {
-            assertThat(files.parts().keySet()).isEqualTo(made).isNotEmpty();
+            assertThat(files.ranges().keySet()).isEqualTo(made).isNotEmpty();
         }
     }
 }

@@ -43,7 +43,7 @@ class AdminListenerTest {
 
     private static final ClusterSecret SECRET = AdminDependencyStubs.SECRET;
 
-    private AdminDependencyStubs watched;
+    private AdminDependencyStubs stubs;
     private AdminListener listener;
     private ManagedChannel channel;
 
@@ -51,7 +51,7 @@ class AdminListenerTest {
     void connect(@TempDir Path directory) throws Exception {
         SecureRandom random = new SecureRandom();
         PeerProver prover = new PeerProver(SECRET, "test/1", random, Duration.ofSeconds(60));
-        watched = new AdminDependencyStubs(directory);
+        stubs = new AdminDependencyStubs(directory);
         listener = listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), prover);
         channel = prover.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port()), 1 << 20);
         prover.authenticate(channel).get(60, TimeUnit.SECONDS);
@@ -60,7 +60,7 @@ class AdminListenerTest {
     private AdminListener listen(InetSocketAddress address, PeerProver prover) throws Exception {
         return new AdminListener(
                 address,
-                watched.dependencies(),
+                stubs.dependencies(),
                 replica -> Optional.empty(),
                 new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime),
                 prover,
@@ -71,11 +71,11 @@ class AdminListenerTest {
     void close() throws InterruptedException {
         channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
         listener.close();
-        watched.close();
+        stubs.close();
     }
 
     @Test
-    void firstRequestReachesAReplicaThatHasReturned() throws Exception {
+    void firstRequestToARestartedReplicaSucceeds() throws Exception {
         PeerProver prover = new PeerProver(SECRET, "test/1", new SecureRandom(), Duration.ofSeconds(60));
         HostPort address = new HostPort("127.0.0.1", FreePort.address().getPort());
         try (PeerAdminClient client = new PeerAdminClient(replica -> Optional.of(address), prover)) {
@@ -98,11 +98,11 @@ class AdminListenerTest {
     void noCommandRunsOnANetworkThread() throws Exception {
         for (MethodDescriptor<?, ?> method : AdminGrpc.getServiceDescriptor().getMethods()) {
             if (!method.equals(AdminGrpc.getRaiseFeaturesMethod())) { // waits for the others
-                ended(channel, method).get(60, TimeUnit.SECONDS);
+                callStatus(channel, method).get(60, TimeUnit.SECONDS);
             }
         }
 
-        assertThat(watched.threads()).hasSizeGreaterThan(5).allMatch(thread -> thread.startsWith("admin-"));
+        assertThat(stubs.threads()).hasSizeGreaterThan(5).allMatch(thread -> thread.startsWith("admin-"));
     }
 
     @Test
@@ -119,13 +119,13 @@ class AdminListenerTest {
     }
 
     private void assertWaitsForRegistration(Future<?> response) {
-        await().until(() -> response.isDone() || !watched.awaitingRegistration.isEmpty());
+        await().until(() -> response.isDone() || !stubs.awaitingRegistration.isEmpty());
         assertThat(response).isNotDone();
-        watched.awaitingRegistration.remove().run();
+        stubs.awaitingRegistration.remove().run();
         assertThat(response).succeedsWithin(Duration.ofSeconds(60));
     }
 
-    private static <Q, A> CompletableFuture<Status> ended(ManagedChannel channel, MethodDescriptor<Q, A> method) {
+    private static <Q, A> CompletableFuture<Status> callStatus(ManagedChannel channel, MethodDescriptor<Q, A> method) {
         CompletableFuture<Status> ended = new CompletableFuture<>();
         ClientCall<Q, A> call = channel.newCall(method, CallOptions.DEFAULT);
         call.start(

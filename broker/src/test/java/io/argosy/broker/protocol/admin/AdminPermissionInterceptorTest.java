@@ -89,7 +89,7 @@ class AdminPermissionInterceptorTest {
         };
         ServerCall.Listener<RecallTimerRequest> command = new ServerCall.Listener<RecallTimerRequest>() {};
         new AdminCaller(user, "", "", true, false, PERMISSIONS)
-                .in(Context.ROOT)
+                .attachTo(Context.ROOT)
                 .run(() -> gate.interceptCall(call, new Metadata(), (next, headers) -> command)
                         .onMessage(RecallTimerRequest.newBuilder()
                                 .setRecallHandle(handle)

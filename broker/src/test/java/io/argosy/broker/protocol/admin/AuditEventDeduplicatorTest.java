@@ -44,7 +44,7 @@ class AuditEventDeduplicatorTest {
     }
 
     @Test
-    void onlyTheLatestAreRemembered() {
+    void onlyRecentEventsAreKeptForDeduplication() {
         for (int i = 0; i <= 100; i++) {
             deduplicator.allowReuse("caller " + i, "promote", List.of((long) i), 0);
         }

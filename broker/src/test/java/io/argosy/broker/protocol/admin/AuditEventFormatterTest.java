@@ -33,26 +33,26 @@ class AuditEventFormatterTest {
 
     private final AuditEventFormatter formatter =
             new AuditEventFormatter(new ClusterSettingsApplier(new InMemoryStateStore()));
-    private final AdminDependencyStubs watched;
+    private final AdminDependencyStubs stubs;
     private final AdminRpcTable rpcTable;
 
     AuditEventFormatterTest(@TempDir Path directory) throws IOException {
-        watched = new AdminDependencyStubs(directory);
-        rpcTable = watched.rpcTable();
+        stubs = new AdminDependencyStubs(directory);
+        rpcTable = stubs.rpcTable();
     }
 
     @AfterEach
     void stop() {
-        watched.close();
+        stubs.close();
     }
 
-    private <Q> Optional<AuditEventFormatter.AuditText> words(MethodDescriptor<Q, ?> method, Q request) {
+    private <Q> Optional<AuditEventFormatter.AuditText> format(MethodDescriptor<Q, ?> method, Q request) {
         return formatter.of(rpcTable.row(method).audit(), request);
     }
 
     /** The service cannot be built without one. */
     @Test
-    void eachMethodHasARow() {
+    void everyAdminMethodIsInTheRpcTable() {
         assertThat(rpcTable.service().getMethods())
                 .hasSameSizeAs(AdminGrpc.getServiceDescriptor().getMethods());
     }
@@ -62,7 +62,7 @@ class AuditEventFormatterTest {
     void everyRequestThatIsNotKnownToBeReadOnlyIsAudited() {
         List<String> reading = new ArrayList<>();
         for (MethodDescriptor<?, ?> method : AdminGrpc.getServiceDescriptor().getMethods()) {
-            if (!rpcTable.row(method).audit().mayChange()) {
+            if (!rpcTable.row(method).audit().isMutating()) {
                 reading.add(method.getBareMethodName());
                 continue;
             }
@@ -106,7 +106,7 @@ class AuditEventFormatterTest {
 
     @Test
     void auditEventDescribesTheChange() {
-        AuditEventFormatter.AuditText altered = words(
+        AuditEventFormatter.AuditText altered = format(
                         AdminGrpc.getAlterTopicMethod(),
                         AlterTopicRequest.newBuilder()
                                 .setName("orders")
@@ -118,11 +118,11 @@ class AuditEventFormatterTest {
         assertThat(altered)
                 .isEqualTo(new AuditEventFormatter.AuditText(
                         "alter topic", "topic:orders", List.of("retention millis 7"), false));
-        assertThat(words(
+        assertThat(format(
                         AdminGrpc.getSeekGroupMethod(),
                         SeekGroupRequest.newBuilder().setDryRun(true).build()))
                 .isEmpty();
-        assertThat(words(AdminGrpc.getListMissingRightsMethod(), ListMissingRightsRequest.getDefaultInstance()))
+        assertThat(format(AdminGrpc.getListMissingRightsMethod(), ListMissingRightsRequest.getDefaultInstance()))
                 .isEmpty();
     }
 
@@ -141,7 +141,7 @@ class AuditEventFormatterTest {
                 .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
                 .build();
 
-        AuditEventFormatter.AuditText changed = words(
+        AuditEventFormatter.AuditText changed = format(
                         AdminGrpc.getReplaceSettingsMethod(),
                         ReplaceSettingsRequest.newBuilder()
                                 .setTable(SettingsTable.newBuilder().setContent(settings.toByteString()))
@@ -160,7 +160,7 @@ class AuditEventFormatterTest {
                 .setMax(7)
                 .build();
 
-        assertThat(words(AdminGrpc.getRedriveMethod(), padded).orElseThrow().details())
+        assertThat(format(AdminGrpc.getRedriveMethod(), padded).orElseThrow().details())
                 .singleElement()
                 .asString()
                 .endsWith("..., max 7")

@@ -19,10 +19,10 @@ final class LogLevelOverridesTest {
     private static final Duration TEN_MINUTES = Duration.ofMinutes(10);
 
     private final LoggerContext loggers = new LoggerContext();
-    private final Logger leases = loggers.getLogger("io.argosy.broker.leader.leases.SubscriptionDispatcher");
-    private final Logger raft = loggers.getLogger("io.argosy.raft.node.ReplicaEventLoop");
-    private final Logger library = loggers.getLogger("io.grpc.Server");
-    private final TreeMap<Long, Runnable> due = new TreeMap<>();
+    private final Logger leaseLogger = loggers.getLogger("io.argosy.broker.leader.leases.SubscriptionDispatcher");
+    private final Logger raftLogger = loggers.getLogger("io.argosy.raft.node.ReplicaEventLoop");
+    private final Logger libraryLogger = loggers.getLogger("io.grpc.Server");
+    private final TreeMap<Long, Runnable> scheduledTasks = new TreeMap<>();
     private final LogLevelOverrides levels = new LogLevelOverrides(loggers, new MonotonicScheduler() {
         @Override
         public long nanoTime() {
@@ -31,8 +31,8 @@ final class LogLevelOverridesTest {
 
         @Override
         public Handle schedule(long delayNanos, Runnable action) {
-            due.put(delayNanos, action);
-            return () -> due.remove(delayNanos);
+            scheduledTasks.put(delayNanos, action);
+            return () -> scheduledTasks.remove(delayNanos);
         }
     });
 
@@ -42,8 +42,8 @@ final class LogLevelOverridesTest {
     }
 
     private void advanceTo(Duration time) {
-        while (!due.isEmpty() && due.firstKey() <= time.toNanos()) {
-            due.pollFirstEntry().getValue().run();
+        while (!scheduledTasks.isEmpty() && scheduledTasks.firstKey() <= time.toNanos()) {
+            scheduledTasks.pollFirstEntry().getValue().run();
         }
     }
 
@@ -51,12 +51,12 @@ final class LogLevelOverridesTest {
     void componentOverrideExpiresAfterTenMinutes() {
         assertThat(levels.set("debug", "leases", TEN_MINUTES)).isEmpty();
         advanceTo(TEN_MINUTES.minusSeconds(1));
-        assertThat(leases.isDebugEnabled()).isTrue();
-        assertThat(raft.isDebugEnabled()).isFalse();
+        assertThat(leaseLogger.isDebugEnabled()).isTrue();
+        assertThat(raftLogger.isDebugEnabled()).isFalse();
 
         advanceTo(TEN_MINUTES);
 
-        assertThat(leases.getEffectiveLevel()).isEqualTo(Level.INFO);
+        assertThat(leaseLogger.getEffectiveLevel()).isEqualTo(Level.INFO);
     }
 
     @Test
@@ -65,9 +65,9 @@ final class LogLevelOverridesTest {
         assertThat(levels.set("trace", "raft", TEN_MINUTES)).isEmpty();
 
         advanceTo(Duration.ofMinutes(1));
-        assertThat(raft.getEffectiveLevel()).isEqualTo(Level.TRACE);
+        assertThat(raftLogger.getEffectiveLevel()).isEqualTo(Level.TRACE);
         advanceTo(TEN_MINUTES);
-        assertThat(raft.getEffectiveLevel()).isEqualTo(Level.INFO);
+        assertThat(raftLogger.getEffectiveLevel()).isEqualTo(Level.INFO);
     }
 
     @Test
@@ -103,20 +103,20 @@ final class LogLevelOverridesTest {
         "wire.plane, server.rocketmq",
         "wire.session, server.session"
     })
-    void formerNameSelectsThePackageThatHasTheCodeNow(String component, String packageName) {
+    void legacyComponentNameMapsToItsCurrentPackage(String component, String packageName) {
         assertThat(levels.set("debug", component, TEN_MINUTES)).isEmpty();
 
         assertThat(loggers.getLogger("io.argosy." + packageName).isDebugEnabled())
                 .isTrue();
-        assertThat(leases.isDebugEnabled()).isFalse();
+        assertThat(leaseLogger.isDebugEnabled()).isFalse();
     }
 
     @Test
-    void librariesAreLeftAlone() {
+    void libraryLoggersAreUnaffected() {
         assertThat(levels.set("trace", "", TEN_MINUTES)).isEmpty();
 
-        assertThat(raft.isTraceEnabled()).isTrue();
-        assertThat(library.isDebugEnabled()).isFalse();
+        assertThat(raftLogger.isTraceEnabled()).isTrue();
+        assertThat(libraryLogger.isDebugEnabled()).isFalse();
     }
 
     @Test
@@ -127,6 +127,6 @@ final class LogLevelOverridesTest {
         assertThat(levels.set("loud", "", TEN_MINUTES)).isPresent();
         assertThat(levels.set("debug", "", Duration.ZERO)).isPresent();
         assertThat(levels.set("debug", "", Duration.ofHours(25))).isPresent();
-        assertThat(due).isEmpty();
+        assertThat(scheduledTasks).isEmpty();
     }
 }

@@ -70,14 +70,14 @@ class MessageSearchCommandsTest {
             @Override
             public void onCompleted() {}
         };
-        OPERATOR.in(Context.current())
+        OPERATOR.attachTo(Context.current())
                 .run(() -> commands.find(
                         FindMessagesRequest.newBuilder().setMessageId("x").build(), responses));
         return response;
     }
 
     /** Callers repeat a call that was turned away, and none that was refused. */
-    private static void assertTurnedAway(CompletableFuture<FindMessagesResponse> response) {
+    private static void assertRetriableRejection(CompletableFuture<FindMessagesResponse> response) {
         assertThatThrownBy(response::join)
                 .satisfies(failure ->
                         assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED));
@@ -99,7 +99,7 @@ class MessageSearchCommandsTest {
                 CompletableFuture.supplyAsync(() -> find(commands).join(), ownThread));
         begun.await();
 
-        assertTurnedAway(find(commands));
+        assertRetriableRejection(find(commands));
         end.countDown();
 
         first.forEach(response -> assertThat(response.join().getEnd()).isEqualTo("1:0"));
@@ -116,7 +116,7 @@ class MessageSearchCommandsTest {
 
     @Test
     void replicaThatRebuildsItsLogRejectsSearches() {
-        assertTurnedAway(find(commands(() -> {
+        assertRetriableRejection(find(commands(() -> {
             throw new NotCommittedException("a snapshot takes the place of the log");
         })));
     }

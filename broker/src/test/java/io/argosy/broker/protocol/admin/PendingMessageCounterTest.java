@@ -37,15 +37,16 @@ final class PendingMessageCounterTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1, EXACT", "20, 20, INCLUDES_RECALLED", "25, 20, TRUNCATED"})
-    void histogramStopsAtItsRowBudgetAndSaysSo(int sent, int expected, Accuracy expectedAccuracy) {
+    void histogramStopsAtItsRowBudgetAndReportsTruncation(int sent, int expected, Accuracy expectedAccuracy) {
         send(sent, MessageType.DELAY);
         AtomicInteger counted = new AtomicInteger();
 
-        Accuracy accuracy = counts.perSpan(leader.nowMillis.get(), HOUR_MILLIS, 2, span -> counted.incrementAndGet());
+        Accuracy accuracy =
+                counts.countPerBucket(leader.nowMillis.get(), HOUR_MILLIS, 2, span -> counted.incrementAndGet());
 
         assertThat(counted).hasValue(expected);
         assertThat(accuracy).isEqualTo(expectedAccuracy);
-        assertThat(counts.caveats(accuracy, counts.delayed()).contains("may be too low"))
+        assertThat(counts.accuracyWarning(accuracy, counts.countDelayed()).contains("may be too low"))
                 .isEqualTo(sent > expected);
     }
 
@@ -53,13 +54,14 @@ final class PendingMessageCounterTest {
     void totalIsAnUpperBoundWhenHalfMessagesExceedTheRowBudget() {
         send(3, MessageType.DELAY);
         send(20, MessageType.TRANSACTION);
-        assertThat(counts.delayed()).isEqualTo(new DelayedCount(3, false));
-        assertThat(counts.caveats(Accuracy.EXACT, counts.delayed())).isEmpty();
+        assertThat(counts.countDelayed()).isEqualTo(new DelayedCount(3, false));
+        assertThat(counts.accuracyWarning(Accuracy.EXACT, counts.countDelayed()))
+                .isEmpty();
 
         send(2, MessageType.TRANSACTION);
 
-        assertThat(counts.delayed()).isEqualTo(new DelayedCount(5, true));
-        assertThat(counts.caveats(Accuracy.EXACT, counts.delayed()))
+        assertThat(counts.countDelayed()).isEqualTo(new DelayedCount(5, true));
+        assertThat(counts.accuracyWarning(Accuracy.EXACT, counts.countDelayed()))
                 .contains("also includes some transactional messages");
     }
 

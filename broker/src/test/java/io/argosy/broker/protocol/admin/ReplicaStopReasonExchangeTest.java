@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 final class ReplicaStopReasonExchangeTest {
 
     private final AtomicLong nowMillis = new AtomicLong();
-    private final ReplicaStopReasonExchange reports =
+    private final ReplicaStopReasonExchange exchange =
             new ReplicaStopReasonExchange(() -> Instant.ofEpochMilli(nowMillis.get()));
 
     @Test
@@ -25,27 +25,27 @@ final class ReplicaStopReasonExchangeTest {
                 .setReason("damaged")
                 .build();
 
-        reports.receive(report);
+        exchange.receive(report);
         nowMillis.set(1_000);
         // The connection of a process that is ending may still stand.
-        assertThat(reports.stopReasons(id -> true))
+        assertThat(exchange.stopReasons(id -> true))
                 .containsExactly(report.toBuilder().setAgeMillis(1_000).build());
         nowMillis.set(60_000);
-        assertThat(reports.stopReasons(id -> false)).hasSize(1);
-        assertThat(reports.stopReasons(id -> true)).isEmpty();
-        assertThat(reports.stopReasons(id -> false)).isEmpty();
+        assertThat(exchange.stopReasons(id -> false)).hasSize(1);
+        assertThat(exchange.stopReasons(id -> true)).isEmpty();
+        assertThat(exchange.stopReasons(id -> false)).isEmpty();
     }
 
     @Test
     void peersAreNotifiedAndTheStopContinuesIfNoneResponds() {
         List<StoppedReplica> told = new ArrayList<>();
 
-        assertThatCode(() -> reports.announce(3, 65, "damaged")).doesNotThrowAnyException();
-        reports.setSender(report -> {
+        assertThatCode(() -> exchange.announce(3, 65, "damaged")).doesNotThrowAnyException();
+        exchange.setSender(report -> {
             told.add(report);
             return CompletableFuture.failedFuture(new IllegalStateException("gone"));
         });
-        assertThatCode(() -> reports.announce(3, 65, "damaged")).doesNotThrowAnyException();
+        assertThatCode(() -> exchange.announce(3, 65, "damaged")).doesNotThrowAnyException();
 
         assertThat(told)
                 .singleElement()

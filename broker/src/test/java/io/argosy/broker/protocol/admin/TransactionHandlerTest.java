@@ -7,16 +7,18 @@ import org.junit.jupiter.api.Test;
 
 class TransactionHandlerTest {
 
-    private static String note(int asked, int listed, boolean more) {
+    private static String statusMessage(int asked, int listed, boolean more) {
         return TransactionHandler.listStatus(
                         ListTransactionsRequest.newBuilder().setLimit(asked).build(), listed, more)
                 .getMessage();
     }
 
     @Test
-    void listThatIsShorterThanWasAskedForSaysSo() {
-        assertThat(note(50_000, 10_000, true)).contains("only the oldest 10000 open transactions are listed");
-        assertThat(note(50_000, 10_000, false)).isEmpty();
-        assertThat(note(100, 100, true)).as("as many as were asked for").isEmpty();
+    void truncatedTransactionListIsReportedInTheStatus() {
+        assertThat(statusMessage(50_000, 10_000, true)).contains("only the oldest 10000 open transactions are listed");
+        assertThat(statusMessage(50_000, 10_000, false)).isEmpty();
+        assertThat(statusMessage(100, 100, true))
+                .as("as many as were asked for")
+                .isEmpty();
     }
 }

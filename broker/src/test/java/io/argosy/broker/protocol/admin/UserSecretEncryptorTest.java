@@ -39,7 +39,7 @@ class UserSecretEncryptorTest {
 
     @Test
     void secretSentInPlaintextIsRejected() {
-        SealSecretResponse response = secrets.seal(REQUEST, operator(false));
+        SealSecretResponse response = secrets.encrypt(REQUEST, operator(false));
 
         assertThat(response.getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
         assertThat(response.getStatus().getMessage()).contains("--tls-ca FILE", "--tls ", "--tls-insecure");
@@ -48,8 +48,8 @@ class UserSecretEncryptorTest {
 
     @Test
     void serversCanDecryptTheEncryptedSecret() throws Exception {
-        SealSecretResponse first = secrets.seal(REQUEST, operator(true));
-        SealSecretResponse second = secrets.seal(
+        SealSecretResponse first = secrets.encrypt(REQUEST, operator(true));
+        SealSecretResponse second = secrets.encrypt(
                 REQUEST.toBuilder().addAllLockedKeys(first.getLockedKeyList()).build(), operator(true));
 
         assertThat(second.getLockedKeyList()).as("one key opens both").isEmpty();
@@ -76,11 +76,11 @@ class UserSecretEncryptorTest {
     void keysOfAnotherClusterSecretAreRejected() {
         ByteString foreign = new UserSecretEncryptor(
                         ClusterSecret.of("another secret that is long enough, too".getBytes(StandardCharsets.UTF_8)))
-                .seal(REQUEST, operator(true))
+                .encrypt(REQUEST, operator(true))
                 .getLockedKey(0);
 
         SealSecretResponse response =
-                secrets.seal(REQUEST.toBuilder().addLockedKeys(foreign).build(), operator(true));
+                secrets.encrypt(REQUEST.toBuilder().addLockedKeys(foreign).build(), operator(true));
 
         assertThat(response.getStatus().getMessage()).contains("argosy cluster rekey");
     }

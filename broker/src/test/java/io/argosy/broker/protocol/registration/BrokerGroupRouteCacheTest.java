@@ -56,10 +56,10 @@ final class BrokerGroupRouteCacheTest {
     private RouteTable table = new RouteTable(Duration.ofMinutes(2), OptionalLong.empty());
     private long nowNanos;
     private Server nameServer;
-    private BrokerGroupRouteCache others;
+    private BrokerGroupRouteCache routeCache;
 
     /** Groups that register as programs do that know no hash. */
-    private final Set<String> older = new HashSet<>();
+    private final Set<String> legacyGroups = new HashSet<>();
 
     @TempDir
     private Path dataDirectory;
@@ -68,9 +68,9 @@ final class BrokerGroupRouteCacheTest {
     void start() throws Exception {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secure(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
         nameServer = builder.addService(new RoutesService(table)).build().start();
-        others = new BrokerGroupRouteCache(
+        routeCache = new BrokerGroupRouteCache(
                 "g2",
                 1,
                 List.of(new HostPort("127.0.0.1", nameServer.getPort())),
@@ -89,13 +89,13 @@ final class BrokerGroupRouteCacheTest {
 
     /** A request has one second, which the handshakes of a new connection can exceed on a busy machine. */
     private void connect() {
-        others.refresh(() -> {});
-        await().until(() -> others.maybeWithSettings().isPresent());
+        routeCache.refresh(() -> {});
+        await().until(() -> routeCache.possibleSettingsSources().isPresent());
     }
 
     @AfterEach
     void stop() {
-        others.close();
+        routeCache.close();
         nameServer.shutdownNow();
     }
 
@@ -105,7 +105,7 @@ final class BrokerGroupRouteCacheTest {
 
     private RouteTable.RegistrationSession register(
             String group, SeparateNamespaces settings, long version, boolean autoCreate, String... topics) {
-        RouteTable.RegistrationSession session = table.open();
+        RouteTable.RegistrationSession session = table.openSession();
         session.applyFull(
                 new ReplicaRegistration(
                         1,
@@ -116,7 +116,7 @@ final class BrokerGroupRouteCacheTest {
                                 .setClientPort(4711)
                                 .setAdminHost("127.0.0.1")
                                 .setAdminPort(4713)
-                                .setCreatesByHash(!older.contains(group))
+                                .setCreatesByHash(!legacyGroups.contains(group))
                                 .build()),
                         version,
                         Stream.of(topics)
@@ -147,51 +147,54 @@ final class BrokerGroupRouteCacheTest {
 
     private Optional<String> creationProblem(String topic) throws Exception {
         CompletableFuture<Optional<String>> reason = new CompletableFuture<>();
-        others.checkCreation(topic, reason::complete);
+        routeCache.checkCreation(topic, reason::complete);
         return reason.get(60, TimeUnit.SECONDS);
     }
 
     @Test
-    void otherGroupsAndTheirTopicsAreKnownAndKeptWhileNoNameServerAnswers() {
+    void routesOfOtherGroupsStayCachedWhileNameServersAreUnreachable() {
         register("g1", 1, true, "orders");
         register("g2", 1, true, "own");
 
-        others.start();
+        routeCache.start();
 
-        await().untilAsserted(() -> assertThat(others.placements("orders")).hasSize(1));
-        assertThat(others.groups())
+        await().untilAsserted(() -> assertThat(routeCache.placements("orders")).hasSize(1));
+        assertThat(routeCache.groups())
                 .singleElement()
                 .satisfies(group -> assertThat(group.name()).isEqualTo("g1"));
-        assertThat(others.placements("own")).isEmpty();
-        assertThat(others.ownRoute()).isPresent();
+        assertThat(routeCache.placements("own")).isEmpty();
+        assertThat(routeCache.ownRoute()).isPresent();
         register("g1", 2, true, "orders", "bills");
-        await().untilAsserted(() -> assertThat(others.placements("bills")).hasSize(1));
+        await().untilAsserted(() -> assertThat(routeCache.placements("bills")).hasSize(1));
         nameServer.shutdownNow();
-        assertThat(others.placements("orders").get(0).queueCount()).isEqualTo(4);
+        assertThat(routeCache.placements("orders").get(0).queueCount()).isEqualTo(4);
     }
 
     /** A new group need not wait for them: their admin ports may be out of its reach. */
     @Test
     void groupsWithoutSettingsAreKnownFromNameServers() {
-        assertThat(others.maybeWithSettings()).as("no name server has answered").isEmpty();
+        assertThat(routeCache.possibleSettingsSources())
+                .as("no name server has answered")
+                .isEmpty();
         register("g1", new ClientNamespaces().toProto(), 1, true);
         register("g3", 1, true); // An older program, which does not tell.
 
-        others.start();
+        routeCache.start();
 
-        await().untilAsserted(() -> assertThat(others.maybeWithSettings())
+        await().untilAsserted(() -> assertThat(routeCache.possibleSettingsSources())
                 .hasValueSatisfying(groups -> assertThat(groups)
                         .singleElement()
                         .satisfies(group -> assertThat(group.name()).isEqualTo("g3"))));
         register("g3", new ClientNamespaces().toProto(), 1, true);
-        await().untilAsserted(() -> assertThat(others.maybeWithSettings()).contains(List.of()));
+        await().untilAsserted(
+                        () -> assertThat(routeCache.possibleSettingsSources()).contains(List.of()));
         register("g1", SeparateNamespaces.newBuilder().setVersion(1).build(), 1, true);
-        await().untilAsserted(() -> assertThat(others.maybeWithSettings())
+        await().untilAsserted(() -> assertThat(routeCache.possibleSettingsSources())
                 .hasValueSatisfying(groups -> assertThat(groups).hasSize(1)));
     }
 
     @Test
-    void topicThatAnotherGroupHasGotJustNowIsNotCreatedHere() throws Exception {
+    void topicJustCreatedInAnotherGroupIsNotCreatedLocally() throws Exception {
         connect();
         register("g3", 1, true, "orders");
 
@@ -240,18 +243,18 @@ final class BrokerGroupRouteCacheTest {
             register("g1", 1, true, "orders");
         }
         assertThat(creationProblem("orders")).isPresent();
-        assertThat(others.formerReaders("orders")).isEmpty();
+        assertThat(routeCache.formerConsumerGroups("orders")).isEmpty();
 
         table.expire(nowNanos + Duration.ofMinutes(3).toNanos());
 
         assertThat(creationProblem("orders")).isEmpty();
-        assertThat(others.formerReaders("orders")).containsExactly("late");
-        assertThat(others.formerReaders("bills")).isEmpty();
+        assertThat(routeCache.formerConsumerGroups("orders")).containsExactly("late");
+        assertThat(routeCache.formerConsumerGroups("bills")).isEmpty();
     }
 
     /** During an election a replica knows of no other one. */
     @Test
-    void ownGroupWithoutALeaderIsDeadOnlyIfTheNameServerSaysSo() throws Exception {
+    void leaderlessLocalGroupIsDeadOnlyIfTheNameServerReportsItDead() throws Exception {
         BrokerGroup alone = new BrokerGroup("g2", Optional.empty(), 3, Optional.empty(), List.of(), Optional.empty());
         ClusterRoutes routes = new ClusterRoutes(
                 new RouteSource() {
@@ -265,7 +268,7 @@ final class BrokerGroupRouteCacheTest {
                         return List.of(new TopicQueues(alone, 1, List.of()));
                     }
                 },
-                others);
+                routeCache);
         assertThat(routes.placements("t").get(0).group().available()).isTrue();
 
         connect();
@@ -313,16 +316,16 @@ final class BrokerGroupRouteCacheTest {
         register("g2", 1, true);
 
         for (String group : List.of("g0", "g1", "g2")) {
-            older.add(group);
+            legacyGroups.add(group);
             register(group, 1, !group.equals("g0"));
             assertThat(nameServerRoutes.placements(topic, GrpcClientType.JAVA))
                     .extracting(place -> place.group().name())
                     .containsExactly("g1");
             assertThat(creationProblem(topic))
                     .hasValueSatisfying(reason -> assertThat(reason).contains("broker group g1"));
-            assertThat(others.createsByName(1)).isEqualTo(group.equals("g2"));
+            assertThat(routeCache.usesLegacyAutoCreate(1)).isEqualTo(group.equals("g2"));
 
-            older.clear();
+            legacyGroups.clear();
             register(group, 1, !group.equals("g0"));
             assertThat(nameServerRoutes.placements(topic, GrpcClientType.JAVA))
                     .extracting(place -> place.group().name())
@@ -332,7 +335,7 @@ final class BrokerGroupRouteCacheTest {
     }
 
     @Test
-    void withoutANameServerThatAnswersTopicsAreCreatedAsBefore() throws Exception {
+    void topicCreationContinuesWhileNameServersAreUnreachable() throws Exception {
         nameServer.shutdownNow().awaitTermination();
 
         assertThat(creationProblem("new")).isEmpty();

@@ -20,7 +20,7 @@ final class GroupNameTenureTrackerTest {
     Path directory;
 
     private long nanos = -5;
-    private Instant wall = Instant.parse("2026-01-01T00:00:00Z");
+    private Instant wallClock = Instant.parse("2026-01-01T00:00:00Z");
 
     @Test
     void nameTenureSurvivesAKill() {
@@ -36,12 +36,12 @@ final class GroupNameTenureTrackerTest {
     }
 
     @Test
-    void jumpOfTheWallClockAddsNothing() {
+    void wallClockJumpDoesNotExtendTenure() {
         GroupNameTenureTracker held = open();
         accept(held, Duration.ofMinutes(10));
-        wall = wall.minus(Duration.ofDays(400));
+        wallClock = wallClock.minus(Duration.ofDays(400));
         accept(held, Duration.ofMinutes(10));
-        wall = wall.plus(Duration.ofHours(20));
+        wallClock = wallClock.plus(Duration.ofHours(20));
         accept(held, Duration.ofMinutes(10));
 
         assertThat(held.seconds(SERVER, GROUP)).isEqualTo(1801);
@@ -52,7 +52,7 @@ final class GroupNameTenureTrackerTest {
         GroupNameTenureTracker held = open();
         accept(held, Duration.ofHours(2));
 
-        wall = wall.plus(GroupNameTenureTracker.FORGOTTEN_AFTER);
+        wallClock = wallClock.plus(GroupNameTenureTracker.CLAIM_EXPIRY);
 
         assertThat(held.seconds(SERVER, GROUP)).isZero();
         held.onAccepted(SERVER, GROUP);
@@ -60,7 +60,7 @@ final class GroupNameTenureTrackerTest {
     }
 
     @Test
-    void fileThatCannotBeReadCountsAsNone() throws Exception {
+    void unreadableFileIsTreatedAsMissing() throws Exception {
         Files.writeString(directory.resolve("registrations"), "what is this\n");
         GroupNameTenureTracker held = open();
         assertThat(held.seconds(SERVER, GROUP)).isZero();
@@ -71,7 +71,7 @@ final class GroupNameTenureTrackerTest {
     }
 
     private GroupNameTenureTracker open() {
-        return new GroupNameTenureTracker(directory, () -> nanos, () -> wall);
+        return new GroupNameTenureTracker(directory, () -> nanos, () -> wallClock);
     }
 
     private void accept(GroupNameTenureTracker held, Duration time) {
@@ -79,7 +79,7 @@ final class GroupNameTenureTrackerTest {
             held.onAccepted(SERVER, GROUP);
             if (second < time.toSeconds()) {
                 nanos += Duration.ofSeconds(1).toNanos();
-                wall = wall.plusSeconds(1);
+                wallClock = wallClock.plusSeconds(1);
             }
         }
     }

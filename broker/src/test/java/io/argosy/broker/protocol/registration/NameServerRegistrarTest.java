@@ -173,8 +173,8 @@ final class NameServerRegistrarTest {
         retries.set(List.of(own));
 
         await().untilAsserted(
-                        () -> assertThat(server.table().retries("billing")).contains(own));
-        assertThat(server.table().retries("stock")).isEmpty();
+                        () -> assertThat(server.table().retryPolicy("billing")).contains(own));
+        assertThat(server.table().retryPolicy("stock")).isEmpty();
     }
 
     @Test
@@ -218,7 +218,7 @@ final class NameServerRegistrarTest {
     }
 
     @Test
-    void heartbeatsStayLightWithFiftyThousandTopics() throws Exception {
+    void heartbeatsStaySmallWithFiftyThousandTopics() throws Exception {
         for (int i = 0; i < 50_000; i++) {
             topics.create("topic-with-a-rather-long-name-" + i);
         }
@@ -266,7 +266,7 @@ final class NameServerRegistrarTest {
 
     /** The stranger is connected first and asks at once. */
     @Test
-    void afterItsStartANameServerGivesANameToTheGroupThatHadItBefore() throws Exception {
+    void restartedNameServerAssignsAGroupNameToItsPreviousOwner() throws Exception {
         NameServer before = nameServer(0);
         NameServerRegistrar owner = registrar(before.address());
         await().until(() -> owner.isAcceptedBy(before.address().toString()));
@@ -330,8 +330,8 @@ final class NameServerRegistrarTest {
         List<RegistrationUpdate> updates = new CopyOnWriteArrayList<>();
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), BYTES_MAX);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secure(builder);
-        Server server = builder.addService(new Recording(
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
+        Server server = builder.addService(new RecordingNameServer(
                         new RegistrationService(table, () -> 0, EncryptionInfo::getDefaultInstance), updates))
                 .build()
                 .start();
@@ -350,11 +350,11 @@ final class NameServerRegistrarTest {
     }
 
     /** A name server that remembers what it was told. */
-    private static final class Recording extends RegistrationGrpc.RegistrationImplBase {
+    private static final class RecordingNameServer extends RegistrationGrpc.RegistrationImplBase {
         private final RegistrationService service;
         private final List<RegistrationUpdate> updates;
 
-        Recording(RegistrationService service, List<RegistrationUpdate> updates) {
+        RecordingNameServer(RegistrationService service, List<RegistrationUpdate> updates) {
             this.service = service;
             this.updates = updates;
         }

@@ -16,14 +16,14 @@ class SettingsSyncStartupGateTest {
 
     private long topicsVersion;
     private boolean groupSettingsTaken = true;
-    private Optional<List<BrokerGroup>> others = Optional.empty();
+    private Optional<List<BrokerGroup>> otherGroups = Optional.empty();
     private final SettingsSyncStartupGate startupGate = new SettingsSyncStartupGate(
             new ClusterSettingsApplier(new InMemoryStateStore()),
             (TopicCatalog) Proxy.newProxyInstance(
                     TopicCatalog.class.getClassLoader(),
                     new Class<?>[] {TopicCatalog.class},
                     (proxy, method, arguments) -> topicsVersion),
-            () -> others,
+            () -> otherGroups,
             () -> groupSettingsTaken);
 
     private static BrokerGroup group(boolean connected) {
@@ -40,16 +40,16 @@ class SettingsSyncStartupGateTest {
     void groupsThatStartTogetherDoNotWaitForEachOther() {
         assertThat(startupGate.isOpen()).as("no name server has answered").isFalse();
 
-        others = Optional.of(List.of());
+        otherGroups = Optional.of(List.of());
 
         assertThat(startupGate.isOpen()).isTrue();
-        others = Optional.of(List.of(group(true)));
+        otherGroups = Optional.of(List.of(group(true)));
         assertThat(startupGate.isOpen()).isTrue();
     }
 
     @Test
     void newGroupWaitsForTheSettingsOfConsumerGroups() {
-        others = Optional.of(List.of(group(true)));
+        otherGroups = Optional.of(List.of(group(true)));
         groupSettingsTaken = false;
         startupGate.onResponse(false);
         assertThat(startupGate.isOpen()).isFalse();
@@ -59,8 +59,8 @@ class SettingsSyncStartupGateTest {
     }
 
     @Test
-    void groupWithTopicsIsNotNew() {
-        others = Optional.of(List.of(group(true)));
+    void groupWithTopicsSkipsTheStartupWait() {
+        otherGroups = Optional.of(List.of(group(true)));
         assertThat(startupGate.isOpen()).isFalse();
 
         topicsVersion = 1;
@@ -69,18 +69,18 @@ class SettingsSyncStartupGateTest {
     }
 
     @Test
-    void groupsThatAreGoneAreWaitedForUntilNameServersForgetThem() {
-        others = Optional.of(List.of(group(false)));
+    void gateWaitsForDeadGroupsUntilNameServersRemoveThem() {
+        otherGroups = Optional.of(List.of(group(false)));
         assertThat(startupGate.isOpen()).isFalse();
 
-        others = Optional.of(List.of());
+        otherGroups = Optional.of(List.of());
 
         assertThat(startupGate.isOpen()).isTrue();
     }
 
     @Test
-    void newGroupWaitsUntilAnotherOneHasNoSettings() {
-        others = Optional.of(List.of(group(true)));
+    void newGroupWaitsUntilAnotherGroupReportsHavingNoSettings() {
+        otherGroups = Optional.of(List.of(group(true)));
         startupGate.poll();
         assertThat(startupGate.isOpen()).isFalse();
 
@@ -91,7 +91,7 @@ class SettingsSyncStartupGateTest {
 
     @Test
     void gateStaysClosedWhileOthersAreUnreachableAndNamesTheOverride() {
-        others = Optional.of(List.of(group(true)));
+        otherGroups = Optional.of(List.of(group(true)));
         for (int i = 0; i < SettingsSyncStartupGate.POLLS_MAX; i++) {
             assertThat(startupGate.problem()).isEmpty();
             startupGate.poll();
@@ -106,16 +106,16 @@ class SettingsSyncStartupGateTest {
     }
 
     @Test
-    void settingsThatAreKnownToBeThereAreWaitedFor() {
-        others = Optional.of(List.of(group(true)));
+    void gateWaitsForSettingsKnownToExist() {
+        otherGroups = Optional.of(List.of(group(true)));
         startupGate.onResponse(true);
         for (int i = 0; i < 2 * SettingsSyncStartupGate.POLLS_MAX; i++) {
             startupGate.poll();
         }
-        others = Optional.of(List.of(group(false)));
+        otherGroups = Optional.of(List.of(group(false)));
         assertThat(startupGate.isOpen()).isFalse();
 
-        others = Optional.of(List.of());
+        otherGroups = Optional.of(List.of());
 
         assertThat(startupGate.isOpen()).as("this group is all that is left").isTrue();
     }

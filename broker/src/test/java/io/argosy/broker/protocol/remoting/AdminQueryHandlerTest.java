@@ -58,12 +58,12 @@ class AdminQueryHandlerTest {
 
     private final Admin admin = new Admin();
     private TestRemotingServer server;
-    private TestRemotingServer.Client tool;
+    private TestRemotingServer.Client adminClient;
 
     @BeforeEach
     void start() throws Exception {
         server = open(1);
-        tool = server.connect();
+        adminClient = server.connect();
     }
 
     private TestRemotingServer open(int replica) throws Exception {
@@ -76,14 +76,14 @@ class AdminQueryHandlerTest {
 
     @AfterEach
     void stop() throws Exception {
-        tool.close();
+        adminClient.close();
         server.close();
     }
 
     private static final class Admin extends AdminGrpc.AdminImplBase {
 
         volatile long written;
-        volatile TopicType created = TopicType.UNRECOGNIZED;
+        volatile TopicType createdTopicType = TopicType.UNRECOGNIZED;
 
         /** A page for each client. */
         @Override
@@ -139,14 +139,14 @@ class AdminQueryHandlerTest {
             respond(
                     call,
                     DescribeTopicResponse.newBuilder()
-                            .setTopic(TopicInfo.newBuilder().setName("t").setType(created))
+                            .setTopic(TopicInfo.newBuilder().setName("t").setType(createdTopicType))
                             .addQueues(QueueInfo.newBuilder().setMaxOffset(written))
                             .build());
         }
 
         @Override
         public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> call) {
-            created = request.getType();
+            createdTopicType = request.getType();
             respond(call, CreateTopicResponse.getDefaultInstance());
         }
     }
@@ -194,26 +194,26 @@ class AdminQueryHandlerTest {
     }
 
     @Test
-    void eachNameOfARouteIsABrokerAndOnlyReplicasThatAnswerHaveAnAddress() throws Exception {
-        RemotingJson brokers = json(tool.call(106, Map.of(), "")).object("brokerAddrTable");
+    void everyBrokerNameIsListedWithOnlyReachableReplicaAddresses() throws Exception {
+        RemotingJson brokers = json(adminClient.call(106, Map.of(), "")).object("brokerAddrTable");
 
-        assertThat(json(tool.call(105, Map.of("topic", "t"), "")).objects("brokerDatas"))
+        assertThat(json(adminClient.call(105, Map.of("topic", "t"), "")).objects("brokerDatas"))
                 .extracting(broker -> broker.text("brokerName").orElseThrow())
                 .containsExactlyElementsOf(brokers.members().keySet());
-        assertThat(brokers.object("g1").object("brokerAddrs").texts())
+        assertThat(brokers.object("g1").object("brokerAddrs").toStringMap())
                 .isEqualTo(Map.of("0", "b2:10911", "3", "b3:10911"));
     }
 
     /** Name servers know it for a day, and tools stop at the first broker that they cannot reach. */
     @Test
-    void deadBrokerGroupIsNoBrokerAndHasNoQueueForRetries() throws Exception {
+    void deadBrokerGroupIsOmittedFromBrokersAndRetryQueues() throws Exception {
         server.otherGroups = List.of(brokerGroup("dead", false), brokerGroup("living", true));
 
-        RemotingJson cluster = json(tool.call(106, Map.of(), ""));
-        RemotingJson retries = json(tool.call(105, Map.of("topic", "%RETRY%g"), ""));
+        RemotingJson cluster = json(adminClient.call(106, Map.of(), ""));
+        RemotingJson retries = json(adminClient.call(105, Map.of("topic", "%RETRY%g"), ""));
 
         assertThat(cluster.object("brokerAddrTable").members()).containsOnlyKeys("g1", "g1/2", "g1/3", "living");
-        assertThat(tool.call(106, Map.of(), "").body().toStringUtf8()).endsWith("[\"g1\",\"living\"]}}");
+        assertThat(adminClient.call(106, Map.of(), "").body().toStringUtf8()).endsWith("[\"g1\",\"living\"]}}");
         assertThat(retries.objects("brokerDatas"))
                 .extracting(broker -> broker.text("brokerName").orElseThrow())
                 .containsExactly("g1", "g1/2", "g1/3", "living");
@@ -225,61 +225,62 @@ class AdminQueryHandlerTest {
     }
 
     @Test
-    void groupsShowTheirOwnAttemptsAndTheirPause() throws Exception {
-        RemotingJson groups = json(tool.call(201, Map.of(), "")).object("subscriptionGroupTable");
+    void groupConfigIncludesAttemptLimitAndPauseState() throws Exception {
+        RemotingJson groups = json(adminClient.call(201, Map.of(), "")).object("subscriptionGroupTable");
 
-        assertThat(groups.object("brief").texts())
+        assertThat(groups.object("brief").toStringMap())
                 .containsEntry("retryMaxTimes", "2")
                 .containsEntry("consumeEnable", "true");
-        assertThat(groups.object("paused").texts())
+        assertThat(groups.object("paused").toStringMap())
                 .containsEntry("retryMaxTimes", "16")
                 .containsEntry("consumeEnable", "false");
     }
 
     @Test
-    void topicHasTheTypeThatTheToolNamed() throws Exception {
-        tool.call(17, Map.of("topic", "t", "attributes", "+cleanup.policy=DELETE,+message.type=FIFO"), "");
+    void topicIsCreatedWithTheRequestedType() throws Exception {
+        adminClient.call(17, Map.of("topic", "t", "attributes", "+cleanup.policy=DELETE,+message.type=FIFO"), "");
 
-        assertThat(json(tool.call(351, Map.of("topic", "t"), ""))
+        assertThat(json(adminClient.call(351, Map.of("topic", "t"), ""))
                         .object("attributes")
-                        .texts())
+                        .toStringMap())
                 .containsEntry("message.type", "FIFO");
 
-        tool.call(17, Map.of("topic", "t"), "");
-        assertThat(admin.created).isEqualTo(TopicType.TOPIC_TYPE_UNSPECIFIED);
+        adminClient.call(17, Map.of("topic", "t"), "");
+        assertThat(admin.createdTopicType).isEqualTo(TopicType.TOPIC_TYPE_UNSPECIFIED);
     }
 
     @Test
     void clientsAreListedWithTheirProgramsAndFilters() throws Exception {
-        RemotingJson consumers = json(tool.call(203, Map.of("consumerGroup", "g"), ""));
-        RemotingJson producers = json(tool.call(204, Map.of("producerGroup", "p"), ""));
+        RemotingJson consumers = json(adminClient.call(203, Map.of("consumerGroup", "g"), ""));
+        RemotingJson producers = json(adminClient.call(204, Map.of("producerGroup", "p"), ""));
 
-        assertThat(consumers.objects("connectionSet").get(0).texts()).containsEntry("version", "409");
+        assertThat(consumers.objects("connectionSet").get(0).toStringMap()).containsEntry("version", "409");
         assertThat(consumers.object("subscriptionTable").object("t").members())
                 .containsEntry("tagsSet", List.of("paid", "sent"));
         assertThat(producers.objects("connectionSet"))
                 .singleElement()
-                .satisfies(producer -> assertThat(producer.texts())
+                .satisfies(producer -> assertThat(producer.toStringMap())
                         .containsEntry("clientId", "b@producer:p")
                         .containsEntry("language", "GO")
                         .containsEntry("version", "317"));
-        assertThat(tool.call(204, Map.of("producerGroup", "none"), "").code()).isEqualTo(RemotingResponseCode.ERROR);
+        assertThat(adminClient.call(204, Map.of("producerGroup", "none"), "").code())
+                .isEqualTo(RemotingResponseCode.ERROR);
     }
 
     /** Tools add up what all names of a route say. */
     @Test
     void onlyTheLeaderReportsTopicRates() throws Exception {
         Map<String, String> question = Map.of("statsName", "TOPIC_PUT_NUMS", "statsKey", "t");
-        admin.created = TopicType.TOPIC_TYPE_NORMAL;
+        admin.createdTopicType = TopicType.TOPIC_TYPE_NORMAL;
         try (TestRemotingServer follower = open(2);
                 TestRemotingServer.Client other = follower.connect()) {
-            tool.call(315, question, "");
+            adminClient.call(315, question, "");
             other.call(315, question, "");
             admin.written = 72_000;
             server.clockOffset = Duration.ofHours(2);
             follower.clockOffset = server.clockOffset;
 
-            RemotingJson leader = json(tool.call(315, question, ""));
+            RemotingJson leader = json(adminClient.call(315, question, ""));
 
             assertThat(leader.object("statsDay").number("sum")).isEqualTo(72_000);
             assertThat(leader.object("statsMinute").number("sum")).isCloseTo(600, withinPercentage(2));
@@ -295,10 +296,10 @@ class AdminQueryHandlerTest {
     }
 
     /** What the consumer was asked; it answers {@code done}. */
-    private static RemotingFrame answerAt(TestRemotingServer.Client consumer, int code) throws Exception {
-        RemotingFrame asked = consumer.next();
+    private static RemotingFrame answerNextRequest(TestRemotingServer.Client consumer, int code) throws Exception {
+        RemotingFrame asked = consumer.readFrame();
         while (asked.code() != code) {
-            asked = consumer.next();
+            asked = consumer.readFrame();
         }
         RemotingFrame response = asked.response(RemotingResponseCode.SUCCESS, "", Map.of(), copyFromUtf8("done"));
         consumer.socket.getOutputStream().write(response.encodeHead());
@@ -316,18 +317,20 @@ class AdminQueryHandlerTest {
     void consumerIsAskedForItsStateByEitherOfItsIds() throws Exception {
         try (TestRemotingServer.Client consumer = consumer()) {
             for (String id : List.of("a", "a@g")) {
-                tool.send(RequestCode.GET_CONSUMER_STATE.number(), requestFields("reader", id, Map.of()), "");
+                adminClient.send(RequestCode.GET_CONSUMER_STATE.number(), requestFields("reader", id, Map.of()), "");
 
-                assertThat(answerAt(consumer, RequestCode.GET_CONSUMER_STATE.number())
+                assertThat(answerNextRequest(consumer, RequestCode.GET_CONSUMER_STATE.number())
                                 .fields())
                         .containsEntry("consumerGroup", "g")
                         .doesNotContainKey("AccessKey");
-                assertThat(tool.next().body().toStringUtf8()).isEqualTo("done");
+                assertThat(adminClient.readFrame().body().toStringUtf8()).isEqualTo("done");
             }
-            assertThat(tool.call(RequestCode.GET_CONSUMER_STATE.number(), requestFields("reader", "b", Map.of()), "")
+            assertThat(adminClient
+                            .call(RequestCode.GET_CONSUMER_STATE.number(), requestFields("reader", "b", Map.of()), "")
                             .code())
                     .isEqualTo(RemotingResponseCode.NOT_ONLINE);
-            assertThat(tool.call(
+            assertThat(adminClient
+                            .call(
                                     RequestCode.GET_CONSUMER_STATE.number(),
                                     requestFields("reader", "a", Map.of("jstackEnable", "true")),
                                     "")
@@ -340,19 +343,23 @@ class AdminQueryHandlerTest {
     @Test
     void messageThatWasFoundIsDeliveredToOneConsumer() throws Exception {
         int storeHostAt = 64;
-        long host = tool.call(12, Map.of("topic", "t", "key", "k"), "")
+        long host = adminClient
+                .call(12, Map.of("topic", "t", "key", "k"), "")
                 .body()
                 .asReadOnlyByteBuffer()
                 .getLong(storeHostAt);
-        assertThat((int) host).isEqualTo(tool.socket.getPort());
+        assertThat((int) host).isEqualTo(adminClient.socket.getPort());
         String id = String.format(Locale.ROOT, "%016X%016X", host, 7);
         try (TestRemotingServer.Client consumer = consumer()) {
-            tool.send(REDELIVER_MESSAGE.number(), requestFields("manager", "a", Map.of("topic", "t", "msgId", id)), "");
+            adminClient.send(
+                    REDELIVER_MESSAGE.number(), requestFields("manager", "a", Map.of("topic", "t", "msgId", id)), "");
 
-            assertThat(answerAt(consumer, REDELIVER_MESSAGE.number()).body().toStringUtf8())
+            assertThat(answerNextRequest(consumer, REDELIVER_MESSAGE.number())
+                            .body()
+                            .toStringUtf8())
                     .contains("message 7");
-            assertThat(tool.next().body().toStringUtf8()).isEqualTo("done");
-            assertThat(server.audited)
+            assertThat(adminClient.readFrame().body().toStringUtf8()).isEqualTo("done");
+            assertThat(server.auditEvents)
                     .map(event -> event.user() + ' ' + event.action() + ' ' + event.resource())
                     .containsExactly("manager read messages topic:t", "manager redeliver messages to group g topic:t");
         }
@@ -362,11 +369,11 @@ class AdminQueryHandlerTest {
     void deliveryNeedsThePermissionsOfTheOperatorAndOfTheConsumer() throws Exception {
         TestRemotingServer.Client consumer = consumer();
         try (consumer) {
-            RemotingFrame ofReader = tool.call(
+            RemotingFrame ofReader = adminClient.call(
                     REDELIVER_MESSAGE.number(),
                     requestFields("reader", "a", Map.of("topic", "t", "msgId", OFFSET_ID)),
                     "");
-            RemotingFrame ofPrivate = tool.call(
+            RemotingFrame ofPrivate = adminClient.call(
                     REDELIVER_MESSAGE.number(),
                     requestFields("manager", "a", Map.of("topic", "private", "msgId", OFFSET_ID)),
                     "");

@@ -21,10 +21,10 @@ class BroadcastNewQueueTrackerTest {
     private final BroadcastNewQueueTracker queues = new BroadcastNewQueueTracker(() -> now);
 
     private void heartbeat(ConsumerMode mode, int queueCount) {
-        queues.heartbeat(mode, Set.of("t"), topic -> queueCount);
+        queues.onHeartbeat(mode, Set.of("t"), topic -> queueCount);
     }
 
-    private List<Integer> addedAmongFour() {
+    private List<Integer> addedQueueIds() {
         return IntStream.range(0, 4)
                 .filter(id -> queues.contains("t", id))
                 .boxed()
@@ -34,12 +34,12 @@ class BroadcastNewQueueTrackerTest {
     @Test
     void queueCountsAsAddedUntilTheConsumerPullsIt() {
         heartbeat(BROADCAST, 2);
-        assertThat(addedAmongFour()).containsExactly(2, 3);
+        assertThat(addedQueueIds()).containsExactly(2, 3);
 
         heartbeat(BROADCAST, 4);
         queues.pulled("t", 2, topic -> 4);
 
-        assertThat(addedAmongFour()).containsExactly(3);
+        assertThat(addedQueueIds()).containsExactly(3);
     }
 
     @Test
@@ -47,7 +47,7 @@ class BroadcastNewQueueTrackerTest {
         heartbeat(BROADCAST, 0);
         heartbeat(BROADCAST, 4);
 
-        assertThat(addedAmongFour()).containsExactly(0, 1, 2, 3);
+        assertThat(addedQueueIds()).containsExactly(0, 1, 2, 3);
     }
 
     @Test
@@ -56,12 +56,12 @@ class BroadcastNewQueueTrackerTest {
         now = now.plus(BroadcastNewQueueTracker.RETENTION);
         heartbeat(BROADCAST, 4);
         heartbeat(BROADCAST, 4);
-        assertThat(addedAmongFour()).containsExactly(2, 3);
+        assertThat(addedQueueIds()).containsExactly(2, 3);
 
         now = now.plus(BroadcastNewQueueTracker.RETENTION);
         heartbeat(BROADCAST, 4);
 
-        assertThat(addedAmongFour()).isEmpty();
+        assertThat(addedQueueIds()).isEmpty();
     }
 
     @Test
@@ -71,7 +71,7 @@ class BroadcastNewQueueTrackerTest {
                 BROADCAST.toBuilder().setStartPosition("CONSUME_FROM_FIRST_OFFSET"))) {
             heartbeat(mode.build(), 2);
 
-            assertThat(addedAmongFour()).isEmpty();
+            assertThat(addedQueueIds()).isEmpty();
         }
     }
 }

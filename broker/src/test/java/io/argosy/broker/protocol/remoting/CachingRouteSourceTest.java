@@ -15,7 +15,7 @@ final class CachingRouteSourceTest implements RouteSource {
     private final CachingRouteSource cache = new CachingRouteSource(this, () -> Instant.ofEpochMilli(nowMillis));
 
     @Test
-    void changeShowsWhenTheCacheHasExpiredOrTheClockWasSetBack() {
+    void routesAreRefreshedAfterCacheExpiryOrABackwardClockJump() {
         assertThat(cachedTerm()).isEqualTo(1);
 
         term = 2;
@@ -30,7 +30,7 @@ final class CachingRouteSourceTest implements RouteSource {
     }
 
     private long cachedTerm() {
-        return cache.ownGroups().get(0).term();
+        return cache.localGroups().get(0).term();
     }
 
     @Override

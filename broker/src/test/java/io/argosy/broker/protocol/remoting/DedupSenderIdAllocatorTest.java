@@ -14,10 +14,10 @@ final class DedupSenderIdAllocatorTest {
 
     @Test
     void framesWithDifferentMessageIdsShareASenderId() {
-        long first = senders.of(frame("a"));
+        long first = senders.senderIdOf(frame("a"));
 
         assertThat(senders.newId()).isNotEqualTo(first);
-        assertThat(senders.of(frame("b", "c"))).isEqualTo(first);
+        assertThat(senders.senderIdOf(frame("b", "c"))).isEqualTo(first);
     }
 
     @Test
@@ -28,7 +28,8 @@ final class DedupSenderIdAllocatorTest {
         for (int i = 0; i < 20_000; i++) {
             // For long none is repeated, so that the bound is reached.
             String id = "id" + (i < 10_000 ? i : random.nextInt(10_000));
-            assertThat(sent.add(senders.of(frame("other" + i, id)) + "/" + id)).isTrue();
+            assertThat(sent.add(senders.senderIdOf(frame("other" + i, id)) + "/" + id))
+                    .isTrue();
         }
     }
 

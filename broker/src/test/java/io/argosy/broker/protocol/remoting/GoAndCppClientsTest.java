@@ -57,7 +57,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Sends the frames of the Go and C++ remoting clients to replica 2. Replica 3 also accepts remoting clients. */
 class GoAndCppClientsTest {
 
-    private static final int PULL = 11;
+    private static final int PULL_MESSAGE = 11;
     private static final int COMMIT_OFFSET = 15;
     private static final int CREATE_TOPIC = 17;
     private static final int HEARTBEAT = 34;
@@ -73,7 +73,7 @@ class GoAndCppClientsTest {
     private final List<Deadline> deadlines = new CopyOnWriteArrayList<>();
 
     /** Offset commits take effect when this completes. */
-    private final CompletableFuture<Void> replicated = new CompletableFuture<>();
+    private final CompletableFuture<Void> commitReplicated = new CompletableFuture<>();
 
     private TestRemotingServer server;
     private TestRemotingServer.Client client;
@@ -107,7 +107,7 @@ class GoAndCppClientsTest {
         send(code, fields, "");
         int ofJava = client.send(code, fields, "");
 
-        assertThat(client.next())
+        assertThat(client.readFrame())
                 .returns(ofJava, RemotingFrame::opaque)
                 .returns(RemotingResponseCode.ERROR, RemotingFrame::code);
     }
@@ -163,7 +163,7 @@ class GoAndCppClientsTest {
     void offsetQueryTimesOutBeforeTheCppClientDoes() throws IOException {
         send("CPP", GET_COMMITTED_OFFSET.number(), Map.of("consumerGroup", "g", "topic", "t", "queueId", "0"), "");
 
-        assertThat(client.next().fields()).containsEntry("offset", "-2");
+        assertThat(client.readFrame().fields()).containsEntry("offset", "-2");
         assertThat(deadlines)
                 .singleElement()
                 .matches(deadline -> deadline.timeRemaining(TimeUnit.MILLISECONDS) <= 4000);
@@ -177,9 +177,10 @@ class GoAndCppClientsTest {
         RemotingFrame beforeCommit = call(CONSUMER_LIST, Map.of("consumerGroup", "g"), "");
         assertThat(beforeCommit.fields()).doesNotContainKey("offset");
 
-        replicated.complete(null);
+        commitReplicated.complete(null);
 
-        assertThat(List.of(client.next().fields(), client.next().fields())).contains(Map.of("offset", "0"));
+        assertThat(List.of(client.readFrame().fields(), client.readFrame().fields()))
+                .contains(Map.of("offset", "0"));
     }
 
     private void heartbeat() throws IOException {
@@ -198,14 +199,14 @@ class GoAndCppClientsTest {
         fields.putAll(Map.of("queueOffset", "7", "maxMsgNums", "32", "sysFlag", "2", "commitOffset", "-1"));
         fields.putAll(Map.of("subscription", "", "subVersion", "0", "expressionType", "TAG"));
         fields.put("suspendTimeoutMillis", "20000");
-        return call(PULL, fields, "");
+        return call(PULL_MESSAGE, fields, "");
     }
 
     private RemotingFrame call(int code, Map<String, String> fields, String body) throws IOException {
         send(code, fields, body);
-        RemotingFrame frame = client.next();
+        RemotingFrame frame = client.readFrame();
         while (!frame.isResponse()) {
-            frame = client.next();
+            frame = client.readFrame();
         }
         return frame;
     }
@@ -268,7 +269,7 @@ class GoAndCppClientsTest {
 
         @Override
         public void updateOffset(UpdateOffsetRequest request, StreamObserver<UpdateOffsetResponse> call) {
-            CompletableFuture<Void> unused = replicated.thenRun(() -> {
+            CompletableFuture<Void> unused = commitReplicated.thenRun(() -> {
                 committedOffset = request.getOffset();
                 respond(
                         call,

@@ -58,7 +58,7 @@ class HeartbeatsTest {
     private final Sessions sessions = new Sessions();
 
     /** Users in whose name the leader was asked for members. */
-    private final List<String> watchers = new CopyOnWriteArrayList<>();
+    private final List<String> watchingUsers = new CopyOnWriteArrayList<>();
 
     private TestRemotingServer server;
 
@@ -79,11 +79,11 @@ class HeartbeatsTest {
 
     private static final class Sessions extends MessagingServiceGrpc.MessagingServiceImplBase {
 
-        volatile Message sent = Message.getDefaultInstance();
+        volatile Message sentMessage = Message.getDefaultInstance();
 
         @Override
         public void sendMessage(SendMessageRequest request, StreamObserver<SendMessageResponse> response) {
-            sent = request.getMessages(0);
+            sentMessage = request.getMessages(0);
             response.onNext(SendMessageResponse.newBuilder()
                     .setStatus(Statuses.OK)
                     .addEntries(SendResultEntry.newBuilder().setStatus(Statuses.OK))
@@ -137,7 +137,7 @@ class HeartbeatsTest {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-            watchers.add(ClientHeaders.of(headers).certifiedUser());
+            watchingUsers.add(ClientHeaders.of(headers).certificateUser());
             return next.startCall(call, headers);
         }
     }
@@ -147,16 +147,16 @@ class HeartbeatsTest {
      * queues.
      */
     @Test
-    void memberJoinsAgainAsTheUserThatItsKeyNamesNow() throws Exception {
+    void memberRejoinsWhenItsAccessKeyMapsToAnotherUser() throws Exception {
         String said = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";
         try (TestRemotingServer.Client client = server.connect()) {
             client.call(HEARTBEAT, Map.of(), said);
-            assertThat(watchers).containsOnly("");
+            assertThat(watchingUsers).containsOnly("");
 
             assertThat(client.call(HEARTBEAT, Map.of("AccessKey", "shop"), said).code())
                     .isEqualTo(RemotingResponseCode.SUCCESS);
 
-            assertThat(watchers).contains("shop");
+            assertThat(watchingUsers).contains("shop");
         }
     }
 
@@ -197,10 +197,13 @@ class HeartbeatsTest {
         try (TestRemotingServer.Client client = server.connect()) {
             client.call(HEARTBEAT, Map.of(), "{\"clientID\":\"a\",\"producerDataSet\":[{\"groupName\":\"p\"}]}");
 
-            assertThat(server.clients.sendCheck("p", "t", "", question)).isEqualTo(OfferResult.SENT);
-            assertThat(server.clients.sendCheck("other", "t", "", question)).isEqualTo(OfferResult.GONE);
+            assertThat(server.clients.sendTransactionCheck("p", "t", "", question))
+                    .isEqualTo(OfferResult.SENT);
+            assertThat(server.clients.sendTransactionCheck("other", "t", "", question))
+                    .isEqualTo(OfferResult.GONE);
             server.limits.responses().forceReserve(server.limits.responses().max());
-            assertThat(server.clients.sendCheck("p", "t", "", question)).isEqualTo(OfferResult.BUSY);
+            assertThat(server.clients.sendTransactionCheck("p", "t", "", question))
+                    .isEqualTo(OfferResult.BUSY);
         }
     }
 
@@ -220,7 +223,8 @@ class HeartbeatsTest {
                     Map.of("AccessKey", "shop", "topic", "t", "producerGroup", "p", "properties", question),
                     "why");
 
-            String to = RemotingMessageCodec.properties(sessions.sent, RemotingMessageProperties.of(sessions.sent), "")
+            String to = RemotingMessageCodec.properties(
+                            sessions.sentMessage, RemotingMessageProperties.of(sessions.sentMessage), "")
                     .getOrDefault(RemotingProperties.REPLY_TO, "");
             other.send(
                     RequestCode.REPLY.number(),
@@ -231,7 +235,7 @@ class HeartbeatsTest {
                             RemotingProperties.text(Map.of(RemotingProperties.REPLY_TO, to))),
                     "because");
 
-            RemotingFrame pushed = shop.next();
+            RemotingFrame pushed = shop.readFrame();
             assertThat(pushed.body().toStringUtf8()).isEqualTo("because");
             assertThat(pushed.fields()).doesNotContainKey("AccessKey");
         }
@@ -254,7 +258,7 @@ class HeartbeatsTest {
     }
 
     @Test
-    void subscriptionsOfAConnectionHaveALimitTogether() throws Exception {
+    void totalSubscriptionsPerConnectionAreLimited() throws Exception {
         String half = "x".repeat(RemotingRequest.TEXT_BYTES_MAX / 2);
         try (TestRemotingServer.Client client = server.connect()) {
             assertThat(heartbeat(client, consumer("g1", "t", half)).code()).isEqualTo(RemotingResponseCode.SUCCESS);
@@ -279,7 +283,7 @@ class HeartbeatsTest {
             first.call(UNREGISTER, Map.of("clientID", "a", "consumerGroup", "own"), "");
 
             await().until(() -> sqlFilter("own").isEmpty());
-            assertThat(server.limits.sessions().usedBytes()).isZero();
+            assertThat(server.limits.sessionBudget().usedBytes()).isZero();
         }
     }
 
@@ -291,7 +295,7 @@ class HeartbeatsTest {
     @ParameterizedTest
     @ValueSource(strings = {"own", "foreign"})
     void subscriptionsOfAUserAreLimitedOverAllOfItsConnections(String group) throws Exception {
-        ByteBudget memory = server.limits.sessions();
+        ByteBudget memory = server.limits.sessionBudget();
         memory.forceReserve(memory.max() * 5 / 8); // Leaves room for fewer than ten of the heartbeats below.
         String large = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer(group, "t", "x".repeat(250_000)) + "]}";
         String small = "{\"clientID\":\"a\",\"consumerDataSet\":[" + consumer("own", "t", "a = 1") + "]}";

@@ -20,7 +20,7 @@ class MessageRateTrackerTest {
     }
 
     @Test
-    void countIsRememberedForTwoDaysByTheHour() {
+    void hourlyCountsAreRetainedForTwoDays() {
         for (long minute = 0; minute < 100 * 60; minute++) {
             rates.sample("t", minute, minute * MINUTE);
         }
@@ -47,7 +47,7 @@ class MessageRateTrackerTest {
         rates.sample("kept", 0, 0);
         rates.sample("forgotten", 0, 0);
         rates.sample("kept", 0, 0);
-        for (int i = 1; i < MessageRateTracker.COUNTS_MAX; i++) {
+        for (int i = 1; i < MessageRateTracker.COUNTERS_MAX; i++) {
             rates.sample("t" + i, 0, 0);
         }
 

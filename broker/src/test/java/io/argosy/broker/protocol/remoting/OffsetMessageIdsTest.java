@@ -48,69 +48,70 @@ class OffsetMessageIdsTest {
 
     @Test
     void literalAddressOfTheLeaderNeedsNoLookup() {
-        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
+        assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
         assertThat(lookups).isEmpty();
     }
 
     @Test
     void hostNameIsResolvedInTheBackgroundAndRefreshed() throws UnknownHostException {
         leader = 2;
-        assertThat(storeHost.advertised()).isEmpty();
+        assertThat(storeHost.advertisedAddress()).isEmpty();
         lookups.get(0).complete(List.of(InetAddress.getByAddress(new byte[16]), address(2)));
-        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
+        assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
         assertThat(lookups).hasSize(1);
 
         nowMillis += StoreHostResolver.REFRESH_MILLIS;
-        storeHost.advertised();
+        storeHost.advertisedAddress();
         lookups.get(1).complete(List.of());
-        assertThat(storeHost.advertised())
+        assertThat(storeHost.advertisedAddress())
                 .as("after a failed lookup")
                 .hasValue(HostAddress.ofIpv4(0x0A000002_00000000L | 8082));
 
         nowMillis += StoreHostResolver.REFRESH_MILLIS;
-        storeHost.advertised();
+        storeHost.advertisedAddress();
         lookups.get(2).complete(List.of(address(3)));
-        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A000003_00000000L | 8082));
+        assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.ofIpv4(0x0A000003_00000000L | 8082));
     }
 
     @Test
     void onlyLocalhostResolvesToALoopbackAddress() throws UnknownHostException {
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 1, 1});
         leader = 2;
-        storeHost.advertised();
+        storeHost.advertisedAddress();
         lookups.get(0).complete(List.of(loopback));
-        assertThat(storeHost.advertised()).isEmpty();
+        assertThat(storeHost.advertisedAddress()).isEmpty();
 
         nowMillis += StoreHostResolver.REFRESH_MILLIS;
-        storeHost.advertised();
+        storeHost.advertisedAddress();
         lookups.get(1).complete(List.of(loopback, address(2)));
-        assertThat(storeHost.advertised()).hasValue(HostAddress.of(address(2), 8082));
+        assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.of(address(2), 8082));
 
         leader = 3;
-        storeHost.advertised();
+        storeHost.advertisedAddress();
         lookups.get(2).complete(List.of(loopback));
-        assertThat(storeHost.advertised()).hasValue(HostAddress.of(loopback, 8083));
+        assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.of(loopback, 8083));
     }
 
     @Test
     void lateLookupDoesNotReplaceTheAddressOfTheNextLeader() throws UnknownHostException {
         leader = 2;
-        storeHost.advertised();
+        storeHost.advertisedAddress();
         leader = 1;
-        storeHost.advertised();
+        storeHost.advertisedAddress();
 
         lookups.get(0).complete(List.of(address(2)));
 
-        assertThat(storeHost.advertised()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
+        assertThat(storeHost.advertisedAddress()).hasValue(HostAddress.ofIpv4(0x0A00C801_00000000L | 8081));
     }
 
     @Test
     void hostNameWithOnlyAnIpv6AddressGivesALongerId() throws UnknownHostException {
         leader = 2;
-        storeHost.advertised();
+        storeHost.advertisedAddress();
         lookups.get(0).complete(List.of(InetAddress.getByName("fd00::7")));
 
-        OffsetMessageIds.Id id = new OffsetMessageIds.Id(storeHost.advertised().orElseThrow(), 5);
+        OffsetMessageIds.Id id =
+                new OffsetMessageIds.Id(storeHost.advertisedAddress().orElseThrow(), 5);
 
         assertThat(id.text()).isEqualTo("FD000000000000000000000000000007" + "00001F92" + "0000000000000005");
         assertThat(OffsetMessageIds.Id.parse(id.text())).hasValue(id);
@@ -134,7 +135,7 @@ class OffsetMessageIdsTest {
     }
 
     @Test
-    void positionsWithATopicArePositiveAndDifferFromAllWithout() {
+    void positionsWithATopicArePositiveAndNeverCollideWithLegacyPositions() {
         for (int topicNumber : List.of(1, OffsetIdTopicNumbers.MAX)) {
             for (MessageQueuePosition position : List.of(
                     new MessageQueuePosition(false, 0, 0), new MessageQueuePosition(false, 1023, (1L << 36) - 1))) {
@@ -164,8 +165,8 @@ class OffsetMessageIdsTest {
         OffsetMessageIds ids = new OffsetMessageIds(TestRemotingServer.NO_TOPICS, storeHost, (user, topic) -> true);
         MessageQueuePosition position = new MessageQueuePosition(false, 3, 5);
 
-        assertThat(MessageQueuePosition.decode(ids.issuedPosition(7, position))).isEqualTo(position);
-        assertThat(ids.issuedPosition(1L << 20)).isEqualTo(1L << 20);
+        assertThat(MessageQueuePosition.decode(ids.encodePosition(7, position))).isEqualTo(position);
+        assertThat(ids.encodePosition(1L << 20)).isEqualTo(1L << 20);
         assertThat(EndTransactionHandler.ticket(1L << 20))
                 .isEqualTo(EndTransactionHandler.ticket(EndTransactionHandler.pendingPosition(1L << 20)));
     }

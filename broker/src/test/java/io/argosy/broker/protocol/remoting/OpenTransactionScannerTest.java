@@ -40,7 +40,7 @@ final class OpenTransactionScannerTest {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
     }
 
-    private OpenTransactionScanner tickets(int rowsMax) {
+    private OpenTransactionScanner newScanner(int rowsMax) {
         return new OpenTransactionScanner(
                 leader.pendingTable,
                 leader.pendingReader,
@@ -49,16 +49,16 @@ final class OpenTransactionScannerTest {
                 Runnable::run,
                 () -> leader.clock.instant().plusMillis(clockErrorMillis),
                 () -> nanos,
-                TransactionCheckScheduler.FIRST_MILLIS,
+                TransactionCheckScheduler.FIRST_CHECK_MILLIS,
                 rowsMax);
     }
 
     private void advanceToNextCheck() {
-        leader.nowMillis.addAndGet(TransactionCheckScheduler.FIRST_MILLIS);
-        nanos += TimeUnit.MILLISECONDS.toNanos(TransactionCheckScheduler.FIRST_MILLIS);
+        leader.nowMillis.addAndGet(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
+        nanos += TimeUnit.MILLISECONDS.toNanos(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
     }
 
-    private void half(String topic, String group) {
+    private void sendHalfMessage(String topic, String group) {
         ClassicPart part = ClassicPart.newBuilder()
                 .addProperties(ClassicProperty.newBuilder().setName("PGROUP").setValue(group))
                 .build();
@@ -80,17 +80,17 @@ final class OpenTransactionScannerTest {
 
     @Test
     void producerGroupsAreFoundByTheirCheckedTransactions() {
-        OpenTransactionScanner tickets = tickets(100);
-        half("bills", "tx");
-        half("letters", "tx");
-        half("shop%bills", "tx");
-        half("shop%bills", "shop%old");
-        assertThat(tickets.open()).isEmpty();
+        OpenTransactionScanner tickets = newScanner(100);
+        sendHalfMessage("bills", "tx");
+        sendHalfMessage("letters", "tx");
+        sendHalfMessage("shop%bills", "tx");
+        sendHalfMessage("shop%bills", "shop%old");
+        assertThat(tickets.openTransactions()).isEmpty();
 
         advanceToNextCheck();
 
-        tickets.open(); // Looks, and tells what it knew before.
-        assertThat(tickets.open())
+        tickets.openTransactions(); // Looks, and tells what it knew before.
+        assertThat(tickets.openTransactions())
                 .isEqualTo(Map.of(
                         "tx", Set.of("bills", "letters"),
                         "shop%tx", Set.of("shop%bills"),
@@ -100,28 +100,30 @@ final class OpenTransactionScannerTest {
     @ParameterizedTest
     @ValueSource(longs = {DAY_MILLIS, 30_000})
     void clockThatIsSetBackDoesNotSuspendTheLookups(long errorMillis) {
-        OpenTransactionScanner tickets = tickets(100);
+        OpenTransactionScanner tickets = newScanner(100);
         clockErrorMillis = errorMillis;
-        assertThat(tickets.open()).isEmpty();
+        assertThat(tickets.openTransactions()).isEmpty();
 
         clockErrorMillis = 0;
-        half("bills", "tx");
+        sendHalfMessage("bills", "tx");
         advanceToNextCheck();
 
-        assertThat(tickets.open()).containsOnlyKeys("tx");
+        assertThat(tickets.openTransactions()).containsOnlyKeys("tx");
     }
 
     @Test
     void scanStopsAtItsRowBudgetAndTheNextResumes() {
-        OpenTransactionScanner budgeted = tickets(2);
-        List.of("a", "b", "c").forEach(group -> half("bills", group));
+        OpenTransactionScanner budgeted = newScanner(2);
+        List.of("a", "b", "c").forEach(group -> sendHalfMessage("bills", group));
 
         advanceToNextCheck();
-        assertThat(budgeted.open()).containsOnlyKeys("a", "b");
+        assertThat(budgeted.openTransactions()).containsOnlyKeys("a", "b");
         advanceToNextCheck();
-        assertThat(budgeted.open()).containsOnlyKeys("a", "b", "c");
+        assertThat(budgeted.openTransactions()).containsOnlyKeys("a", "b", "c");
 
         advanceToNextCheck();
-        assertThat(budgeted.open()).as("an incomplete pass forgets nothing").containsOnlyKeys("a", "b", "c");
+        assertThat(budgeted.openTransactions())
+                .as("an incomplete pass forgets nothing")
+                .containsOnlyKeys("a", "b", "c");
     }
 }

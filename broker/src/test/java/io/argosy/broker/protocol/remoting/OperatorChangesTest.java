@@ -49,7 +49,7 @@ class OperatorChangesTest {
     private static final int RESET_OFFSETS = 220;
 
     private final List<SeekGroupRequest> seeks = new CopyOnWriteArrayList<>();
-    private final List<ConfigureGroupRequest> configured = new CopyOnWriteArrayList<>();
+    private final List<ConfigureGroupRequest> configureRequests = new CopyOnWriteArrayList<>();
     private final List<TopicType> createdTypes = new CopyOnWriteArrayList<>();
     private TestRemotingServer server;
     private TestRemotingServer.Client client;
@@ -97,7 +97,7 @@ class OperatorChangesTest {
 
         @Override
         public void configureGroup(ConfigureGroupRequest request, StreamObserver<ConfigureGroupResponse> call) {
-            configured.add(request);
+            configureRequests.add(request);
             respond(call, ConfigureGroupResponse.getDefaultInstance());
         }
     }
@@ -163,7 +163,7 @@ class OperatorChangesTest {
                 Map.of("consumerGroup", "g", "topic", "t", "queueId", "0"),
                 "");
 
-        RemotingFrame response = client.next();
+        RemotingFrame response = client.readFrame();
 
         assertThat(response.code()).isEqualTo(RemotingResponseCode.SUCCESS);
         assertThat(response.fields()).containsEntry("offset", "-2");
@@ -173,20 +173,20 @@ class OperatorChangesTest {
     void cppClientGetsAnOffsetResetAsAList() throws IOException {
         sendAsCpp(34, Map.of(), heartbeat("\"consumeType\":1,\"messageModel\":1"));
 
-        RemotingFrame reset = client.next();
+        RemotingFrame reset = client.readFrame();
         while (reset.code() != RESET_OFFSETS) {
-            reset = client.next();
+            reset = client.readFrame();
         }
 
         assertThat(RemotingJson.parse(reset.body().toStringUtf8()).objects("offsetTable"))
-                .extracting(RemotingJson::texts)
+                .extracting(RemotingJson::toStringMap)
                 .containsExactly(Map.of("brokerName", "g1", "topic", "t", "queueId", "1", "offset", "7"));
     }
 
     @Test
     void broadcastConsumerBeyondTheEndContinuesAtTheFirstMessage() throws IOException {
         Map<String, String> pull = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0", "queueOffset", "9");
-        assertThat(client.call(11, pull, "").code()).isEqualTo(RemotingResponseCode.MOVED);
+        assertThat(client.call(11, pull, "").code()).isEqualTo(RemotingResponseCode.OFFSET_MOVED);
         client.call(34, Map.of(), heartbeat("\"messageModel\":\"BROADCASTING\""));
 
         RemotingFrame response = client.call(11, pull, "");
@@ -234,15 +234,15 @@ class OperatorChangesTest {
         updateGroup("\"groupRetryPolicy\":{\"type\":\"EXPONENTIAL\","
                 + "\"exponentialRetryPolicy\":{\"initial\":100,\"max\":500,\"multiplier\":2}}");
 
-        assertThat(configured.get(0).hasDelays()).isFalse();
-        assertThat(configured.get(1).getDelays().getMillisList()).containsExactly(100L, 700L);
-        assertThat(configured.get(2).getDelays().getMillisList()).containsExactly(100L, 200L, 400L, 500L);
+        assertThat(configureRequests.get(0).hasDelays()).isFalse();
+        assertThat(configureRequests.get(1).getDelays().getMillisList()).containsExactly(100L, 700L);
+        assertThat(configureRequests.get(2).getDelays().getMillisList()).containsExactly(100L, 200L, 400L, 500L);
     }
 
     @Test
     void groupWithoutRetryQueuesIsRejected() throws IOException {
         assertThat(updateGroup("\"retryQueueNums\":0").remark()).contains("set retryMaxTimes to 0");
-        assertThat(configured).isEmpty();
+        assertThat(configureRequests).isEmpty();
     }
 
     private RemotingFrame updateTopic(String attributes) throws IOException {
@@ -295,13 +295,13 @@ class OperatorChangesTest {
             assertThat(response.code()).as(name).isEqualTo(RemotingResponseCode.ILLEGAL);
             assertThat(response.remark()).contains(name + "=50");
         }
-        assertThat(configured).isEmpty();
+        assertThat(configureRequests).isEmpty();
 
         updateGroup("\"attributes\":{},\"consumeBroadcastEnable\":false,\"consumeFromMinEnable\":false,"
                 + "\"consumeMessageOrderly\":true,\"consumeTimeoutMinute\":15,\"whichBrokerWhenConsumeSlowly\":1");
         updateGroup("\"attributes\":{\"-priority.factor\":\"\"}");
 
-        assertThat(configured).hasSize(2);
+        assertThat(configureRequests).hasSize(2);
     }
 
     @Test

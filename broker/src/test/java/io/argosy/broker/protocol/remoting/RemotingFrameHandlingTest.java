@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RemotingFrameHandlingTest {
 
     private static final int HEARTBEAT = 34;
-    private static final int ROUTE = 105;
+    private static final int GET_ROUTE_CODE = 105;
 
     private TestRemotingServer server;
 
@@ -68,11 +68,11 @@ class RemotingFrameHandlingTest {
             for (int cut = 1; cut < second.size(); cut++) {
                 out.write(
                         heartbeat(binary, 1, 0).concat(second.substring(0, cut)).toByteArray());
-                assertThat(client.next().opaque()).isEqualTo(1);
+                assertThat(client.readFrame().opaque()).isEqualTo(1);
 
                 out.write(second.substring(cut).toByteArray());
 
-                assertThat(client.next())
+                assertThat(client.readFrame())
                         .as("cut at %d", cut)
                         .returns(2, RemotingFrame::opaque)
                         .returns(RemotingResponseCode.SUCCESS, RemotingFrame::code);
@@ -84,25 +84,26 @@ class RemotingFrameHandlingTest {
     @ValueSource(ints = {-1, 0, 317, 400, 401, 479, Short.MAX_VALUE})
     void clientsOfAnyVersionAndLanguageGetARouteThatTheyCanRead(int version) throws Exception {
         RemotingFrame request =
-                new RemotingFrame(true, ROUTE, 99, version, 1, 0, "", Map.of("topic", "t"), ByteString.EMPTY);
+                new RemotingFrame(true, GET_ROUTE_CODE, 99, version, 1, 0, "", Map.of("topic", "t"), ByteString.EMPTY);
         try (TestRemotingServer.Client client = server.connect()) {
             client.socket.getOutputStream().write(bytes(request).toByteArray());
 
-            assertThat(client.next().body().toStringUtf8())
+            assertThat(client.readFrame().body().toStringUtf8())
                     .contains(version > 400 ? "\"brokerAddrs\":{\"0\":" : "\"brokerAddrs\":{0:");
         }
     }
 
     @Test
-    void headerOfAnUnknownFormEndsItsConnectionAlone() throws Exception {
+    void unknownHeaderFormatClosesOnlyItsConnection() throws Exception {
         byte[] frame = heartbeat(true, 1, 0).toByteArray();
         frame[Integer.BYTES] = 2;
         try (TestRemotingServer.Client client = server.connect();
                 TestRemotingServer.Client other = server.connect()) {
             client.socket.getOutputStream().write(frame);
 
-            assertThatThrownBy(client::next).isInstanceOf(SocketException.class);
-            assertThat(other.call(ROUTE, Map.of("topic", "t"), "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThatThrownBy(client::readFrame).isInstanceOf(SocketException.class);
+            assertThat(other.call(GET_ROUTE_CODE, Map.of("topic", "t"), "").code())
+                    .isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
@@ -126,13 +127,13 @@ class RemotingFrameHandlingTest {
                     .getOutputStream()
                     .write(bytes(oversized).concat(heartbeat(binary, 2, 0)).toByteArray());
 
-            RemotingFrame rejection = client.next();
+            RemotingFrame rejection = client.readFrame();
 
             assertThat(rejection)
                     .returns(7, RemotingFrame::opaque)
                     .returns(RemotingResponseCode.ILLEGAL, RemotingFrame::code);
             assertThat(rejection.remark()).contains("at most 65536");
-            assertThat(client.next())
+            assertThat(client.readFrame())
                     .returns(2, RemotingFrame::opaque)
                     .returns(RemotingResponseCode.SUCCESS, RemotingFrame::code);
         }
@@ -140,19 +141,19 @@ class RemotingFrameHandlingTest {
 
     @Test
     void largeFrameWaitsForMemoryWhileSmallOnesContinue() throws Exception {
-        ByteBudget memory = server.limits.requests();
+        ByteBudget memory = server.limits.requestBudget();
         ByteString large = heartbeat(true, 2, ByteBudget.SMALL_BYTES_MAX);
         memory.forceReserve(memory.max());
         try (TestRemotingServer.Client client = server.connect()) {
             OutputStream out = client.socket.getOutputStream();
             out.write(heartbeat(true, 1, 0).concat(large.substring(0, 100)).toByteArray());
-            assertThat(client.next().code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(client.readFrame().code()).isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(memory.usedBytes()).isEqualTo(memory.max());
 
             memory.release(memory.max());
             out.write(large.substring(100).toByteArray());
 
-            assertThat(client.next().opaque()).isEqualTo(2);
+            assertThat(client.readFrame().opaque()).isEqualTo(2);
             assertThat(memory.usedBytes()).isZero();
         }
     }
@@ -164,7 +165,8 @@ class RemotingFrameHandlingTest {
         ClientConnection connection;
         try (TestRemotingServer.Client client = server.connect()) {
             client.call(HEARTBEAT, Map.of(), "{\"clientID\":\"a\"}");
-            connection = Objects.requireNonNull(server.clients.byName.get(new RemotingClientIdentity("", "a")))
+            connection = Objects.requireNonNull(
+                            server.clients.sessionsByClient.get(new RemotingClientIdentity("", "a")))
                     .connection
                     .client();
         }
@@ -178,7 +180,7 @@ class RemotingFrameHandlingTest {
                 },
                 server.protocol.handler(connection, Optional.empty()));
         channel.freezeTime();
-        ByteBudget memory = server.limits.requests();
+        ByteBudget memory = server.limits.requestBudget();
         memory.forceReserve(memory.max());
         channel.unsafe().outboundBuffer().setUserDefinedWritability(1, waitsForMemory);
         channel.runPendingTasks();
@@ -198,18 +200,18 @@ class RemotingFrameHandlingTest {
     }
 
     @Test
-    void largeFrameThatNeverEndsGivesItsMemoryBack() throws Exception {
-        ByteBudget memory = server.limits.requests();
+    void incompleteLargeFrameReleasesItsMemory() throws Exception {
+        ByteBudget memory = server.limits.requestBudget();
         ByteString large = heartbeat(true, 1, 1 << 20);
         try (TestRemotingServer.Client client = server.connect()) {
             client.socket.getOutputStream().write(large.substring(0, 1000).toByteArray());
-            awaitTaken(memory, large.size());
+            awaitUsedBytes(memory, large.size());
         }
 
-        awaitTaken(memory, 0);
+        awaitUsedBytes(memory, 0);
     }
 
-    private static void awaitTaken(ByteBudget memory, long bytes) throws InterruptedException {
+    private static void awaitUsedBytes(ByteBudget memory, long bytes) throws InterruptedException {
         while (memory.usedBytes() != bytes) {
             if (Thread.interrupted()) {
                 throw new InterruptedException(memory.usedBytes() + " bytes are taken, not " + bytes);
@@ -229,7 +231,7 @@ class RemotingFrameHandlingTest {
             client.socket.getOutputStream().write(bytes(go).toByteArray());
             int ofJava = client.send(SEND_BACK.number(), fields, "");
 
-            assertThat(client.next())
+            assertThat(client.readFrame())
                     .returns(ofJava, RemotingFrame::opaque)
                     .returns(RemotingResponseCode.ERROR, RemotingFrame::code);
         }

@@ -21,7 +21,7 @@ class RemotingMessageCodecTest {
 
     private static final long NOW = 1_700_000_000_123L;
 
-    private static RemotingMessageCodec.SentMessage sent(int systemFlag, ByteString body, String... properties) {
+    private static RemotingMessageCodec.SentMessage sentMessage(int systemFlag, ByteString body, String... properties) {
         Map<String, String> map = new LinkedHashMap<>();
         map.put(RemotingProperties.ID, "ID1");
         for (int i = 0; i < properties.length; i += 2) {
@@ -32,7 +32,8 @@ class RemotingMessageCodecTest {
     }
 
     private static Message store(String... properties) throws IOException {
-        Message message = RemotingMessageCodec.store(sent(0, ByteString.copyFromUtf8("hello"), properties), false, NOW);
+        Message message =
+                RemotingMessageCodec.store(sentMessage(0, ByteString.copyFromUtf8("hello"), properties), false, NOW);
         return Message.parseFrom(message.toByteString());
     }
 
@@ -64,12 +65,13 @@ class RemotingMessageCodecTest {
     }
 
     @Test
-    void halfMessageThatIsNotDueAtOnceIsRejected() {
+    void delayedHalfMessageIsRejected() {
         for (String timer : List.of("DELAY", "TIMER_DELAY_SEC", "TIMER_DELAY_MS", "TIMER_DELIVER_MS")) {
             ByteString body = ByteString.copyFromUtf8("hello");
             RemotingMessageCodec.SentMessage delayed =
-                    sent(RemotingMessageCodec.HALF, body, timer, Long.toString(NOW + 1));
-            RemotingMessageCodec.SentMessage due = sent(RemotingMessageCodec.HALF, body, timer, "0");
+                    sentMessage(RemotingMessageCodec.HALF_MESSAGE_FLAG, body, timer, Long.toString(NOW + 1));
+            RemotingMessageCodec.SentMessage due =
+                    sentMessage(RemotingMessageCodec.HALF_MESSAGE_FLAG, body, timer, "0");
 
             assertThatThrownBy(() -> RemotingMessageCodec.store(delayed, false, NOW))
                     .as(timer)
@@ -85,7 +87,7 @@ class RemotingMessageCodecTest {
     void ipv6StoreHostIsFlaggedAndMovesTheFollowingFields() throws IOException {
         HostAddress host = HostAddress.of(InetAddress.getAllByName("::1")[0], 8081);
 
-        ByteBuffer in = RemotingMessageCodec.read(
+        ByteBuffer in = RemotingMessageCodec.encode(
                         store(),
                         "t",
                         Map.of(),
@@ -105,7 +107,7 @@ class RemotingMessageCodecTest {
     void encodedMessageHasTheExpectedByteLayout() throws IOException {
         Message message = store("TAGS", "a");
 
-        ByteBuffer in = RemotingMessageCodec.read(
+        ByteBuffer in = RemotingMessageCodec.encode(
                         message,
                         "t",
                         Map.of("TAGS", "a"),
@@ -141,7 +143,7 @@ class RemotingMessageCodecTest {
     }
 
     @Test
-    void delaysBecomeTimesAndAreNotPassedOn() throws IOException {
+    void delayPropertiesAreConvertedToADeliveryTimeAndRemoved() throws IOException {
         assertThat(deliverySeconds(store("DELAY", "3"))).isEqualTo(NOW / 1000 + 10);
         assertThat(deliverySeconds(store("DELAY", "99"))).isEqualTo(NOW / 1000 + 7200);
         assertThat(deliverySeconds(store("TIMER_DELAY_SEC", "7"))).isEqualTo(NOW / 1000 + 7);
@@ -152,8 +154,9 @@ class RemotingMessageCodecTest {
 
     @Test
     void orderedTopicsNeedAKeyInEachMessage() {
-        RemotingMessageCodec.SentMessage without = sent(0, ByteString.copyFromUtf8("x"));
-        RemotingMessageCodec.SentMessage with = sent(0, ByteString.copyFromUtf8("x"), "__SHARDINGKEY", "order-7");
+        RemotingMessageCodec.SentMessage without = sentMessage(0, ByteString.copyFromUtf8("x"));
+        RemotingMessageCodec.SentMessage with =
+                sentMessage(0, ByteString.copyFromUtf8("x"), "__SHARDINGKEY", "order-7");
 
         assertThatThrownBy(() -> RemotingMessageCodec.store(without, true, NOW)).hasMessageContaining("__SHARDINGKEY");
         assertThat(RemotingMessageCodec.store(with, true, NOW)

@@ -10,13 +10,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class RemotingMessageIdDecoderTest {
 
-    private static final String BEFORE_TIME = "7F0000010A3C18B4AAC2";
+    private static final String ID_PREFIX = "7F0000010A3C18B4AAC2";
 
     /** As clients make them, wherever they are. */
     private static String idCreatedAt(ZonedDateTime time) {
         ZonedDateTime month = time.withDayOfMonth(1).toLocalDate().atStartOfDay(time.getZone());
         long millis = time.toInstant().toEpochMilli() - month.toInstant().toEpochMilli();
-        return BEFORE_TIME + String.format(Locale.ROOT, "%08X", millis) + "0007";
+        return ID_PREFIX + String.format(Locale.ROOT, "%08X", millis) + "0007";
     }
 
     @ParameterizedTest

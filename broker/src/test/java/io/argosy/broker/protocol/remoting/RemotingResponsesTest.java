@@ -38,9 +38,9 @@ import org.junit.jupiter.api.Test;
 class RemotingResponsesTest {
 
     private static final int MIB = 1 << 20;
-    private static final int PULL = 11;
-    private static final int ROUTE = 105;
-    private static final int SEARCH = 12;
+    private static final int PULL_MESSAGE = 11;
+    private static final int GET_ROUTE_CODE = 105;
+    private static final int QUERY_MESSAGE = 12;
     private static final Map<String, String> REQUEST_FIELDS =
             Map.of("consumerGroup", "g", "topic", "t", "queueId", "0", "queueOffset", "100");
 
@@ -67,7 +67,7 @@ class RemotingResponsesTest {
         private volatile Message message = Message.getDefaultInstance();
         private volatile boolean waits;
 
-        void has(int bytes) throws IOException {
+        void setMessage(int bytes) throws IOException {
             ByteArrayOutputStream body = new ByteArrayOutputStream();
             try (GZIPOutputStream out = new GZIPOutputStream(body)) {
                 out.write(new byte[bytes]);
@@ -115,21 +115,21 @@ class RemotingResponsesTest {
         try (TestRemotingServer.Client client = server.connect();
                 TestRemotingServer.Client other = server.connect()) {
             for (int i = 0; i < 75; i++) {
-                client.send(PULL, large, "");
+                client.send(PULL_MESSAGE, large, "");
             }
 
-            assertThat(client.call(PULL, large, "").code()).isEqualTo(RemotingResponseCode.BUSY);
+            assertThat(client.call(PULL_MESSAGE, large, "").code()).isEqualTo(RemotingResponseCode.BUSY);
 
             broker.waits = false;
-            assertThat(other.call(PULL, REQUEST_FIELDS, "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(other.call(PULL_MESSAGE, REQUEST_FIELDS, "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
     @Test
     void pullEndsBeforeAMessageThatDoesNotFitAndTheNextPullContinuesThere() throws Exception {
-        broker.has(MIB + 1);
+        broker.setMessage(MIB + 1);
         try (TestRemotingServer.Client client = server.connect()) {
-            RemotingFrame response = client.call(PULL, REQUEST_FIELDS, "");
+            RemotingFrame response = client.call(PULL_MESSAGE, REQUEST_FIELDS, "");
 
             assertThat(response.code()).isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(response.body().size()).isBetween(3 * MIB, 4 * MIB);
@@ -139,17 +139,19 @@ class RemotingResponsesTest {
 
     @Test
     void routesListOnlyReplicasThatAcceptRemotingClients() throws Exception {
-        broker.has(1);
+        broker.setMessage(1);
         try (TestRemotingServer.Client client = server.connect()) {
             List<String> asked = new ArrayList<>();
             for (int queue = 0; queue < 4; queue++) {
                 Map<String, String> question = new HashMap<>(REQUEST_FIELDS);
                 question.put("queueId", Integer.toString(queue));
-                asked.add(client.call(PULL, question, "").fields().get("suggestWhichBrokerId"));
+                asked.add(client.call(PULL_MESSAGE, question, "").fields().get("suggestWhichBrokerId"));
             }
 
             assertThat(asked).containsExactly("2", "3", "2", "3");
-            assertThat(client.call(ROUTE, Map.of("topic", "t"), "").body().toStringUtf8())
+            assertThat(client.call(GET_ROUTE_CODE, Map.of("topic", "t"), "")
+                            .body()
+                            .toStringUtf8())
                     .contains("{\"0\":\"b2:10911\",\"1\":\"b2:10911\",\"2\":\"b2:10911\",\"3\":\"b3:10911\"}")
                     .doesNotContain("b1");
         }
@@ -158,7 +160,7 @@ class RemotingResponsesTest {
     /** Replica 3 may have sent it here, and have closed its port. */
     @Test
     void pullRedirectToAnotherReplicaIsDelayed() throws Exception {
-        broker.has(1);
+        broker.setMessage(1);
         Map<String, String> ofThree = new HashMap<>(REQUEST_FIELDS);
         ofThree.put("queueId", "1");
         try (TestRemotingServer two = TestRemotingServer.open(
@@ -167,9 +169,9 @@ class RemotingResponsesTest {
                                 broker.bindService(), RawBytesMarshaller.INSTANCE)));
                 TestRemotingServer.Client client = two.connect()) {
             List<String> asked = new ArrayList<>();
-            for (long millis : List.of(0L, PullRedirectDelay.STAY_MILLIS, PullRedirectDelay.EXPIRY_MILLIS)) {
+            for (long millis : List.of(0L, PullRedirectDelay.DELAY_MILLIS, PullRedirectDelay.EXPIRY_MILLIS)) {
                 two.clockOffset = Duration.ofMillis(millis);
-                asked.add(client.call(PULL, ofThree, "").fields().get("suggestWhichBrokerId"));
+                asked.add(client.call(PULL_MESSAGE, ofThree, "").fields().get("suggestWhichBrokerId"));
             }
 
             assertThat(asked).containsExactly("2", "3", "2");
@@ -180,20 +182,21 @@ class RemotingResponsesTest {
     void handlerThatIsNotReadyReportsWhatItWaitsFor() throws Exception {
         server.closed = Optional.of("an upgrade is under way");
         try (TestRemotingServer.Client client = server.connect()) {
-            RemotingFrame rejected = client.call(ROUTE, Map.of("topic", "t"), "");
+            RemotingFrame rejected = client.call(GET_ROUTE_CODE, Map.of("topic", "t"), "");
 
             assertThat(rejected.code()).isEqualTo(RemotingResponseCode.ERROR);
             assertThat(rejected.remark()).contains("an upgrade is under way");
             server.closed = Optional.empty();
-            assertThat(client.call(ROUTE, Map.of("topic", "t"), "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(client.call(GET_ROUTE_CODE, Map.of("topic", "t"), "").code())
+                    .isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
     @Test
     void largeMessageIsReturnedOnItsOwn() throws Exception {
-        broker.has(16 * MIB);
+        broker.setMessage(16 * MIB);
         try (TestRemotingServer.Client client = server.connect()) {
-            RemotingFrame response = client.call(PULL, REQUEST_FIELDS, "");
+            RemotingFrame response = client.call(PULL_MESSAGE, REQUEST_FIELDS, "");
 
             assertThat(response.body().size()).isBetween(16 * MIB, 17 * MIB);
             assertThat(response.fields()).containsEntry("nextBeginOffset", "101");
@@ -202,31 +205,31 @@ class RemotingResponsesTest {
 
     @Test
     void decompressedBytesCountUntilTheClientHasReadThem() throws Exception {
-        broker.has(16 * MIB);
+        broker.setMessage(16 * MIB);
         try (TestRemotingServer.Client client = server.connect()) {
-            client.send(PULL, REQUEST_FIELDS, "");
-            awaitCounted(bytes -> bytes >= 16 * MIB);
+            client.send(PULL_MESSAGE, REQUEST_FIELDS, "");
+            awaitUsedBytes(bytes -> bytes >= 16 * MIB);
 
-            client.next();
-            awaitCounted(bytes -> bytes == 0);
+            client.readFrame();
+            awaitUsedBytes(bytes -> bytes == 0);
 
             server.limits.responses().forceReserve(32 * MIB);
-            assertThat(client.call(PULL, REQUEST_FIELDS, "").code()).isEqualTo(RemotingResponseCode.BUSY);
+            assertThat(client.call(PULL_MESSAGE, REQUEST_FIELDS, "").code()).isEqualTo(RemotingResponseCode.BUSY);
         }
     }
 
     @Test
     void searchDecompressesOnlyMessagesThatFit() throws Exception {
-        broker.has(MIB + 1);
+        broker.setMessage(MIB + 1);
         try (TestRemotingServer.Client client = server.connect()) {
-            RemotingFrame response = client.call(SEARCH, Map.of("topic", "t", "key", "k"), "");
+            RemotingFrame response = client.call(QUERY_MESSAGE, Map.of("topic", "t", "key", "k"), "");
 
             assertThat(response.body().size()).isBetween(3 * MIB, 4 * MIB);
-            awaitCounted(bytes -> bytes == 0);
+            awaitUsedBytes(bytes -> bytes == 0);
         }
     }
 
-    private void awaitCounted(LongPredicate wanted) {
+    private void awaitUsedBytes(LongPredicate wanted) {
         while (!wanted.test(server.limits.responses().usedBytes())) {
             Thread.onSpinWait();
         }

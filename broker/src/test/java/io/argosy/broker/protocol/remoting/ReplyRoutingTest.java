@@ -27,31 +27,31 @@ class ReplyRoutingTest {
     private static final Map<String, String> REQUEST =
             Map.of(RemotingProperties.REPLY_TO, "host@7", "CORRELATION_ID", "c1");
 
-    private static Map<String, String> signed(String user, Map<String, String> sent, byte[]... keys) {
+    private static Map<String, String> sign(String user, Map<String, String> sent, byte[]... keys) {
         Map<String, String> properties = new HashMap<>(sent);
         new ReplyAddressSigner(() -> List.of(keys), () -> true).sign(user, properties);
         return properties;
     }
 
-    private static RemotingClientIdentity verified(Map<String, String> reply, byte[]... keys) {
+    private static RemotingClientIdentity verify(Map<String, String> reply, byte[]... keys) {
         return new ReplyAddressSigner(() -> List.of(keys), () -> true).verify(reply);
     }
 
     @Test
-    void addressIsValidOnEveryBrokerDuringARotationAndAfterForwarding() {
+    void replyAddressIsValidOnEveryBrokerDuringKeyRotationAndAfterForwarding() {
         RemotingClientIdentity bank = new RemotingClientIdentity("bank", "host@7");
 
-        assertThat(verified(signed("bank", REQUEST, OLD_KEY, NEW_KEY), OLD_KEY)).isEqualTo(bank);
-        assertThat(verified(signed("bank", REQUEST, NEW_KEY), OLD_KEY, NEW_KEY)).isEqualTo(bank);
-        assertThat(verified(signed("relay", signed("bank", REQUEST, OLD_KEY), OLD_KEY), OLD_KEY))
+        assertThat(verify(sign("bank", REQUEST, OLD_KEY, NEW_KEY), OLD_KEY)).isEqualTo(bank);
+        assertThat(verify(sign("bank", REQUEST, NEW_KEY), OLD_KEY, NEW_KEY)).isEqualTo(bank);
+        assertThat(verify(sign("relay", sign("bank", REQUEST, OLD_KEY), OLD_KEY), OLD_KEY))
                 .isEqualTo(bank);
-        assertThat(verified(signed("", REQUEST, OLD_KEY), OLD_KEY)).isEqualTo(new RemotingClientIdentity("", "host@7"));
+        assertThat(verify(sign("", REQUEST, OLD_KEY), OLD_KEY)).isEqualTo(new RemotingClientIdentity("", "host@7"));
     }
 
     @Test
-    void addressCannotBeMadeUpOrUsedForAnotherRequest() {
-        String address = Objects.requireNonNull(signed("bank", REQUEST, OLD_KEY).get(RemotingProperties.REPLY_TO));
-        String own = Objects.requireNonNull(signed("thief", REQUEST, OLD_KEY).get(RemotingProperties.REPLY_TO));
+    void replyAddressCannotBeForgedOrReusedForAnotherRequest() {
+        String address = Objects.requireNonNull(sign("bank", REQUEST, OLD_KEY).get(RemotingProperties.REPLY_TO));
+        String own = Objects.requireNonNull(sign("thief", REQUEST, OLD_KEY).get(RemotingProperties.REPLY_TO));
 
         assertThat(List.of(
                         Map.of(RemotingProperties.REPLY_TO, "argosy-user=bank;host@7", "CORRELATION_ID", "c1"),
@@ -62,7 +62,7 @@ class ReplyRoutingTest {
                                 "CORRELATION_ID",
                                 "c1"),
                         Map.of(RemotingProperties.REPLY_TO, address, "CORRELATION_ID", "c2")))
-                .allSatisfy(reply -> assertThatThrownBy(() -> verified(reply, OLD_KEY))
+                .allSatisfy(reply -> assertThatThrownBy(() -> verify(reply, OLD_KEY))
                         .hasMessageContaining("reply address is not valid"));
     }
 
@@ -70,12 +70,12 @@ class ReplyRoutingTest {
         return new RouteSource() {
             @Override
             public List<BrokerGroup> groups() {
-                return Stream.concat(ownGroups().stream(), otherGroups().stream())
+                return Stream.concat(localGroups().stream(), otherGroups().stream())
                         .toList();
             }
 
             @Override
-            public List<BrokerGroup> ownGroups() {
+            public List<BrokerGroup> localGroups() {
                 return List.of(group(own));
             }
 
@@ -96,7 +96,7 @@ class ReplyRoutingTest {
     }
 
     /** Returns the properties that a consumer sees. */
-    private static Map<String, String> delivered(Map<String, String> sent, RouteSource receiver) {
+    private static Map<String, String> deliveredProperties(Map<String, String> sent, RouteSource receiver) {
         Message stored = RequestReplyForwarder.withBrokerGroup(Message.getDefaultInstance(), sent, receiver);
         Map<String, String> properties = new HashMap<>(sent);
         properties.putAll(RemotingMessageCodec.properties(
@@ -106,8 +106,8 @@ class ReplyRoutingTest {
 
     @Test
     void replyIsRoutedToTheBrokerGroupThatFirstReceivedTheRequest() {
-        Map<String, String> request = delivered(REQUEST, replicaOf("g2", "g1"));
-        Map<String, String> forwarded = delivered(request, replicaOf("g1", "g2"));
+        Map<String, String> request = deliveredProperties(REQUEST, replicaOf("g2", "g1"));
+        Map<String, String> forwarded = deliveredProperties(request, replicaOf("g1", "g2"));
 
         assertThat(Stream.of(request, forwarded)
                         .map(properties -> properties.get(RemotingProperties.CLUSTER) + "_REPLY_TOPIC"))
@@ -121,8 +121,9 @@ class ReplyRoutingTest {
 
     @Test
     void otherMessagesAndTopicsAreNotAffected() {
-        assertThat(delivered(REQUEST, replicaOf("g1"))).containsEntry(RemotingProperties.CLUSTER, "argosy");
-        assertThat(delivered(Map.of(), replicaOf("g1", "g2"))).containsEntry(RemotingProperties.CLUSTER, "argosy");
+        assertThat(deliveredProperties(REQUEST, replicaOf("g1"))).containsEntry(RemotingProperties.CLUSTER, "argosy");
+        assertThat(deliveredProperties(Map.of(), replicaOf("g1", "g2")))
+                .containsEntry(RemotingProperties.CLUSTER, "argosy");
         assertThat(ReplyTopicRouting.groupsOf(RemotingRouteHandler.REPLY_TOPIC, replicaOf("g1")))
                 .containsExactly(group("g1"));
         assertThat(ReplyTopicRouting.groupsOf("argosy-own_REPLY_TOPIC", replicaOf("g1")))

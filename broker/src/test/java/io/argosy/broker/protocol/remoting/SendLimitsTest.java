@@ -1,6 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
-import static io.argosy.server.remoting.RemotingSocket.SEND;
+import static io.argosy.server.remoting.RemotingSocket.SEND_CODE;
 import static io.argosy.server.remoting.RemotingSocket.batchOf;
 import static io.argosy.server.remoting.RemotingSocket.compressedZeros;
 import static io.argosy.server.remoting.RemotingSocket.sendFields;
@@ -47,8 +47,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The work that a send of a remoting client can cause, and the codes with which it is rejected. */
 class SendLimitsTest {
 
-    private static final Map<String, String> COMPRESSED = sendFields("t", "sysFlag", "1");
-    private static final Map<String, String> BATCH = sendFields("t", "batch", "true");
+    private static final Map<String, String> COMPRESSED_FIELDS = sendFields("t", "sysFlag", "1");
+    private static final Map<String, String> BATCH_FIELDS = sendFields("t", "batch", "true");
 
     private final Leader leader = new Leader();
     private TestRemotingServer server;
@@ -99,12 +99,13 @@ class SendLimitsTest {
     @Test
     void compressedBodyIsStoredUncompressedUpToTheMaximumSize() throws Exception {
         try (RemotingSocket client = connect("shop")) {
-            assertThat(client.call(SEND, COMPRESSED, compressedZeros(100_000)).code())
+            assertThat(client.call(SEND_CODE, COMPRESSED_FIELDS, compressedZeros(100_000))
+                            .code())
                     .isEqualTo(RemotingResponseCode.SUCCESS);
             assertThat(leader.messages.get(0).getBody()).isEqualTo(ByteString.copyFrom(new byte[100_000]));
 
-            Received rejection =
-                    client.call(SEND, COMPRESSED, compressedZeros(ClientListenerFactory.BODY_BYTES_MAX + 1));
+            Received rejection = client.call(
+                    SEND_CODE, COMPRESSED_FIELDS, compressedZeros(ClientListenerFactory.BODY_BYTES_MAX + 1));
 
             assertThat(rejection.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
             assertThat(rejection.remark()).contains("4194304");
@@ -116,8 +117,8 @@ class SendLimitsTest {
     @ValueSource(strings = {"1", "257", "513"})
     void corruptBodyIsRejectedAsIllegal(String systemFlag) throws Exception {
         try (RemotingSocket client = connect("shop")) {
-            Received rejection =
-                    client.call(SEND, sendFields("t", "sysFlag", systemFlag), ByteString.fromHex("04224d180000000000"));
+            Received rejection = client.call(
+                    SEND_CODE, sendFields("t", "sysFlag", systemFlag), ByteString.fromHex("04224d180000000000"));
 
             assertThat(rejection.code()).isEqualTo(RemotingResponseCode.ILLEGAL);
             assertThat(rejection.remark()).contains("cannot be decompressed");
@@ -125,35 +126,39 @@ class SendLimitsTest {
     }
 
     @Test
-    void userThatExceedsItsExpansionRateCanSendOnlyMessagesThatExpandLittle() throws Exception {
+    void userOverTheDecompressionQuotaCannotSendHighlyCompressedMessages() throws Exception {
         ByteString corrupt = ByteString.copyFromUtf8("charged as the largest body");
         ByteString large = compressedZeros(1 << 20);
         try (RemotingSocket tenant = connect("tenant");
                 RemotingSocket sameUser = connect("tenant");
                 RemotingSocket shop = connect("shop")) {
             for (int i = 0; i < 33; i++) {
-                tenant.call(SEND, COMPRESSED, corrupt);
+                tenant.call(SEND_CODE, COMPRESSED_FIELDS, corrupt);
             }
 
             List<String> counted = new CopyOnWriteArrayList<>();
             server.limits.onRejectedSend((method, reason) -> counted.add(method + " " + reason));
-            assertThat(sameUser.call(SEND, COMPRESSED, large).code()).isEqualTo(RemotingResponseCode.UNAVAILABLE);
+            assertThat(sameUser.call(SEND_CODE, COMPRESSED_FIELDS, large).code())
+                    .isEqualTo(RemotingResponseCode.UNAVAILABLE);
             assertThat(counted).containsExactly("SendMessage TOO_MANY_REQUESTS");
-            assertThat(sameUser.call(SEND, BATCH, batchOf(1_000)).remark()).contains("128 MiB per second");
+            assertThat(sameUser.call(SEND_CODE, BATCH_FIELDS, batchOf(1_000)).remark())
+                    .contains("128 MiB per second");
             assertThat(leader.messages).isEmpty();
-            assertThat(sameUser.call(SEND, COMPRESSED, compressedZeros(60_000)).code())
+            assertThat(sameUser.call(SEND_CODE, COMPRESSED_FIELDS, compressedZeros(60_000))
+                            .code())
                     .isEqualTo(RemotingResponseCode.SUCCESS);
-            assertThat(shop.call(SEND, COMPRESSED, large).code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(shop.call(SEND_CODE, COMPRESSED_FIELDS, large).code()).isEqualTo(RemotingResponseCode.SUCCESS);
 
             server.clockOffset = Duration.ofSeconds(1);
-            assertThat(sameUser.call(SEND, COMPRESSED, large).code()).isEqualTo(RemotingResponseCode.SUCCESS);
+            assertThat(sameUser.call(SEND_CODE, COMPRESSED_FIELDS, large).code())
+                    .isEqualTo(RemotingResponseCode.SUCCESS);
         }
     }
 
     @Test
     void messagesOfABatchReachTheLeaderInOrder() throws Exception {
         try (RemotingSocket client = connect("shop")) {
-            Received response = client.call(SEND, BATCH, batchOf(3));
+            Received response = client.call(SEND_CODE, BATCH_FIELDS, batchOf(3));
 
             assertThat(response.fields().getOrDefault("msgId", "").split(",", -1))
                     .hasSize(3);
@@ -164,11 +169,12 @@ class SendLimitsTest {
     }
 
     @Test
-    void batchIsLimitedInMessagesAndInItsStoredSize() throws Exception {
+    void batchMessageCountAndStoredSizeAreLimited() throws Exception {
         try (RemotingSocket client = connect("shop")) {
-            Received tooMany = client.call(SEND, BATCH, batchOf(200_000));
-            Received tooLarge = client.call(SEND, sendFields("t".repeat(60_000), "batch", "true"), batchOf(60_000));
-            Received truncated = client.call(SEND, BATCH, batchOf(2).substring(0, 40));
+            Received tooMany = client.call(SEND_CODE, BATCH_FIELDS, batchOf(200_000));
+            Received tooLarge =
+                    client.call(SEND_CODE, sendFields("t".repeat(60_000), "batch", "true"), batchOf(60_000));
+            Received truncated = client.call(SEND_CODE, BATCH_FIELDS, batchOf(2).substring(0, 40));
 
             assertThat(List.of(tooMany, tooLarge, truncated))
                     .extracting(Received::code)
@@ -196,7 +202,7 @@ class SendLimitsTest {
             throws Exception {
         leader.status = Statuses.of(code, reason);
         try (RemotingSocket client = connect("shop")) {
-            assertThat(client.call(SEND, sendFields("t"), "body").code()).isEqualTo(expected);
+            assertThat(client.call(SEND_CODE, sendFields("t"), "body").code()).isEqualTo(expected);
         }
     }
 
@@ -206,13 +212,13 @@ class SendLimitsTest {
                 RemotingSocket client = new RemotingSocket(nameServer.port(), "", "")) {
             nameServer
                     .limits
-                    .requests()
-                    .forceReserve(nameServer.limits.requests().max());
+                    .requestBudget()
+                    .forceReserve(nameServer.limits.requestBudget().max());
 
             assertThat(List.of(
-                            client.call(SEND, COMPRESSED, "not compressed"),
-                            client.call(RemotingSocket.REPLY, Map.of(), "reply"),
-                            client.call(SEND, BATCH, batchOf(200_000)),
+                            client.call(SEND_CODE, COMPRESSED_FIELDS, "not compressed"),
+                            client.call(RemotingSocket.REPLY_CODE, Map.of(), "reply"),
+                            client.call(SEND_CODE, BATCH_FIELDS, batchOf(200_000)),
                             client.call(105, Map.of("topic", "t"), batchOf(10_000))))
                     .allSatisfy(response -> assertThat(response.remark()).contains("send them to a broker"));
             assertThat(client.call(105, Map.of("topic", "t"), "").code()).isEqualTo(RemotingResponseCode.SUCCESS);
@@ -221,7 +227,7 @@ class SendLimitsTest {
 
     /** Operator requests from other machines are accepted only if they are encrypted. */
     @Test
-    void callOfAFrameIsEncryptedIfItsConnectionIs() throws Exception {
+    void requestIsMarkedEncryptedIfItsConnectionUsesTls() throws Exception {
         SSLContext trusting = SSLContext.getInstance("TLS");
         trusting.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
         try (RemotingSocket plaintext = connect("shop");
@@ -229,10 +235,10 @@ class SendLimitsTest {
                         trusting.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), server.port()),
                         "shop",
                         "secret")) {
-            tls.call(SEND, sendFields("t"), "body");
+            tls.call(SEND_CODE, sendFields("t"), "body");
             assertThat(leader.encrypted).isTrue();
 
-            plaintext.call(SEND, sendFields("t"), "body");
+            plaintext.call(SEND_CODE, sendFields("t"), "body");
             assertThat(leader.encrypted).isFalse();
         }
     }

@@ -80,7 +80,7 @@ final class TestRemotingServer implements AutoCloseable {
     };
 
     /** Returns a gate for a server without users and quotas. */
-    private static SendAdmission openGate() {
+    private static SendAdmission admitAll() {
         byte[] key = new byte[32];
         new SecureRandom().nextBytes(key);
         return new SendAdmission() {
@@ -110,13 +110,13 @@ final class TestRemotingServer implements AutoCloseable {
         return new RouteSource.Replica(id, "b" + id, 10911, "b" + id + ":1", true, 0, remoting, false);
     }
 
-    final List<RemotingAuditLog.Event> audited = new CopyOnWriteArrayList<>();
+    final List<RemotingAuditLog.Event> auditEvents = new CopyOnWriteArrayList<>();
 
     /** Each user signs with its name alone. */
     private final RemotingAccessControl keys = new RemotingAccessControl() {
         @Override
         public RemotingAuditLog audit() {
-            return audited::add;
+            return auditEvents::add;
         }
 
         @Override
@@ -184,13 +184,13 @@ final class TestRemotingServer implements AutoCloseable {
                         group -> group.equals("brief") ? 3 : 17,
                         () -> ServerServiceDefinition.builder("none").build(),
                         () -> closed,
-                        openGate(),
+                        admitAll(),
                         host -> CompletableFuture.completedFuture(List.of()),
                         (topic, queueCount, task) -> task.run()),
                 request -> new ForwardingBrokerApi(request, () -> 0),
                 () -> 0);
         clients = handlers.clients;
-        protocol = self == 0 ? new RemotingDispatcher(common, Optional.empty()) : handlers.protocol();
+        protocol = self == 0 ? new RemotingDispatcher(common, Optional.empty()) : handlers.dispatcher();
         server = ClientListenerFactory.builder(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), new SecureRandom())),
@@ -245,14 +245,14 @@ final class TestRemotingServer implements AutoCloseable {
         /** The answer to it; what the server says by itself meanwhile is passed over. */
         RemotingFrame call(int code, Map<String, String> fields, String text) throws IOException {
             int opaque = send(code, fields, text);
-            RemotingFrame frame = next();
+            RemotingFrame frame = readFrame();
             while (!frame.isResponse() || frame.opaque() != opaque) {
-                frame = next();
+                frame = readFrame();
             }
             return frame;
         }
 
-        RemotingFrame next() throws IOException {
+        RemotingFrame readFrame() throws IOException {
             return RemotingSocket.read(socket);
         }
 

@@ -55,7 +55,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Clients without any logic of their own against three replicas whose leader the test moves. */
 final class BrokerClientServerTest {
 
-    private static final RelayLimits SHORT_HOLD =
+    private static final RelayLimits SHORT_LEADER_WAIT =
             FakeBrokerGroup.limits(java.time.Duration.ofMillis(300), java.time.Duration.ofMillis(500), 1 << 20);
 
     private FakeBrokerGroup group;
@@ -63,7 +63,7 @@ final class BrokerClientServerTest {
 
     @BeforeEach
     void start() throws Exception {
-        group = new FakeBrokerGroup(FakeBrokerGroup.LONG_HOLD);
+        group = new FakeBrokerGroup(FakeBrokerGroup.LONG_LEADER_WAIT);
     }
 
     @AfterEach
@@ -91,7 +91,7 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void everyReplicaTakesSends() {
+    void everyReplicaAcceptsSends() {
         group.elect(2);
 
         for (int replica = 1; replica <= 3; replica++) {
@@ -105,12 +105,12 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void leaderKnowsTheCallerOfEachRelayedCallWhoeverCalledBefore() {
+    void eachRelayedCallKeepsItsOwnCallerIdentity() {
         group.elect(2);
         SingleReplicaClient client = client(1, "c1");
 
         for (String caller : List.of("c1/", "c1/", "c1/", "c2/", "c2/", "c1/", "c1/GO", "c1/GO", "c1/")) {
-            var stub = caller.endsWith("GO") ? client.in("GO") : client.as(caller.substring(0, 2));
+            var stub = caller.endsWith("GO") ? client.stubForLanguage("GO") : client.stubAs(caller.substring(0, 2));
             assertThat(sendStatus(stub, "m")).isEqualTo(Code.OK);
 
             assertThat(group.replica(2).lastSend.map(call -> call.clientId() + "/" + call.language()))
@@ -119,7 +119,7 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void streamedAnswersCrossTheRelayWhole() {
+    void streamedResponsesAreRelayedCompletely() {
         group.elect(1);
         SingleReplicaClient client = clientOf(3);
         byte[] large = new byte[1 << 20];
@@ -141,7 +141,7 @@ final class BrokerClientServerTest {
     @Test
     void callIsHeldUntilThereIsALeader() {
         ListenableFuture<SendMessageResponse> sent = clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
-        awaitHeld(1);
+        awaitQueuedCall(1);
         assertThat(sent).isNotDone();
 
         group.elect(3);
@@ -169,11 +169,11 @@ final class BrokerClientServerTest {
 
     @Test
     void leaderWaitTimeoutReturnsEachMethodsError() throws Exception {
-        restartWith(SHORT_HOLD);
+        restartWith(SHORT_LEADER_WAIT);
         SingleReplicaClient client = clientOf(1);
 
         assertThat(sendStatus(client.blocking(), "m1")).isEqualTo(Code.TOO_MANY_REQUESTS);
-        assertThat(sendStatus(client.in("PYTHON"), "m2"))
+        assertThat(sendStatus(client.stubForLanguage("PYTHON"), "m2"))
                 .as("it repeats no send after TOO_MANY_REQUESTS")
                 .isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(client.blocking()
@@ -200,7 +200,7 @@ final class BrokerClientServerTest {
     void leaderWaitEndsBeforeTheClientDeadline() throws Exception {
         // The client's deadline is a minute away, and the margin leaves nearly all of that time for the response.
         restartWith(FakeBrokerGroup.limits(
-                java.time.Duration.ofHours(1), java.time.Duration.ofMillis(59_700), SHORT_HOLD.heldBytesMax()));
+                java.time.Duration.ofHours(1), java.time.Duration.ofMillis(59_700), SHORT_LEADER_WAIT.heldBytesMax()));
 
         SendMessageResponse response = clientOf(1).blocking().sendMessage(SingleReplicaClient.send("m1"));
 
@@ -208,13 +208,13 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void heldBytesAreBounded() throws Exception {
-        restartWith(
-                FakeBrokerGroup.limits(FakeBrokerGroup.LONG_HOLD.holdMax(), java.time.Duration.ofMillis(500), 1 << 20));
+    void memoryOfCallsWaitingForALeaderIsBounded() throws Exception {
+        restartWith(FakeBrokerGroup.limits(
+                FakeBrokerGroup.LONG_LEADER_WAIT.leaderWaitMax(), java.time.Duration.ofMillis(500), 1 << 20));
         SingleReplicaClient client = clientOf(1);
         ByteString body = ByteString.copyFrom(new byte[600 << 10]);
         ListenableFuture<SendMessageResponse> first = client.future().sendMessage(SingleReplicaClient.send("m1", body));
-        awaitHeld(1);
+        awaitQueuedCall(1);
 
         SendMessageResponse second = client.blocking().sendMessage(SingleReplicaClient.send("m2", body));
 
@@ -225,11 +225,11 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void callThatTheDeadLeaderCarriedOutIsRepeatedAtTheNextAndStoredOnce() throws Exception {
+    void sendExecutedByAFailedLeaderIsRetriedAndStoredOnce() throws Exception {
         group.elect(2);
         group.replica(2).mood(FakeReplica.Behavior.STALL_AFTER);
         ListenableFuture<SendMessageResponse> sent = clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
-        await().until(() -> group.store.stalled.size() == 1);
+        await().until(() -> group.store.stalledCalls.size() == 1);
 
         group.replica(2).closePeerPort();
         group.loseLeader();
@@ -247,7 +247,7 @@ final class BrokerClientServerTest {
         ListenableFuture<SendMessageResponse> relayed =
                 clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
         ListenableFuture<SendMessageResponse> local = clientOf(2).future().sendMessage(SingleReplicaClient.send("m2"));
-        await().until(() -> group.store.stalled.size() == 2);
+        await().until(() -> group.store.stalledCalls.size() == 2);
 
         group.elect(3);
 
@@ -255,7 +255,7 @@ final class BrokerClientServerTest {
         assertThat(relayed.get().getStatus().getCode()).isEqualTo(Code.OK);
         assertThat(local.get().getStatus().getCode()).isEqualTo(Code.OK);
         // The old leader may notice the closed relay stream after the new one has responded.
-        await().untilAsserted(() -> assertThat(group.store.stalled).allMatch(ResponseSink::cancelled));
+        await().untilAsserted(() -> assertThat(group.store.stalledCalls).allMatch(ResponseSink::cancelled));
         assertThat(group.store.messageIds()).containsExactlyInAnyOrder("m1", "m2");
     }
 
@@ -266,24 +266,24 @@ final class BrokerClientServerTest {
         client.blocking().sendMessage(SingleReplicaClient.send("m0"));
         group.replica(1).mood(FakeReplica.Behavior.STALL);
         ListenableFuture<SendMessageResponse> taken = client.future().sendMessage(SingleReplicaClient.send("m1"));
-        await().until(() -> group.store.stalled.size() == 1);
+        await().until(() -> group.store.stalledCalls.size() == 1);
 
         group.replica(1).timers.freeze();
-        group.cutOff(1);
+        group.partitionLeader(1);
         ListenableFuture<SendMessageResponse> held = client.future().sendMessage(SingleReplicaClient.send("m2"));
-        awaitHeld(1);
+        awaitQueuedCall(1);
         group.replica(1).timers.advance(LeaderlessPortCloser.ISOLATED_LEADER_MAX);
 
         // Only a call that was held to the end would be told to wait before it is repeated.
         assertThat(held.get().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(taken.get().getStatus().getCode()).isEqualTo(Code.PROXY_TIMEOUT);
-        assertThat(group.store.stalled).allMatch(ResponseSink::cancelled);
+        assertThat(group.store.stalledCalls).allMatch(ResponseSink::cancelled);
         assertThat(group.replica(1).clientServer.isOpen()).isFalse();
     }
 
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void closingConsumerThatStopsAskingForItsQueuesGetsItsResponses() throws Exception {
+    void pendingReceivesCompleteWhenAConsumerStopsQueryingItsAssignment() throws Exception {
         group.elect(2);
         group.replica(2).mood(FakeReplica.Behavior.STALL);
         List<CompletableFuture<Code>> received = new ArrayList<>();
@@ -292,14 +292,14 @@ final class BrokerClientServerTest {
             received.add(receivePushed(client));
             var unused = client.blocking().queryAssignment(assignment("known"));
         }
-        await().until(() -> group.store.stalled.size() == 2);
+        await().until(() -> group.store.stalledCalls.size() == 2);
         group.replica(2).mood(FakeReplica.Behavior.SERVE);
 
         for (CompletableFuture<Code> response : received) {
             assertThat(response.get(60, TimeUnit.SECONDS)).isEqualTo(Code.MESSAGE_NOT_FOUND);
         }
 
-        assertThat(group.store.stalled).allMatch(ResponseSink::cancelled);
+        assertThat(group.store.stalledCalls).allMatch(ResponseSink::cancelled);
         // The leader does not wait for messages this time.
         assertThat(group.replica(2).lastReceive.orElseThrow().waitedNanos()).isGreaterThan(TimeUnit.MINUTES.toNanos(1));
     }
@@ -310,12 +310,12 @@ final class BrokerClientServerTest {
         group.replica(2).mood(FakeReplica.Behavior.STALL);
         SingleReplicaClient client = clientOf(1);
         CompletableFuture<Code> received = receivePushed(client);
-        await().until(() -> group.store.stalled.size() == 1);
+        await().until(() -> group.store.stalledCalls.size() == 1);
 
         var unused = client.blocking().notifyClientTermination(NotifyClientTerminationRequest.getDefaultInstance());
 
         assertThat(received.get(60, TimeUnit.SECONDS)).isEqualTo(Code.MESSAGE_NOT_FOUND);
-        await().until(() -> group.store.stalled.get(0).cancelled());
+        await().until(() -> group.store.stalledCalls.get(0).cancelled());
     }
 
     private static CompletableFuture<Code> receivePushed(SingleReplicaClient client) {
@@ -351,13 +351,13 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void callThatReachesALeaderBeforeItServesWaitsThere() {
+    void callWaitsAtANewLeaderUntilItIsReady() {
         group.elect(2);
         clientOf(1).blocking().sendMessage(SingleReplicaClient.send("m0"));
         group.replica(3).leadership.loseLeader(7);
         group.replica(1).leadership.becomeFollower(7, 3);
         ListenableFuture<SendMessageResponse> first = clientOf(1).future().sendMessage(SingleReplicaClient.send("m1"));
-        await().until(() -> group.replica(3).clientLimits.requests().usedBytes() > 0);
+        await().until(() -> group.replica(3).clientLimits.requestBudget().usedBytes() > 0);
 
         group.replica(3).leadership.becomeLeader(7, 3);
 
@@ -367,7 +367,7 @@ final class BrokerClientServerTest {
 
     @Test
     void lostOutcomeWithoutANewLeaderIsAProxyTimeout() throws Exception {
-        restartWith(SHORT_HOLD);
+        restartWith(SHORT_LEADER_WAIT);
         group.elect(2);
         SingleReplicaClient client = clientOf(1);
         // The first connection to the leader may take longer than a call is held.
@@ -378,7 +378,7 @@ final class BrokerClientServerTest {
                 == Code.OK);
         group.replica(2).mood(FakeReplica.Behavior.STALL);
         ListenableFuture<SendMessageResponse> sent = client.future().sendMessage(SingleReplicaClient.send("m1"));
-        await().until(() -> group.store.stalled.size() == 1);
+        await().until(() -> group.store.stalledCalls.size() == 1);
 
         group.replica(2).closePeerPort();
 
@@ -394,7 +394,7 @@ final class BrokerClientServerTest {
 
         group.replica(2).closePeerPort();
         ListenableFuture<SendMessageResponse> sent = client.future().sendMessage(SingleReplicaClient.send("m2"));
-        awaitHeld(1);
+        awaitQueuedCall(1);
         group.replica(2).reopenPeerPort();
 
         await().until(sent::isDone);
@@ -406,7 +406,7 @@ final class BrokerClientServerTest {
         group.elect(2);
         group.replica(2).mood(FakeReplica.Behavior.OUTCOME_UNKNOWN);
         ListenableFuture<SendMessageResponse> sent = clientOf(3).future().sendMessage(SingleReplicaClient.send("m1"));
-        awaitHeld(3);
+        awaitQueuedCall(3);
 
         group.elect(1);
 
@@ -421,7 +421,7 @@ final class BrokerClientServerTest {
         group.replica(2).mood(FakeReplica.Behavior.STALL_AFTER);
         ListenableFuture<SendMessageResponse> sent =
                 clientOf(connected).future().sendMessage(SingleReplicaClient.send("m1"));
-        await().until(() -> group.store.stalled.size() == 1);
+        await().until(() -> group.store.stalledCalls.size() == 1);
 
         group.replica(3).mood(FakeReplica.Behavior.NO_ROOM);
         group.elect(3);
@@ -437,7 +437,7 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void clientThatGoesAwayCancelsItsCallAtTheLeader() throws Exception {
+    void clientDisconnectCancelsItsCallAtTheLeader() throws Exception {
         group.elect(2);
         group.replica(2).mood(FakeReplica.Behavior.STALL);
         Context.CancellableContext caller = Context.current().withCancellation();
@@ -446,11 +446,11 @@ final class BrokerClientServerTest {
             var unused = caller.wrap(() -> client.future().sendMessage(SingleReplicaClient.send("m")))
                     .call();
         }
-        await().until(() -> group.store.stalled.size() == 2);
+        await().until(() -> group.store.stalledCalls.size() == 2);
 
         caller.cancel(null);
 
-        await().until(() -> group.store.stalled.stream().allMatch(ResponseSink::cancelled));
+        await().until(() -> group.store.stalledCalls.stream().allMatch(ResponseSink::cancelled));
     }
 
     @Test
@@ -524,8 +524,8 @@ final class BrokerClientServerTest {
         SingleReplicaClient client = clientOf(1);
         String longest = "c".repeat(512);
 
-        assertThat(sendStatus(client.as(longest), "m1")).isEqualTo(Code.OK);
-        assertThat(client.as(longest + "c")
+        assertThat(sendStatus(client.stubAs(longest), "m1")).isEqualTo(Code.OK);
+        assertThat(client.stubAs(longest + "c")
                         .sendMessage(SingleReplicaClient.send("m2"))
                         .getStatus())
                 .isEqualTo(Statuses.of(Code.BAD_REQUEST, "the client id has 513 characters, and the maximum is 512"));
@@ -539,15 +539,15 @@ final class BrokerClientServerTest {
         HeartbeatRequest heartbeat =
                 HeartbeatRequest.newBuilder().setClientType(ClientType.PRODUCER).build();
         for (int i = 0; i < ClientIdCountLimiter.PER_CONNECTION_MAX; i++) {
-            assertThat(client.as("c" + i).heartbeat(heartbeat).getStatus().getCode())
+            assertThat(client.stubAs("c" + i).heartbeat(heartbeat).getStatus().getCode())
                     .isEqualTo(Code.OK);
         }
 
-        client.as("c0").notifyClientTermination(NotifyClientTerminationRequest.getDefaultInstance());
+        client.stubAs("c0").notifyClientTermination(NotifyClientTerminationRequest.getDefaultInstance());
 
-        assertThat(client.as("another").heartbeat(heartbeat).getStatus().getCode())
+        assertThat(client.stubAs("another").heartbeat(heartbeat).getStatus().getCode())
                 .isEqualTo(Code.OK);
-        assertThat(sendStatus(client.as("c0"), "m")).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(sendStatus(client.stubAs("c0"), "m")).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
     @Test
@@ -555,28 +555,29 @@ final class BrokerClientServerTest {
         group.elect(1);
         SingleReplicaClient client = clientOf(1);
         for (int i = 0; i < ClientIdCountLimiter.PER_CONNECTION_MAX; i++) {
-            assertThat(client.as("c" + i)
+            assertThat(client.stubAs("c" + i)
                             .sendMessage(SingleReplicaClient.send("m" + i))
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.OK);
         }
 
-        Status rejected =
-                client.as("another").sendMessage(SingleReplicaClient.send("m")).getStatus();
+        Status rejected = client.stubAs("another")
+                .sendMessage(SingleReplicaClient.send("m"))
+                .getStatus();
 
         assertThat(rejected.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(rejected.getMessage()).contains("1000 client ids");
-        assertThat(client.as("another")
+        assertThat(client.stubAs("another")
                         .heartbeat(HeartbeatRequest.newBuilder()
                                 .setClientType(ClientType.PRODUCER)
                                 .build())
                         .getStatus())
                 .isEqualTo(rejected);
         assertThat(group.replica(1).clients.isKnown("another")).isFalse();
-        assertThat(sendStatus(client.as("c0"), "again")).isEqualTo(Code.OK);
+        assertThat(sendStatus(client.stubAs("c0"), "again")).isEqualTo(Code.OK);
         assertThat(clientOf(1)
-                        .as("another")
+                        .stubAs("another")
                         .sendMessage(SingleReplicaClient.send("m"))
                         .getStatus()
                         .getCode())
@@ -604,7 +605,7 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void brokenBytesAreABadRequest() throws Exception {
+    void malformedRequestReturnsBadRequest() throws Exception {
         ByteString response = ClientCalls.blockingUnaryCall(
                 clientOf(1).channel,
                 MarshallerOverrides.raw(MessagingServiceGrpc.getHeartbeatMethod()),
@@ -639,7 +640,7 @@ final class BrokerClientServerTest {
     }
 
     @Test
-    void leaderLearnsWhoIsConnectedToFollowers() {
+    void followersReportConnectedClientsToTheLeader() {
         group.elect(2);
         SingleReplicaClient client = client(1, "consumer-1");
         client.blocking()
@@ -661,7 +662,7 @@ final class BrokerClientServerTest {
         await().until(() -> group.replica(3).clients.alive("consumer-1"));
     }
 
-    private void awaitHeld(int replica) {
+    private void awaitQueuedCall(int replica) {
         await().until(() -> group.replica(replica).clientServer.heldBytes() > 0);
     }
 

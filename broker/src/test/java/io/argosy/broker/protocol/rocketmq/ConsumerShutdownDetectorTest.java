@@ -11,43 +11,43 @@ import org.junit.jupiter.api.Test;
 final class ConsumerShutdownDetectorTest {
 
     private final ManualTimers timers = new ManualTimers();
-    private final List<String> answered = new ArrayList<>();
-    private final ConsumerShutdownDetector consumers = new ConsumerShutdownDetector(timers, answered::add);
+    private final List<String> stoppedClients = new ArrayList<>();
+    private final ConsumerShutdownDetector consumers = new ConsumerShutdownDetector(timers, stoppedClients::add);
 
     @Test
-    void consumerThatAsksEveryFiveSecondsKeepsItsReceives() {
+    void receivesStayOpenWhileAssignmentQueriesContinue() {
         for (int i = 0; i < 20; i++) {
-            consumers.onQueried("a");
-            consumers.onQueried("a");
+            consumers.onAssignmentQuery("a");
+            consumers.onAssignmentQuery("a");
             timers.advance(Duration.ofSeconds(5));
         }
 
-        assertThat(answered).isEmpty();
+        assertThat(stoppedClients).isEmpty();
     }
 
     @Test
-    void receivesOfAConsumerThatStopsAskingAreAnsweredOnce() {
-        consumers.onQueried("a");
+    void receivesAreCompletedOnceAfterAssignmentQueriesStop() {
+        consumers.onAssignmentQuery("a");
         timers.advance(Duration.ofSeconds(4));
-        consumers.onQueried("a");
-        consumers.onQueried("b");
+        consumers.onAssignmentQuery("a");
+        consumers.onAssignmentQuery("b");
         timers.advance(Duration.ofSeconds(5));
-        consumers.onQueried("b");
-        assertThat(answered).isEmpty();
+        consumers.onAssignmentQuery("b");
+        assertThat(stoppedClients).isEmpty();
 
         timers.advance(Duration.ofMillis(100));
-        assertThat(answered).containsExactly("a");
+        assertThat(stoppedClients).containsExactly("a");
         timers.advance(Duration.ofMinutes(1));
-        assertThat(answered).containsExactly("a", "b");
+        assertThat(stoppedClients).containsExactly("a", "b");
     }
 
     @Test
-    void consumerThatAsksAgainIsWatchedAgain() {
-        consumers.onQueried("a");
+    void newAssignmentQueryRestartsMonitoring() {
+        consumers.onAssignmentQuery("a");
         timers.advance(Duration.ofSeconds(6));
-        consumers.onQueried("a");
+        consumers.onAssignmentQuery("a");
         timers.advance(Duration.ofSeconds(6));
 
-        assertThat(answered).containsExactly("a", "a");
+        assertThat(stoppedClients).containsExactly("a", "a");
     }
 }

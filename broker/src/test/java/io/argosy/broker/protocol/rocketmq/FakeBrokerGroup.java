@@ -17,7 +17,7 @@ import java.util.Map;
 final class FakeBrokerGroup {
 
     /** For clients that do not retry: on a busy machine, connecting to the leader can outlast the default hold. */
-    static final RelayLimits LONG_HOLD =
+    static final RelayLimits LONG_LEADER_WAIT =
             limits(Duration.ofMinutes(1), RelayLimits.DEFAULT.deadlineMargin(), RelayLimits.DEFAULT.heldBytesMax());
 
     /** Returns limits that keep the client port open however long a test takes to elect a leader. */
@@ -26,8 +26,8 @@ final class FakeBrokerGroup {
                 holdMax,
                 deadlineMargin,
                 heldBytesMax,
-                RelayLimits.DEFAULT.pauseMin(),
-                RelayLimits.DEFAULT.pauseMax(),
+                RelayLimits.DEFAULT.backoffMin(),
+                RelayLimits.DEFAULT.backoffMax(),
                 Duration.ofHours(1));
     }
 
@@ -70,7 +70,7 @@ final class FakeBrokerGroup {
     }
 
     /** The leader no longer hears the others, which have no leader yet. */
-    void cutOff(int leader) {
+    void partitionLeader(int leader) {
         replica(leader).leadership.loseLeader(term);
     }
 

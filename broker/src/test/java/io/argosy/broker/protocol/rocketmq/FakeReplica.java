@@ -67,7 +67,7 @@ final class FakeReplica {
     final int id;
     final FakeLeadership leadership = new FakeLeadership();
     final ClientRegistry clients = new ClientRegistry(
-            0, System::nanoTime, new LeaderMemoryBudget(16 << 20).of(LeaderMemoryBudget.Use.SUBSCRIPTIONS));
+            0, System::nanoTime, new LeaderMemoryBudget(16 << 20).of(LeaderMemoryBudget.Category.SUBSCRIPTIONS));
     final ClientLimits clientLimits = ClientLimits.of(64 << 20, 16 << 20, 1000);
     final ClientAuthorizer authorizer = new ClientAuthorizer(SECRET, InstantSource.system(), () -> 0);
     final BrokerClientServer clientServer;
@@ -75,7 +75,7 @@ final class FakeReplica {
     final FreezableTimers timers;
     private final int peerPort;
     private Server peerServer;
-    private volatile Behavior mood = Behavior.SERVE;
+    private volatile Behavior behavior = Behavior.SERVE;
     volatile Optional<CallContext> lastSend = Optional.empty();
     volatile Optional<CallContext> lastReceive = Optional.empty();
     private volatile List<RouteSource.Replica> replicas = List.of();
@@ -151,7 +151,7 @@ final class FakeReplica {
     }
 
     void mood(Behavior changed) {
-        mood = changed;
+        behavior = changed;
     }
 
     void setReplicas(List<RouteSource.Replica> all) {
@@ -175,21 +175,21 @@ final class FakeReplica {
         NettyServerBuilder builder = PeerEndpoints.listener(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), peerPort),
                 BrokerClientServer.RELAY_FRAME_BYTES_MAX);
-        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secure(builder);
+        new PeerAuthenticator(SECRET, new SecureRandom(), System::nanoTime).secureListener(builder);
         return builder.addServices(clientServer.relayServices()).build().start();
     }
 
     private void handleAsLeader(Consumer<ResponseSink> work, ResponseSink sink) {
-        if (!leadership.view().self()) {
+        if (!leadership.view().isLeader()) {
             sink.notLeader();
             return;
         }
-        switch (mood) {
+        switch (behavior) {
             case SERVE -> work.accept(sink);
-            case STALL -> store.stalled.add(sink);
+            case STALL -> store.stalledCalls.add(sink);
             case STALL_AFTER -> {
-                store.stalled.add(sink);
-                work.accept(new DeafSink());
+                store.stalledCalls.add(sink);
+                work.accept(new DiscardingSink());
             }
             case THROW -> throw new IllegalStateException("as the test wants it");
             case OUTCOME_UNKNOWN -> sink.outcomeUnknown();
@@ -210,7 +210,7 @@ final class FakeReplica {
     }
 
     /** The answer of a leader that dies before it is sent. */
-    private static final class DeafSink implements ResponseSink {
+    private static final class DiscardingSink implements ResponseSink {
         @Override
         public void next(ByteString response) {}
 

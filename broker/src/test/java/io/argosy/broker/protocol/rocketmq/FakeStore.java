@@ -35,7 +35,7 @@ final class FakeStore {
     private final Deque<Message> undelivered = new ArrayDeque<>();
 
     /** Calls that some leader took and never answered, because it was told to stall. */
-    final List<ResponseSink> stalled = new CopyOnWriteArrayList<>();
+    final List<ResponseSink> stalledCalls = new CopyOnWriteArrayList<>();
 
     synchronized List<String> messageIds() {
         return List.copyOf(byId.keySet());
@@ -86,7 +86,7 @@ final class FakeStore {
                 .toByteString());
         for (Message message : messages) {
             sink.next(ReceiveMessageResponse.newBuilder()
-                    .setMessage(delivered(message))
+                    .setMessage(withDeliveryFields(message))
                     .build()
                     .toByteString());
         }
@@ -109,7 +109,7 @@ final class FakeStore {
         sink.complete();
     }
 
-    private static Message delivered(Message message) {
+    private static Message withDeliveryFields(Message message) {
         Message.Builder builder = message.toBuilder();
         builder.getSystemPropertiesBuilder()
                 .setReceiptHandle("handle")

@@ -11,21 +11,21 @@ final class FreezableTimers implements MonotonicScheduler, AutoCloseable {
 
     private record Delayed(long dueNanos, Runnable action) {}
 
-    private final SystemTimeScheduler real;
+    private final SystemTimeScheduler systemScheduler;
     private final List<Delayed> delayed = new ArrayList<>();
     private volatile OptionalLong frozenNanos = OptionalLong.empty();
 
     FreezableTimers(String threadName) {
-        real = new SystemTimeScheduler(threadName, System::nanoTime);
+        systemScheduler = new SystemTimeScheduler(threadName, System::nanoTime);
     }
 
     void freeze() {
-        frozenNanos = OptionalLong.of(real.nanoTime());
+        frozenNanos = OptionalLong.of(systemScheduler.nanoTime());
     }
 
     /** Advances the frozen clock, after the actions that are due already. */
     void advance(Duration time) {
-        real.schedule(0, () -> {
+        systemScheduler.schedule(0, () -> {
             long nowNanos = frozenNanos.orElseThrow() + time.toNanos();
             frozenNanos = OptionalLong.of(nowNanos);
             takeDue(nowNanos).forEach(delayed -> delayed.action.run());
@@ -46,13 +46,13 @@ final class FreezableTimers implements MonotonicScheduler, AutoCloseable {
 
     @Override
     public long nanoTime() {
-        return frozenNanos.orElseGet(real::nanoTime);
+        return frozenNanos.orElseGet(systemScheduler::nanoTime);
     }
 
     @Override
     public synchronized Handle schedule(long delayNanos, Runnable action) {
         if (frozenNanos.isEmpty() || delayNanos <= 0) {
-            return real.schedule(delayNanos, action);
+            return systemScheduler.schedule(delayNanos, action);
         }
         Delayed later = new Delayed(nanoTime() + delayNanos, action);
         delayed.add(later);
@@ -61,6 +61,6 @@ final class FreezableTimers implements MonotonicScheduler, AutoCloseable {
 
     @Override
     public void close() {
-        real.close();
+        systemScheduler.close();
     }
 }

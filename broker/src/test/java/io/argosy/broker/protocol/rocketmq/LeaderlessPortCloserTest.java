@@ -27,16 +27,16 @@ final class LeaderlessPortCloserTest {
     private boolean othersMayLead = true;
     private final ManualTimers timers = new ManualTimers();
     private final FakeLeadership leadership = new FakeLeadership();
-    private final ToyCatchUp catchUp = new ToyCatchUp();
+    private final FakeCatchUp catchUp = new FakeCatchUp();
     private LeaderlessPortCloser listener;
 
-    private static final class ToyCatchUp implements StartupCatchUpStatus {
-        private boolean over = true;
+    private static final class FakeCatchUp implements StartupCatchUpStatus {
+        private boolean caughtUp = true;
         private boolean isFarBehind;
 
         @Override
         public boolean isCaughtUp() {
-            return over;
+            return caughtUp;
         }
 
         @Override
@@ -120,7 +120,7 @@ final class LeaderlessPortCloserTest {
 
     /** Clients have nowhere to go, and the other replica is back in seconds. */
     @Test
-    void portOfALeaderWithoutSuccessorsStaysOpenForAsLongAsWithoutALeader() {
+    void portOfALeaderWithoutSuccessorsStaysOpenUntilTheLeaderlessTimeout() {
         othersMayLead = false;
         leadership.becomeLeader(4, 1);
         timers.advance(Duration.ofSeconds(1));
@@ -133,7 +133,7 @@ final class LeaderlessPortCloserTest {
 
     @Test
     void portIsClosedDuringStartupCatchUp() {
-        catchUp.over = false;
+        catchUp.caughtUp = false;
         leadership.becomeFollower(1, 2);
         timers.advance(Duration.ofSeconds(1));
         assertThat(listener.isOpen()).isTrue();

@@ -46,7 +46,7 @@ final class RelayBatcherTest {
     }
 
     @Test
-    void batchesAreBoundedAndALargeFrameKeepsItsPlace() {
+    void batchesAreBoundedAndALargeFrameStaysInOrder() {
         batcher.enable();
         write(1, 30 << 10);
         write(2, 30 << 10);

@@ -35,7 +35,7 @@ final class RelayedResponsesTest {
 
     @BeforeEach
     void start() throws Exception {
-        group = new FakeBrokerGroup(FakeBrokerGroup.LONG_HOLD);
+        group = new FakeBrokerGroup(FakeBrokerGroup.LONG_LEADER_WAIT);
         group.elect(2);
         client = new SingleReplicaClient(group.replica(1).clientServer.port(), "c1");
         for (int i = 0; i < MESSAGES; i++) {
@@ -78,7 +78,7 @@ final class RelayedResponsesTest {
     }
 
     @Test
-    void followerWhoseClientsDoNotReadFetchesNoMore() {
+    void followerStopsFetchingWhileResponsesAreUnread() {
         responseBudget(1).forceReserve(responseBudget(1).max());
 
         ReceiveMessageResponse first = client.blocking()
@@ -106,7 +106,7 @@ final class RelayedResponsesTest {
     }
 
     private ByteBudget requestBudget(int replica) {
-        return group.replica(replica).clientLimits.requests();
+        return group.replica(replica).clientLimits.requestBudget();
     }
 
     /** Asks for all messages and reads none. */

@@ -39,7 +39,7 @@ final class RocketMqJavaClientTest {
 
     @BeforeEach
     void start() throws Exception {
-        group = new FakeBrokerGroup(FakeBrokerGroup.LONG_HOLD);
+        group = new FakeBrokerGroup(FakeBrokerGroup.LONG_LEADER_WAIT);
     }
 
     @AfterEach
@@ -108,7 +108,7 @@ final class RocketMqJavaClientTest {
             CompletableFuture<Void> sends = CompletableFuture.runAsync(
                     () -> {
                         for (int i = 0; i < 60; i++) {
-                            acknowledged.add(sent(producer, "body " + i));
+                            acknowledged.add(sendMessage(producer, "body " + i));
                             sent.incrementAndGet();
                         }
                     },
@@ -129,22 +129,22 @@ final class RocketMqJavaClientTest {
     }
 
     @Test
-    void sendSurvivesTheEndOfTheReplicaThatHoldsTheConnection() throws Exception {
+    void sendSurvivesShutdownOfTheConnectedReplica() throws Exception {
         group.elect(1);
         try (Producer producer = producer(false)) {
-            sent(producer, "before");
+            sendMessage(producer, "before");
             for (int id = 1; id <= 2; id++) {
                 group.replica(id).close();
             }
             group.elect(3);
 
-            sent(producer, "after");
+            sendMessage(producer, "after");
         }
 
         assertThat(group.store.bodies()).containsExactly("before", "after");
     }
 
-    private static String sent(Producer producer, String body) {
+    private static String sendMessage(Producer producer, String body) {
         try {
             SendReceipt receipt = producer.send(message(body));
             return receipt.getMessageId().toString();

@@ -47,14 +47,14 @@ final class SingleReplicaClient {
     }
 
     /** On the same connection, as another client. */
-    MessagingServiceGrpc.MessagingServiceBlockingStub as(String another) {
+    MessagingServiceGrpc.MessagingServiceBlockingStub stubAs(String another) {
         return MessagingServiceGrpc.newBlockingStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(another)))
                 .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /** On the same connection, as an official client in that language. */
-    MessagingServiceGrpc.MessagingServiceBlockingStub in(String language) {
+    MessagingServiceGrpc.MessagingServiceBlockingStub stubForLanguage(String language) {
         Metadata told = new Metadata();
         told.put(Metadata.Key.of("x-mq-language", Metadata.ASCII_STRING_MARSHALLER), language);
         return blocking().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(told));

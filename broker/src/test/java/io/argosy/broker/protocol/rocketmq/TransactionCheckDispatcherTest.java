@@ -62,7 +62,7 @@ class TransactionCheckDispatcherTest {
         capacity.put(client, takes);
     }
 
-    private static ProducerQuestion question(long number, String topic) {
+    private static ProducerQuestion statusCheck(long number, String topic) {
         return ProducerQuestion.newBuilder().setNumber(number).setTopic(topic).build();
     }
 
@@ -72,7 +72,11 @@ class TransactionCheckDispatcherTest {
         producer("quick", "orders", 100);
 
         checkDispatcher.deliver(
-                List.of(question(1, "bills"), question(2, "bills"), question(3, "orders"), question(4, "nowhere")),
+                List.of(
+                        statusCheck(1, "bills"),
+                        statusCheck(2, "bills"),
+                        statusCheck(3, "orders"),
+                        statusCheck(4, "nowhere")),
                 rounds::add);
         assertThat(received).containsExactly("slow", "quick");
         assertThat(rounds).isEmpty();
@@ -87,7 +91,7 @@ class TransactionCheckDispatcherTest {
     void checkThatNoProducerAcceptsDoesNotCountAsSent() {
         producer("stuck", "bills", 0);
 
-        checkDispatcher.deliver(List.of(question(1, "bills")), rounds::add);
+        checkDispatcher.deliver(List.of(statusCheck(1, "bills")), rounds::add);
         timers.advance(Duration.ofSeconds(2));
 
         assertThat(rounds).containsExactly(List.of());
@@ -95,7 +99,7 @@ class TransactionCheckDispatcherTest {
 
     /** Others may only write to the topic. */
     @Test
-    void onlyProducersOfTheUserThatSentTheMessageAreAsked() {
+    void checksGoOnlyToProducersOfTheSendingUser() {
         String ofShop = ClientKey.of("shop", "c1");
         producer("c1", "bills", 100);
         producer(ClientKey.of("neighbour", "c1"), "bills", 100);
@@ -103,9 +107,9 @@ class TransactionCheckDispatcherTest {
 
         checkDispatcher.deliver(
                 List.of(
-                        question(1, "bills").toBuilder().setUser("shop").build(),
-                        question(2, "bills").toBuilder().setUser("shop").build(),
-                        question(3, "bills").toBuilder().setUser("gone").build()),
+                        statusCheck(1, "bills").toBuilder().setUser("shop").build(),
+                        statusCheck(2, "bills").toBuilder().setUser("shop").build(),
+                        statusCheck(3, "bills").toBuilder().setUser("gone").build()),
                 rounds::add);
 
         assertThat(received).containsExactly(ofShop, ofShop);
@@ -113,11 +117,12 @@ class TransactionCheckDispatcherTest {
     }
 
     @Test
-    void producersAreAskedInTurn() {
+    void checksAreSentToProducersRoundRobin() {
         producer("one", "bills", 100);
         producer("two", "bills", 100);
 
-        checkDispatcher.deliver(List.of(question(1, "bills"), question(2, "bills"), question(3, "bills")), rounds::add);
+        checkDispatcher.deliver(
+                List.of(statusCheck(1, "bills"), statusCheck(2, "bills"), statusCheck(3, "bills")), rounds::add);
 
         assertThat(received).containsExactly("one", "two", "one");
     }

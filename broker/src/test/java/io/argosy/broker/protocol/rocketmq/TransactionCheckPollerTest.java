@@ -29,27 +29,29 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Questions of a leader on their way to a producer that is connected to a replica. */
 class TransactionCheckPollerTest {
 
-    private static final int QUESTIONS = 20_000;
-    private static final int AT_ONCE = 1000;
+    private static final int CHECK_COUNT = 20_000;
+    private static final int CHECKS_PER_POLL = 1000;
 
     /** Has many questions, and crosses out those that were asked. */
     private static final class Source implements TransactionCheckSource {
 
-        final Queue<Long> remaining = new ConcurrentLinkedQueue<>();
-        final Set<Long> checked = ConcurrentHashMap.newKeySet();
+        final Queue<Long> pendingTickets = new ConcurrentLinkedQueue<>();
+        final Set<Long> checkedIds = ConcurrentHashMap.newKeySet();
 
         Source() {
-            for (long number = 1; number <= QUESTIONS; number++) {
-                remaining.add(number);
+            for (long number = 1; number <= CHECK_COUNT; number++) {
+                pendingTickets.add(number);
             }
         }
 
         @Override
-        public void next(ClientReport report, Consumer<List<ProducerQuestion>> callback) {
-            checked.addAll(report.getAskedList());
+        public void nextChecks(ClientReport report, Consumer<List<ProducerQuestion>> callback) {
+            checkedIds.addAll(report.getAskedList());
             List<ProducerQuestion> next = new ArrayList<>();
-            while (report.getProducerTopicsList().contains("known") && next.size() < AT_ONCE && !remaining.isEmpty()) {
-                long number = remaining.remove();
+            while (report.getProducerTopicsList().contains("known")
+                    && next.size() < CHECKS_PER_POLL
+                    && !pendingTickets.isEmpty()) {
+                long number = pendingTickets.remove();
                 next.add(ProducerQuestion.newBuilder()
                         .setNumber(number)
                         .setTopic("known")
@@ -66,12 +68,12 @@ class TransactionCheckPollerTest {
 
     private static final class Producer implements StreamObserver<TelemetryCommand> {
 
-        final Set<String> checked = ConcurrentHashMap.newKeySet();
+        final Set<String> checkedIds = ConcurrentHashMap.newKeySet();
 
         @Override
         public void onNext(TelemetryCommand command) {
             if (command.hasRecoverOrphanedTransactionCommand()) {
-                checked.add(command.getRecoverOrphanedTransactionCommand().getTransactionId());
+                checkedIds.add(command.getRecoverOrphanedTransactionCommand().getTransactionId());
             }
         }
 
@@ -87,7 +89,7 @@ class TransactionCheckPollerTest {
     @ValueSource(ints = {1, 2})
     @Execution(ExecutionMode.CONCURRENT)
     void producerGetsAllStatusChecksOnAnyReplica(int replica) throws Exception {
-        FakeBrokerGroup group = new FakeBrokerGroup(FakeBrokerGroup.LONG_HOLD);
+        FakeBrokerGroup group = new FakeBrokerGroup(FakeBrokerGroup.LONG_LEADER_WAIT);
         SingleReplicaClient client =
                 new SingleReplicaClient(group.replica(replica).clientServer.port(), "producer");
         try {
@@ -96,8 +98,8 @@ class TransactionCheckPollerTest {
             group.elect(1);
             Producer producer = connectProducer(client);
 
-            await().until(() -> producer.checked.size() == QUESTIONS);
-            await().untilAsserted(() -> assertThat(source.checked).hasSize(QUESTIONS));
+            await().until(() -> producer.checkedIds.size() == CHECK_COUNT);
+            await().untilAsserted(() -> assertThat(source.checkedIds).hasSize(CHECK_COUNT));
         } finally {
             client.close();
             group.close();
@@ -107,8 +109,8 @@ class TransactionCheckPollerTest {
     /** Its other calls follow the leader: where its stream ends, nothing else may be heard of it for minutes. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
-    void producerIsAskedForAsLongAsItsStreamIsOpen() throws Exception {
-        FakeBrokerGroup group = new FakeBrokerGroup(FakeBrokerGroup.LONG_HOLD);
+    void producerReceivesChecksWhileItsStreamIsOpen() throws Exception {
+        FakeBrokerGroup group = new FakeBrokerGroup(FakeBrokerGroup.LONG_LEADER_WAIT);
         FakeReplica follower = group.replica(2);
         SingleReplicaClient client = new SingleReplicaClient(follower.clientServer.port(), "producer");
         try {
@@ -119,7 +121,7 @@ class TransactionCheckPollerTest {
             group.replica(1).clientServer.statusChecks().setSource(new Source());
             group.elect(1);
 
-            await().until(() -> producer.checked.size() == QUESTIONS);
+            await().until(() -> producer.checkedIds.size() == CHECK_COUNT);
         } finally {
             client.close();
             group.close();

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class ProducerIdOwnershipTest {
 
-    private static final long REMEMBERED = TimeUnit.MILLISECONDS.toNanos(CompactBatchApplier.WINDOW_MILLIS);
+    private static final long DEDUP_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(CompactBatchApplier.WINDOW_MILLIS);
 
     private long nanos;
     private final ProducerIdOwnership owners = new ProducerIdOwnership(() -> nanos);
@@ -17,38 +17,40 @@ class ProducerIdOwnershipTest {
     void producerBelongsToTheUserThatStoredItsFirstBatch() {
         assertThat(owners.claim(7, "shop")).isTrue();
 
-        assertThat(owners.isOfAnother(7, "shop")).isFalse();
-        assertThat(owners.isOfAnother(7, "neighbour")).isTrue();
-        assertThat(owners.isOfAnother(8, "neighbour")).isFalse();
+        assertThat(owners.isOwnedByOtherUser(7, "shop")).isFalse();
+        assertThat(owners.isOwnedByOtherUser(7, "neighbour")).isTrue();
+        assertThat(owners.isOwnedByOtherUser(8, "neighbour")).isFalse();
         assertThat(owners.claim(7, "neighbour")).isFalse();
-        assertThat(owners.isOfAnother(7, "shop")).isFalse();
+        assertThat(owners.isOwnedByOtherUser(7, "shop")).isFalse();
     }
 
     @Test
     void clientsWithoutAccessKeysAreNotDistinguished() {
         assertThat(owners.claim(7, "")).isFalse();
-        assertThat(owners.isOfAnother(7, "shop")).isFalse();
+        assertThat(owners.isOwnedByOtherUser(7, "shop")).isFalse();
 
         owners.claim(8, "shop");
-        assertThat(owners.isOfAnother(8, "")).isFalse();
+        assertThat(owners.isOwnedByOtherUser(8, "")).isFalse();
     }
 
     @Test
-    void ownerIsForgottenWhenTheLogHasForgottenTheProducer() {
+    void ownershipExpiresWithTheDeduplicationWindow() {
         owners.claim(7, "shop");
         owners.claim(7, "shop");
         owners.release(7);
-        nanos += REMEMBERED;
+        nanos += DEDUP_WINDOW_NANOS;
         owners.claim(1, "another");
-        assertThat(owners.isOfAnother(7, "neighbour")).as("it has a stream").isTrue();
+        assertThat(owners.isOwnedByOtherUser(7, "neighbour"))
+                .as("it has a stream")
+                .isTrue();
 
         owners.release(7);
-        nanos += REMEMBERED - 1;
+        nanos += DEDUP_WINDOW_NANOS - 1;
         owners.claim(2, "another");
-        assertThat(owners.isOfAnother(7, "neighbour")).isTrue();
+        assertThat(owners.isOwnedByOtherUser(7, "neighbour")).isTrue();
 
-        nanos += REMEMBERED;
+        nanos += DEDUP_WINDOW_NANOS;
         owners.claim(3, "another");
-        assertThat(owners.isOfAnother(7, "neighbour")).isFalse();
+        assertThat(owners.isOwnedByOtherUser(7, "neighbour")).isFalse();
     }
 }

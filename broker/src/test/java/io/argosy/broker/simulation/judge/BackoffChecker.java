@@ -13,36 +13,36 @@ final class BackoffChecker {
 
     private static final int MESSAGES = 5;
     private static final long FAILING_MILLIS = 30_000;
-    private static final long TRIAL_MILLIS = 10_000;
+    private static final long PROBE_MILLIS = 10_000;
     private static final long TRANSIT_MILLIS = 4_500;
 
     /** Until another one leads for certain. */
-    private static final long ELECTED_MILLIS = 20_000;
+    private static final long ELECTION_MILLIS = 20_000;
 
     /** Within the time of one trial: the answers of those before and after it may be slow. */
-    private static final int HEARD_MAX = 3;
+    private static final int OBSERVATIONS_MAX = 3;
 
     private record Observation(long millis, int attempt) {}
 
     /** What one leader has seen since the last success. */
-    private static final class Failing {
-        final Map<String, Observation> heard = new HashMap<>();
+    private static final class FailureStreak {
+        final Map<String, Observation> observations = new HashMap<>();
         final Set<String> failed = new HashSet<>();
         long firstMillis;
-        long waitsMillis = Long.MAX_VALUE;
+        long backoffStartMillis = Long.MAX_VALUE;
 
         /** Whether it was handed out while the group waited. */
-        boolean isTrial(String id) {
-            Observation last = heard.get(id);
-            return last != null && last.millis >= waitsMillis;
+        boolean isProbeDelivery(String id) {
+            Observation last = observations.get(id);
+            return last != null && last.millis >= backoffStartMillis;
         }
     }
 
     /** By group and topic. */
-    private final Map<String, Failing> failing = new HashMap<>();
+    private final Map<String, FailureStreak> failing = new HashMap<>();
 
     /** By group and topic: acknowledgements without an answer, which may count at any time. */
-    private final Map<String, Integer> inFlight = new HashMap<>();
+    private final Map<String, Integer> inFlightAcks = new HashMap<>();
 
     /** An acknowledgement that a leader accepted at some time between the two. */
     private record Success(long sentMillis, long confirmedMillis) {}
@@ -53,12 +53,12 @@ final class BackoffChecker {
     /** By group and message: when its first acknowledgement was sent. */
     private final Map<String, Long> acknowledgedMillis = new HashMap<>();
 
-    private final Set<String> mayWait = new HashSet<>();
+    private final Set<String> backoffGroups = new HashSet<>();
     private final Set<String> givenUp = new HashSet<>();
-    private long ledMillis;
+    private long leaderReadyMillis;
 
     void mayWait(String group) {
-        mayWait.add(group);
+        backoffGroups.add(group);
     }
 
     private static String key(String group, String topic) {
@@ -66,38 +66,40 @@ final class BackoffChecker {
     }
 
     boolean isBackingOff(long now, String group, String topic) {
-        Failing known = failing.get(key(group, topic));
-        return known != null && now >= known.waitsMillis;
+        FailureStreak known = failing.get(key(group, topic));
+        return known != null && now >= known.backoffStartMillis;
     }
 
     void onDelivered(long now, String group, String topic, String id, int attempt) {
-        if (!mayWait.contains(group) || now < ledMillis || inFlight.getOrDefault(key(group, topic), 0) > 0) {
+        if (!backoffGroups.contains(group)
+                || now < leaderReadyMillis
+                || inFlightAcks.getOrDefault(key(group, topic), 0) > 0) {
             return;
         }
-        Failing known = failing.computeIfAbsent(key(group, topic), first -> new Failing());
-        Observation before = known.heard.put(id, new Observation(now, attempt));
+        FailureStreak known = failing.computeIfAbsent(key(group, topic), first -> new FailureStreak());
+        Observation before = known.observations.put(id, new Observation(now, attempt));
         if (before != null && attempt > before.attempt) {
-            if (before.millis >= known.waitsMillis) {
+            if (before.millis >= known.backoffStartMillis) {
                 throw new RuleViolation(Rule.ALL_FAIL, id, "an attempt of " + id + " counts, and " + group + " waits");
             }
             if (known.failed.isEmpty()) {
                 known.firstMillis = now;
             }
             if (known.failed.add(id) && known.failed.size() == MESSAGES) {
-                known.waitsMillis = Math.max(now, known.firstMillis + FAILING_MILLIS) + TRANSIT_MILLIS;
+                known.backoffStartMillis = Math.max(now, known.firstMillis + FAILING_MILLIS) + TRANSIT_MILLIS;
             }
         }
-        long lately = known.heard.values().stream()
-                .filter(observation -> observation.millis >= Math.max(known.waitsMillis, now - TRIAL_MILLIS))
+        long lately = known.observations.values().stream()
+                .filter(observation -> observation.millis >= Math.max(known.backoffStartMillis, now - PROBE_MILLIS))
                 .count();
-        if (lately > HEARD_MAX) {
+        if (lately > OBSERVATIONS_MAX) {
             throw new RuleViolation(
                     Rule.ALL_FAIL, id, group + " gets " + lately + " messages within 10 s, and all fail");
         }
     }
 
     void onSuccess(long now, String group, String topic, String id) {
-        if (mayWait.contains(group)) {
+        if (backoffGroups.contains(group)) {
             successes.put(key(group, topic), new Success(acknowledgedMillis.getOrDefault(key(group, id), 0L), now));
         }
     }
@@ -110,28 +112,28 @@ final class BackoffChecker {
 
     void onAckSent(long now, String group, String topic, String id) {
         acknowledgedMillis.putIfAbsent(key(group, id), now);
-        inFlight.merge(key(group, topic), 1, Integer::sum);
+        inFlightAcks.merge(key(group, topic), 1, Integer::sum);
         failing.remove(key(group, topic));
     }
 
     void onAcked(String group, String topic) {
-        inFlight.merge(key(group, topic), -1, Integer::sum);
+        inFlightAcks.merge(key(group, topic), -1, Integer::sum);
     }
 
     /** The next one begins to count again. */
-    void leaderIsLost(long now) {
+    void onLeaderLost(long now) {
         failing.clear();
-        ledMillis = now + ELECTED_MILLIS;
+        leaderReadyMillis = now + ELECTION_MILLIS;
     }
 
     void onDeadLetterRequested(String id) {
         givenUp.add(id);
     }
 
-    void becomesDeadLetter(String group, String topic, String id) {
+    void onDeadLettered(String group, String topic, String id) {
         // A letter may be made long after its last attempt: the log may take nothing meanwhile.
-        Failing known = failing.get(key(group, topic));
-        if (known != null && known.isTrial(id) && !givenUp.contains(id)) {
+        FailureStreak known = failing.get(key(group, topic));
+        if (known != null && known.isProbeDelivery(id) && !givenUp.contains(id)) {
             throw new RuleViolation(Rule.ALL_FAIL, id, id + " is a dead letter, and " + group + " waits");
         }
     }

@@ -28,24 +28,24 @@ public final class DeletionChecker {
     private record Delivery(String group, String id) {}
 
     private final SendChecker sends;
-    private final DeliveryChecker readers;
+    private final DeliveryChecker deliveryChecker;
     private final Map<String, Report> lastReports = new HashMap<>();
     private final Map<String, Map<Integer, Long>> minOffsets = new HashMap<>();
     private final Map<Delivery, Position> deletedUnread = new HashMap<>();
     private final Map<Delivery, Position> deletedRead = new HashMap<>();
-    private final Set<Delivery> possiblyDone = new HashSet<>();
+    private final Set<Delivery> possiblyAcked = new HashSet<>();
 
-    DeletionChecker(SendChecker sends, DeliveryChecker readers) {
+    DeletionChecker(SendChecker sends, DeliveryChecker deliveryChecker) {
         this.sends = sends;
-        this.readers = readers;
+        this.deliveryChecker = deliveryChecker;
     }
 
     /** A consumer has sent an acknowledgement, or the message was dead-lettered. Both can follow its deletion. */
-    void mayBeDone(String group, String id) {
-        possiblyDone.add(new Delivery(group, id));
+    void markPossiblyAcked(String group, String id) {
+        possiblyAcked.add(new Delivery(group, id));
     }
 
-    /** The messages below the offset are deleted. Call it before {@link DeliveryChecker#trimmed}. */
+    /** The messages below the offset are deleted. Call it before {@link DeliveryChecker#minOffsets}. */
     void deleted(String topic, int queue, long offset) {
         Map<Integer, Long> queues = minOffsets.computeIfAbsent(topic, any -> new HashMap<>());
         long from = queues.getOrDefault(queue, 0L);
@@ -54,9 +54,9 @@ public final class DeletionChecker {
         if (last == null) {
             return;
         }
-        for (SendRecord fate : sends.all()) {
+        for (SendRecord fate : sends.allRecords()) {
             fate.position
-                    .filter(at -> isIn(at, topic, queue) && at.offset() >= from && at.offset() < offset)
+                    .filter(at -> isInQueue(at, topic, queue) && at.offset() >= from && at.offset() < offset)
                     .ifPresent(at -> classify(fate, at, last));
         }
     }
@@ -64,9 +64,9 @@ public final class DeletionChecker {
     /** Consumer groups that are missing from the last report start after the deleted message. */
     private void classify(SendRecord fate, Position place, Report last) {
         for (String group : last.counts.byGroup.keySet()) {
-            if (readers.isAwaitedSince(group, fate, last.millis)) {
+            if (deliveryChecker.isAwaitedSince(group, fate, last.millis)) {
                 deletedUnread.put(new Delivery(group, fate.sent.id()), place);
-            } else if (readers.isReadSince(group, fate, last.millis)) {
+            } else if (deliveryChecker.isReadSince(group, fate, last.millis)) {
                 deletedRead.put(new Delivery(group, fate.sent.id()), place);
             }
         }
@@ -100,7 +100,7 @@ public final class DeletionChecker {
     }
 
     private void check(String group, String topic, int queue, long deleted, long count) {
-        deletedUnread.keySet().removeAll(possiblyDone);
+        deletedUnread.keySet().removeAll(possiblyAcked);
         List<String> unread = ids(deletedUnread, group, topic, queue);
         List<String> read = ids(deletedRead, group, topic, queue);
         if (count < unread.size() || count > deleted - read.size()) {
@@ -114,13 +114,13 @@ public final class DeletionChecker {
 
     private static List<String> ids(Map<Delivery, Position> deleted, String group, String topic, int queue) {
         return deleted.entrySet().stream()
-                .filter(entry -> entry.getKey().group.equals(group) && isIn(entry.getValue(), topic, queue))
+                .filter(entry -> entry.getKey().group.equals(group) && isInQueue(entry.getValue(), topic, queue))
                 .map(entry -> entry.getKey().id)
                 .sorted()
                 .toList();
     }
 
-    private static boolean isIn(Position place, String topic, int queue) {
+    private static boolean isInQueue(Position place, String topic, int queue) {
         return place.topic().equals(topic) && place.queue() == queue;
     }
 

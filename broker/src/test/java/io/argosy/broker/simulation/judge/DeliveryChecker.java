@@ -21,7 +21,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
      * What a consumer got last may not have reached it, as far as the servers can know: it may come again although it
      * has it.
      */
-    private static final long DOUBT_MILLIS = 4_500;
+    private static final long IN_DOUBT_MILLIS = 4_500;
 
     /** A leader decides a moment before its client hears of it, longer while the log takes nothing. */
     private static final long TRANSIT_MILLIS = 4_500;
@@ -30,10 +30,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private static final long HEALTHY_TRANSIT_MILLIS = 50;
 
     /** A leader may apply a message later than others, and begin to look at a queue in between. */
-    private static final long APPLIED_MILLIS = 1_000;
+    private static final long APPLY_LAG_MILLIS = 1_000;
 
     /** A client without a connection is gone after 12 s. */
-    private static final long GONE_MILLIS = 11_000;
+    private static final long CLIENT_EXPIRY_MILLIS = 11_000;
 
     /** Until all replicas know what a new consumer wants. */
     private static final long PROPAGATION_MILLIS = 3_000;
@@ -42,7 +42,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private static final long UNCONFIRMED_MILLIS = 105_000;
 
     /** The time after a replica's failure by which a leader serves all consumers again. */
-    private static final long ELECTED_MILLIS = 20_000;
+    private static final long ELECTION_MILLIS = 20_000;
 
     /** A history does not wait for a lost response whose lease is longer than the default of 15 minutes. */
     private static final long AWAITED_MILLIS_MAX = 15 * 60_000;
@@ -56,7 +56,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
         final long sinceMillis;
         /** From then on each leader knows of it. */
-        long knownMillis;
+        long registeredMillis;
 
         /** Whether the broker must accept its acknowledgements after the lease has expired. */
         boolean mayAcknowledgeLate;
@@ -76,11 +76,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         long extraDelayMillis;
 
         /** Servers may take it for gone: whether they have heard of it since it lost its connection is unknown. */
-        boolean seemsGone(long now) {
+        boolean mayBeExpired(long now) {
             return gone
                     || (disconnectedMillis >= 0
                             && answeredMillis <= disconnectedMillis
-                            && now - disconnectedMillis > GONE_MILLIS);
+                            && now - disconnectedMillis > CLIENT_EXPIRY_MILLIS);
         }
 
         /** It may have talked to a leader that was cut off, and to no other. */
@@ -90,13 +90,13 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
         Reader(long sinceMillis, String name, String group, Map<String, Set<String>> tagsByTopic) {
             this.sinceMillis = sinceMillis;
-            this.knownMillis = sinceMillis + PROPAGATION_MILLIS;
+            this.registeredMillis = sinceMillis + PROPAGATION_MILLIS;
             this.name = name;
             this.group = group;
             this.tagsByTopic = tagsByTopic;
         }
 
-        boolean wants(SentMessage sent) {
+        boolean subscribesTo(SentMessage sent) {
             Set<String> tags = tagsByTopic.get(sent.topic());
             return tags != null && (tags.isEmpty() || tags.contains(sent.tag()));
         }
@@ -112,13 +112,13 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         long untilMillis;
         boolean finished;
         /** It is clear whether it was a failure. */
-        boolean counted;
+        boolean outcomeCounted;
 
-        boolean doubtful;
+        boolean inDoubt;
         /** Its consumer has said what became of the message, and servers may know it. */
         boolean outcomeReported;
         /** An operator moved the group at about that time. */
-        boolean aroundSeek;
+        boolean racesWithSeek;
         /** The consumer has renewed the lease, so the fast path does not shorten it. */
         boolean renewed;
 
@@ -135,8 +135,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         }
 
         /** Whatever the servers decided a moment ago, they knew that the consumer has the message. */
-        boolean isKnown(long now) {
-            return isActive(now + TRANSIT_MILLIS) && !doubtful && !reader.seemsGone(now);
+        boolean isKnownToBroker(long now) {
+            return isActive(now + TRANSIT_MILLIS) && !inDoubt && !reader.mayBeExpired(now);
         }
     }
 
@@ -170,10 +170,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         int unprocessedResponses;
 
         /** Its consumer ended with several messages, and which of them ended it is unknown. */
-        boolean suspected;
+        boolean crashSuspect;
 
         /** So many consumers ended with this message alone. */
-        int ended;
+        int consumerExitCount;
 
         /** The time of the negative acknowledgement that ended the last delivery; -1 if none did. */
         long nackedMillis = -1;
@@ -189,8 +189,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     private static final class Group {
         final int attempts;
-        final boolean latest;
-        final Map<String, DeliveryState> courses = new HashMap<>();
+        final boolean startsAtLatest;
+        final Map<String, DeliveryState> deliveriesById = new HashMap<>();
         /** By topic: when its first consumer asked, and when one had its first answer. */
         final Map<String, Long> polledMillis = new LinkedHashMap<>();
 
@@ -202,40 +202,40 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         final Set<String> seekingTopics = new HashSet<>();
 
         /** By topic: when the last seek began. */
-        final Map<String, Long> soughtMillis = new HashMap<>();
+        final Map<String, Long> seekStartMillis = new HashMap<>();
 
         /** From before the last seek, in topics whose messages come in order. */
-        final List<HeldDuringSeek> left = new ArrayList<>();
+        final List<HeldDuringSeek> heldDuringSeek = new ArrayList<>();
 
         final LostResponses lost = new LostResponses();
 
         /** An operator has asked for that. */
-        boolean sendsBack;
+        boolean redriveRequested;
 
         boolean paused;
         long pausedMillis;
-        long movedMillis;
+        long lastSeekMillis;
 
-        Group(int attempts, boolean latest) {
+        Group(int attempts, boolean startsAtLatest) {
             this.attempts = attempts;
-            this.latest = latest;
+            this.startsAtLatest = startsAtLatest;
         }
 
         DeliveryState deliveryState(String id) {
-            return courses.computeIfAbsent(id, absent -> new DeliveryState());
+            return deliveriesById.computeIfAbsent(id, absent -> new DeliveryState());
         }
 
         Stream<Hold> holds() {
             return Stream.concat(
-                    courses.values().stream().flatMap(delivery -> delivery.holds.stream()),
-                    left.stream().map(HeldDuringSeek::hold));
+                    deliveriesById.values().stream().flatMap(delivery -> delivery.holds.stream()),
+                    heldDuringSeek.stream().map(HeldDuringSeek::hold));
         }
 
         /** The consumer has said what became of the message. */
-        void told(String reader, String id) {
+        void onOutcomeReported(String reader, String id) {
             Stream.concat(
                             deliveryState(id).holds.stream(),
-                            left.stream()
+                            heldDuringSeek.stream()
                                     .filter(seek -> seek.send.sent.id().equals(id))
                                     .map(HeldDuringSeek::hold))
                     .filter(hold -> hold.reader.name.equals(reader))
@@ -244,14 +244,14 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     private final SendChecker sends;
-    private final Set<String> inOrder = new HashSet<>();
+    private final Set<String> fifoTopics = new HashSet<>();
     private final Map<String, Group> groups = new LinkedHashMap<>();
     private final Map<String, Reader> readers = new LinkedHashMap<>();
     /** By queue: what is below was deleted. */
-    private final Map<String, Long> trimmed = new HashMap<>();
+    private final Map<String, Long> minOffsets = new HashMap<>();
 
     /** When a replica was lost last, perhaps the leader. */
-    private long lostMillis = Long.MIN_VALUE / 2;
+    private long replicaLostMillis = Long.MIN_VALUE / 2;
 
     /** The last time without a break in which the leader's log took nothing, and a moment before and after. */
     private long fullSinceMillis;
@@ -266,15 +266,15 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private final Map<String, String> queueOf = new HashMap<>();
 
     private final Set<String> pulledTopics = new HashSet<>();
-    private final OrderViolations overtakings = new OrderViolations();
-    private final BackoffChecker outages = new BackoffChecker();
+    private final OrderViolations orderViolations = new OrderViolations();
+    private final BackoffChecker backoffChecker = new BackoffChecker();
 
     DeliveryChecker(SendChecker sends) {
         this.sends = sends;
     }
 
-    void topicInOrder(String topic) {
-        inOrder.add(topic);
+    void addFifoTopic(String topic) {
+        fifoTopics.add(topic);
     }
 
     void group(String name, int attempts, boolean latest) {
@@ -282,11 +282,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     void waitsIfAllFail(String group) {
-        outages.mayWait(group);
+        backoffChecker.mayWait(group);
     }
 
     private String topicOf(String id) {
-        return sends.of(id).sent.topic();
+        return sends.recordOf(id).sent.topic();
     }
 
     private Group group(String name) {
@@ -306,7 +306,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     void onEnqueued(SendRecord send, Position place) {
-        if (inOrder.contains(place.topic()) && !send.sent.messageGroup().isEmpty()) {
+        if (fifoTopics.contains(place.topic()) && !send.sent.messageGroup().isEmpty()) {
             String queue =
                     queueOf.computeIfAbsent(place.topic() + "/" + send.sent.messageGroup(), first -> place.queueName());
             if (!queue.equals(place.queueName())) {
@@ -322,15 +322,15 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     void sendsBack(String groupName) {
-        group(groupName).sendsBack = true;
+        group(groupName).redriveRequested = true;
     }
 
     /** Whether it was a dead letter; if so, it begins as if it had never been delivered. */
     boolean onRedriven(String id) {
-        boolean comes =
-                groups.values().stream().anyMatch(group -> group.sendsBack && group.deliveryState(id).deadLetter);
+        boolean comes = groups.values().stream()
+                .anyMatch(group -> group.redriveRequested && group.deliveryState(id).deadLetter);
         if (comes) {
-            groups.values().forEach(group -> group.courses.remove(id));
+            groups.values().forEach(group -> group.deliveriesById.remove(id));
             messageGroups
                     .values()
                     .forEach(fates -> fates.removeIf(send -> send.sent.id().equals(id)));
@@ -345,9 +345,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** It is known to servers. */
     private void markAlive(long now, Reader reader) {
-        if (reader.seemsGone(now)) {
+        if (reader.mayBeExpired(now)) {
             // Others may have got what it had.
-            holdsOf(reader).forEach(hold -> hold.doubtful = true);
+            holdsOf(reader).forEach(hold -> hold.inDoubt = true);
         }
         reader.answeredMillis = now;
     }
@@ -362,16 +362,16 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
      * gives them back.
      */
     void onDelivered(long now, long cameMillis, String name, Map<String, String> handles, long untilMillis) {
-        overtakings.check(now);
+        orderViolations.check(now);
         Reader reader = reader(name);
         Group group = group(reader.group);
         Set<String> ahead = new HashSet<>();
         handles.forEach((id, handle) -> {
-            SendRecord send = sends.of(id);
+            SendRecord send = sends.recordOf(id);
             Position place = send.position.orElseThrow(
                     () -> new RuleViolation(Rule.DONE, id, name + " gets " + id + ", which stands nowhere"));
             DeliveryState delivery = group.deliveryState(id);
-            group.lost.received(id, handle);
+            group.lost.onReceived(id, handle);
             delivery.nackedMillis = -1;
             // A program that stood still hears what it had lost since.
             if (now - cameMillis >= TRANSIT_MILLIS) {
@@ -381,16 +381,17 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             }
             Hold hold = new Hold(reader, handle, cameMillis, now, untilMillis);
             delivery.holds.forEach(earlier -> {
-                if (!earlier.counted) {
-                    earlier.counted = true;
+                if (!earlier.outcomeCounted) {
+                    earlier.outcomeCounted = true;
                     earlier.finished = true;
                     delivery.failures++;
                 }
             });
             // It may have been handed out before.
-            hold.aroundSeek = group.movedMillis > 0 && cameMillis < group.movedMillis + TRANSIT_MILLIS;
-            hold.finished = hold.aroundSeek;
-            hold.doubtful = cameMillis <= reader.lastDisconnectedMillis || cameMillis <= lostMillis + TRANSIT_MILLIS;
+            hold.racesWithSeek = group.lastSeekMillis > 0 && cameMillis < group.lastSeekMillis + TRANSIT_MILLIS;
+            hold.finished = hold.racesWithSeek;
+            hold.inDoubt =
+                    cameMillis <= reader.lastDisconnectedMillis || cameMillis <= replicaLostMillis + TRANSIT_MILLIS;
             delivery.holds.add(hold);
             delivery.unprocessedResponses--;
             ahead.add(id);
@@ -401,10 +402,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     void onResponseSent(long now, String name, Map<String, String> handles, long leaseMillis) {
         handles.forEach((id, handle) -> group(reader(name).group)
                 .lost
-                .sent(id, new LostResponses.Response(name, handle, now, now + leaseMillis)));
+                .onSent(id, new LostResponses.Response(name, handle, now, now + leaseMillis)));
     }
 
-    void delaysConsumers(long untilMillis) {
+    void allowDelayUntil(long untilMillis) {
         servingMillis = Math.max(servingMillis, untilMillis);
     }
 
@@ -416,11 +417,12 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         if (waitingMillis <= Math.max(polledMillis, servingMillis)) {
             return;
         }
-        for (SendRecord send : sends.all()) {
+        for (SendRecord send : sends.allRecords()) {
             String id = send.sent.id();
-            Optional<LostResponses.Response> lost = group.lost.of(id);
+            Optional<LostResponses.Response> lost = group.lost.responseOf(id);
             if (lost.isPresent()
-                    && waitingMillis > Math.max(lost.get().dueMillis(), servingMillis + LostResponses.SHORTENED_MILLIS)
+                    && waitingMillis
+                            > Math.max(lost.get().dueMillis(), servingMillis + LostResponses.SHORTENED_LEASE_MILLIS)
                     && isNextFor(reader, topic, send)) {
                 throw new RuleViolation(
                         Rule.LOST_RESPONSE,
@@ -430,7 +432,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                                 + lost.get().sentMillis() + " ms");
             }
             if (lost.isEmpty()
-                    && outages.isAtFullSpeed(reader.group, topic, waitingMillis, cameMillis)
+                    && backoffChecker.isAtFullSpeed(reader.group, topic, waitingMillis, cameMillis)
                     && isNextFor(reader, topic, send)
                     && isVisibleSince(group.deliveryState(id), send, waitingMillis)) {
                 throw new RuleViolation(
@@ -453,7 +455,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         String id = send.sent.id();
         if (send.position.isEmpty()
                 || !send.sent.topic().equals(topic)
-                || !reader.wants(send.sent)
+                || !reader.subscribesTo(send.sent)
                 || !mustComeFirst(group, send)
                 || group.seekedTopics.contains(topic)
                 || group.lost.mayBeIsolated(id, other -> group.deliveryState(other).done != Done.YES)
@@ -472,7 +474,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     private static boolean isInFlight(Group group, SendRecord send) {
         return group.deliveryState(send.sent.id()).holds.stream().anyMatch(hold -> !hold.finished)
-                || group.left.stream().anyMatch(left -> left.send == send && !left.hold.outcomeReported);
+                || group.heldDuringSeek.stream().anyMatch(left -> left.send == send && !left.hold.outcomeReported);
     }
 
     private static boolean isLeasedLonger(Group group, SendRecord other, SendRecord send) {
@@ -481,7 +483,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     private static long lostUntilMillis(Group group, SendRecord send) {
         return group.lost
-                .of(send.sent.id())
+                .responseOf(send.sent.id())
                 .map(LostResponses.Response::dueMillis)
                 .orElse(0L);
     }
@@ -489,7 +491,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     /** Returns whether the message was lost with a lease that is too long for a history to wait for. */
     private boolean isLostForLong(Group group, SendRecord send, long now) {
         return group.lost
-                .of(send.sent.id())
+                .responseOf(send.sent.id())
                 .filter(lost -> lost.dueMillis() - lost.sentMillis() > AWAITED_MILLIS_MAX
                         && now < lost.dueMillis()
                         && !reader(lost.reader()).gone)
@@ -500,11 +502,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     long lastAwaitedLeaseMillis() {
         long last = 0;
         for (Group group : groups.values()) {
-            for (SendRecord send : sends.all()) {
+            for (SendRecord send : sends.allRecords()) {
                 last = Math.max(
                         last,
                         group.lost
-                                .of(send.sent.id())
+                                .responseOf(send.sent.id())
                                 .filter(lost -> lost.dueMillis() - lost.sentMillis() <= AWAITED_MILLIS_MAX)
                                 .map(LostResponses.Response::dueMillis)
                                 .orElse(0L));
@@ -514,9 +516,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     /** The output of an atomic send that acknowledges the message is stored. */
-    void outputIsStored(String groupName, String id) {
+    void onOutputStored(String groupName, String id) {
         Group group = group(groupName);
-        boolean replayed = group.soughtMillis.containsKey(topicOf(id)) || group.sendsBack;
+        boolean replayed = group.seekStartMillis.containsKey(topicOf(id)) || group.redriveRequested;
         if (++group.deliveryState(id).outputs > 1 && !replayed) {
             throw new RuleViolation(Rule.ATOMIC, id, groupName + " has stored two outputs of " + id);
         }
@@ -528,7 +530,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     void onLateResponse(String name, String id, String handle) {
-        holdOf(name, id, handle).ifPresent(hold -> hold.doubtful = true);
+        holdOf(name, id, handle).ifPresent(hold -> hold.inDoubt = true);
     }
 
     /** @param came when the answer reached the program, which may have stood still since */
@@ -543,7 +545,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             Set<String> ahead) {
         String id = send.sent.id();
         String gets = reader.name + " of " + reader.group + " gets " + id;
-        if (!reader.wants(send.sent)) {
+        if (!reader.subscribesTo(send.sent)) {
             throw new RuleViolation(
                     Rule.WANTED, id, gets + " with the tag '" + send.sent.tag() + "', and did not ask for it");
         }
@@ -551,15 +553,15 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             throw new RuleViolation(Rule.PAUSED, id, gets + " during a pause");
         }
         // An answer of an older leader may come through a replica that stood still.
-        boolean late = came - lostMillis <= TRANSIT_MILLIS;
-        boolean maybeBeforeSeek = group.movedMillis > 0 && came - group.movedMillis <= TRANSIT_MILLIS;
+        boolean late = came - replicaLostMillis <= TRANSIT_MILLIS;
+        boolean maybeBeforeSeek = group.lastSeekMillis > 0 && came - group.lastSeekMillis <= TRANSIT_MILLIS;
         if (delivery.deadLetter
                 && came - delivery.deadLetterMillis > HEALTHY_TRANSIT_MILLIS + reader.extraDelayMillis
                 && !late
                 && !maybeBeforeSeek) {
             throw new RuleViolation(Rule.LETTER_ONCE, id, gets + ", which is a dead letter");
         }
-        if (delivery.skipped && came - group.movedMillis > TRANSIT_MILLIS) {
+        if (delivery.skipped && came - group.lastSeekMillis > TRANSIT_MILLIS) {
             throw new RuleViolation(
                     Rule.SOUGHT, id, gets + ", which lies before the place where an operator let it go on");
         }
@@ -568,23 +570,23 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             throw new RuleViolation(Rule.AGAIN, id, gets + ", which the group has acknowledged");
         }
         Long asked = group.polledMillis.get(place.topic());
-        if (group.latest
+        if (group.startsAtLatest
                 && !group.seekedTopics.contains(place.topic())
                 && asked != null
-                && place.sinceMillis() + APPLIED_MILLIS < asked) {
+                && place.sinceMillis() + APPLY_LAG_MILLIS < asked) {
             throw new RuleViolation(
                     Rule.BEGINS, id, gets + ", which is older than the group, and it begins with the latest");
         }
         for (Hold hold : delivery.holds) {
-            if (hold.isKnown(now)) {
+            if (hold.isKnownToBroker(now)) {
                 throw new RuleViolation(
-                        inOrder.contains(place.topic()) ? Rule.GROUP_WAITS : Rule.AGAIN,
+                        fifoTopics.contains(place.topic()) ? Rule.GROUP_WAITS : Rule.AGAIN,
                         id,
                         gets + ", but " + hold.reader.name + " lives and has it since " + hold.sinceMillis + " ms");
             }
         }
-        for (HeldDuringSeek left : group.left) {
-            if (holdsUp(left, send) && !left.hold.outcomeReported && left.hold.isKnown(now)) {
+        for (HeldDuringSeek left : group.heldDuringSeek) {
+            if (blocksDelivery(left, send) && !left.hold.outcomeReported && left.hold.isKnownToBroker(now)) {
                 throw new RuleViolation(
                         Rule.GROUP_WAITS,
                         id,
@@ -596,9 +598,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             if (!maybeBeforeSeek
                     && before.position.orElseThrow().offset() < place.offset()
                     && !ahead.contains(before.sent.id())
-                    && isWantedNow(group, before)
+                    && hasOnlineSubscriber(group, before)
                     && mustComeFirst(group, before)) {
-                overtakings.add(
+                orderViolations.add(
                         now,
                         () -> isDeleted(group, before),
                         new RuleViolation(
@@ -614,7 +616,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         return messageGroups.getOrDefault(place.queueName() + "/" + send.sent.messageGroup(), List.of());
     }
 
-    private boolean holdsUp(HeldDuringSeek left, SendRecord send) {
+    private boolean blocksDelivery(HeldDuringSeek left, SendRecord send) {
         Position place = left.send.position.orElseThrow();
         return place.offset() >= trimmed(place.queueName())
                 && messageGroup(send, send.position.orElseThrow()).contains(left.send);
@@ -627,30 +629,33 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     private boolean mustComeFirst(Group group, SendRecord send) {
         DeliveryState delivery = group.deliveryState(send.sent.id());
-        return delivery.done == Done.NO && !delivery.deadLetter && isFor(group, send) && isWanted(group, send);
+        return delivery.done == Done.NO
+                && !delivery.deadLetter
+                && isInGroupRange(group, send)
+                && hasSubscriber(group, send);
     }
 
     /** It lies where the group begins or later, and was not deleted. */
-    private boolean isFor(Group group, SendRecord send) {
+    private boolean isInGroupRange(Group group, SendRecord send) {
         Position place = send.position.orElseThrow();
         Long asked = group.polledMillis.get(place.topic());
         Long answered = group.answeredMillis.get(place.topic());
         return asked != null
-                && place.offset() >= trimmed.getOrDefault(place.queueName(), 0L)
+                && place.offset() >= minOffsets.getOrDefault(place.queueName(), 0L)
                 && !group.seekingTopics.contains(place.topic())
-                && (!group.latest
+                && (!group.startsAtLatest
                         || group.seekedTopics.contains(place.topic())
                         || (answered != null && place.sinceMillis() > answered));
     }
 
     /** What only consumers want that are away holds up nothing. */
-    private boolean isWantedNow(Group group, SendRecord send) {
+    private boolean hasOnlineSubscriber(Group group, SendRecord send) {
         return readers.values().stream()
-                .anyMatch(reader -> !reader.gone && group(reader.group) == group && reader.wants(send.sent));
+                .anyMatch(reader -> !reader.gone && group(reader.group) == group && reader.subscribesTo(send.sent));
     }
 
     /** By a consumer that was there before it could be passed over, and for which it waits if it is away since. */
-    private boolean isWanted(Group group, SendRecord send) {
+    private boolean hasSubscriber(Group group, SendRecord send) {
         Position place = send.position.orElseThrow();
         long decidedMillis =
                 Math.max(place.sinceMillis(), group.polledMillis.getOrDefault(place.topic(), Long.MAX_VALUE));
@@ -660,11 +665,12 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         // A consumer that has just begun is not known yet. That matters only beside others that do not want the
         // message.
         return !all.isEmpty()
-                && (all.stream().allMatch(reader -> reader.wants(send.sent))
+                && (all.stream().allMatch(reader -> reader.subscribesTo(send.sent))
                         || all.stream()
-                                .anyMatch(reader -> reader.knownMillis <= Math.min(decidedMillis, reader.goneMillis)
-                                        && !reader.leftUnnoticed()
-                                        && reader.wants(send.sent)));
+                                .anyMatch(
+                                        reader -> reader.registeredMillis <= Math.min(decidedMillis, reader.goneMillis)
+                                                && !reader.leftUnnoticed()
+                                                && reader.subscribesTo(send.sent)));
     }
 
     private Stream<Hold> holdsOf(Reader reader) {
@@ -685,11 +691,14 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     /** The broker has rejected a renewal, and the consumer gives the message up. */
-    void leaseEnded(long now, String name, String id, String handle) {
+    void onLeaseEnded(long now, String name, String id, String handle) {
         Group group = group(reader(name).group);
         DeliveryState delivery = group.deliveryState(id);
         holdOf(name, id, handle).ifPresent(hold -> {
-            if (hold.isKnown(now) && !hold.outcomeReported && delivery.done == Done.NO && isFor(group, sends.of(id))) {
+            if (hold.isKnownToBroker(now)
+                    && !hold.outcomeReported
+                    && delivery.done == Done.NO
+                    && isInGroupRange(group, sends.recordOf(id))) {
                 throw new RuleViolation(
                         Rule.AGAIN, id, name + " renews " + id + " in time, and is told that the lease has ended");
             }
@@ -700,14 +709,14 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     void onNack(long now, String name, String id, String handle) {
         DeliveryState delivery = group(reader(name).group).deliveryState(id);
         holdOf(name, id, handle).ifPresent(hold -> {
-            delivery.nackedMillis = hold.isKnown(now) ? now : -1;
+            delivery.nackedMillis = hold.isKnownToBroker(now) ? now : -1;
             hold.finished = true;
-            hold.counted = true;
+            hold.outcomeCounted = true;
         });
-        if (!outages.isBackingOff(now, reader(name).group, topicOf(id)) || mayEndSoon(reader(name).group)) {
+        if (!backoffChecker.isBackingOff(now, reader(name).group, topicOf(id)) || mayEndSoon(reader(name).group)) {
             delivery.failures++;
         }
-        group(reader(name).group).told(name, id);
+        group(reader(name).group).onOutcomeReported(name, id);
     }
 
     /** Another consumer may succeed before the refusal reaches the leader. */
@@ -717,8 +726,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** It has tried for long enough, and wants the message to be a dead letter. */
     void onDeadLetterRequested(String name, String id) {
-        outages.onDeadLetterRequested(id);
-        group(reader(name).group).told(name, id);
+        backoffChecker.onDeadLetterRequested(id);
+        group(reader(name).group).onOutcomeReported(name, id);
     }
 
     void onArrived(String name, String id) {
@@ -730,7 +739,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     void onAckSent(long now, String name, String id, String handle) {
-        outages.onAckSent(now, reader(name).group, topicOf(id), id);
+        backoffChecker.onAckSent(now, reader(name).group, topicOf(id), id);
         DeliveryState delivery = group(reader(name).group).deliveryState(id);
         delivery.acknowledgements++;
         if (delivery.done == Done.NO) {
@@ -745,29 +754,30 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** @param counts false if the message is told to be somebody else's by now */
     void onAcked(long now, String name, String id, String handle, boolean counts) {
-        outages.onAcked(reader(name).group, topicOf(id));
+        backoffChecker.onAcked(reader(name).group, topicOf(id));
         Group group = group(reader(name).group);
         DeliveryState delivery = group.deliveryState(id);
         Optional<Hold> hold = holdOf(name, id, handle);
         if (counts) {
-            boolean inTime = hold.filter(mine -> mine.isKnown(now)).isPresent();
+            boolean inTime = hold.filter(mine -> mine.isKnownToBroker(now)).isPresent();
             if (inTime && delivery.done == Done.MAYBE) {
-                outages.onSuccess(now, reader(name).group, topicOf(id), id);
+                backoffChecker.onSuccess(now, reader(name).group, topicOf(id), id);
             }
             delivery.acknowledgedLate |= !inTime;
             // An atomic send with an expired lease may still commit while the message is being redelivered.
-            if (inOrder.contains(topicOf(id)) && (inTime || delivery.outputs == 0)) {
+            if (fifoTopics.contains(topicOf(id)) && (inTime || delivery.outputs == 0)) {
                 delivery.holds.stream()
-                        .filter(other -> other.isKnown(now) && !other.outcomeReported)
-                        .forEach(other -> group.left.add(new HeldDuringSeek(sends.of(id), other)));
+                        .filter(other -> other.isKnownToBroker(now) && !other.outcomeReported)
+                        .forEach(other -> group.heldDuringSeek.add(new HeldDuringSeek(sends.recordOf(id), other)));
             }
             // Without a question since the last seek it was an answer to one from before.
             delivery.done = delivery.done == Done.NO ? Done.MAYBE : Done.YES;
             delivery.doneMillis = now;
             delivery.holds.stream()
-                    .filter(each -> group.left.stream().noneMatch(left -> left.hold == each) || each.outcomeReported)
+                    .filter(each ->
+                            group.heldDuringSeek.stream().noneMatch(left -> left.hold == each) || each.outcomeReported)
                     .forEach(each -> each.finished = true);
-        } else if (reader(name).mayAcknowledgeLate && !group.soughtMillis.containsKey(topicOf(id))) {
+        } else if (reader(name).mayAcknowledgeLate && !group.seekStartMillis.containsKey(topicOf(id))) {
             throw new RuleViolation(Rule.LATE_ACK, id, "the acknowledgement of " + id + " by " + name + " is rejected");
         } else {
             requireLeaseLost(now, name, id, handle);
@@ -776,7 +786,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** An atomic send also fails if the acknowledgement of an earlier delivery came first. */
     void atomicSendRejected(long now, String name, String id, String handle) {
-        outages.onAcked(reader(name).group, topicOf(id));
+        backoffChecker.onAcked(reader(name).group, topicOf(id));
         if (group(reader(name).group).deliveryState(id).acknowledgements == 1) {
             requireLeaseLost(now, name, id, handle);
         }
@@ -786,13 +796,13 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         Group group = group(reader(name).group);
         DeliveryState delivery = group.deliveryState(id);
         Optional<Hold> hold = holdOf(name, id, handle);
-        Position place = sends.of(id).position.orElseThrow();
+        Position place = sends.recordOf(id).position.orElseThrow();
         // Dead-lettering and retention end a lease, including one whose response is still in flight.
-        if (hold.filter(mine -> mine.isKnown(now)).isPresent()
+        if (hold.filter(mine -> mine.isKnownToBroker(now)).isPresent()
                 && !delivery.deadLetter
                 && place.offset() >= trimmed(place.queueName())
                 && delivery.holds.get(delivery.holds.size() - 1) == hold.get()
-                && !group.seekingTopics.contains(sends.of(id).sent.topic())) {
+                && !group.seekingTopics.contains(sends.recordOf(id).sent.topic())) {
             throw new RuleViolation(
                     Rule.ACKNOWLEDGED,
                     id,
@@ -806,11 +816,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         reader.gone = true;
         reader.goneMillis = now;
         Map<DeliveryState, Hold> had = new LinkedHashMap<>();
-        for (DeliveryState delivery : group(reader.group).courses.values()) {
+        for (DeliveryState delivery : group(reader.group).deliveriesById.values()) {
             for (Hold hold : delivery.holds) {
                 if (hold.reader == reader && !hold.finished && delivery.done != Done.YES) {
                     hold.finished = true;
-                    hold.counted = true;
+                    hold.outcomeCounted = true;
                     had.put(delivery, hold);
                 }
             }
@@ -822,33 +832,33 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                             && other.getKey().done == Done.NO
                             && other.getValue().untilMillis >= hold.untilMillis);
             if (alone && !inGoodOrder) {
-                delivery.ended++;
+                delivery.consumerExitCount++;
             }
             // It may count for one that was suspected before: then it is tried apart from others like it.
-            if (alone || delivery.suspected || inGoodOrder || hold.untilMillis < now + TRANSIT_MILLIS) {
+            if (alone || delivery.crashSuspect || inGoodOrder || hold.untilMillis < now + TRANSIT_MILLIS) {
                 delivery.failures++;
             }
         });
-        had.keySet().forEach(delivery -> delivery.suspected = true);
+        had.keySet().forEach(delivery -> delivery.crashSuspect = true);
     }
 
     /**
      * The next leader does not know with how many messages a consumer ended, nor which answers were lost with the old
      * leader: one attempt more may count.
      */
-    void leaderIsLost(long now) {
-        outages.leaderIsLost(now);
-        for (SendRecord send : sends.all()) {
+    void onLeaderLost(long now) {
+        backoffChecker.onLeaderLost(now);
+        for (SendRecord send : sends.allRecords()) {
             if (send.position.isPresent()) {
-                groups.values().forEach(group -> group.lost.mayBeLeased(send.sent.id()));
+                groups.values().forEach(group -> group.lost.countPossibleDelivery(send.sent.id()));
                 groups.values().stream()
                         .map(group -> group.deliveryState(send.sent.id()))
                         .filter(delivery -> delivery.done != Done.YES)
                         .forEach(delivery -> delivery.failures++);
             }
         }
-        lostMillis = now;
-        delaysConsumers(now + ELECTED_MILLIS);
+        replicaLostMillis = now;
+        allowDelayUntil(now + ELECTION_MILLIS);
         answersMayBeLost(now);
         shortenLeases(now, hold -> true);
     }
@@ -859,39 +869,40 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 .flatMap(Group::holds)
                 .filter(affected)
                 .filter(hold -> !hold.renewed && now - hold.sinceMillis < UNCONFIRMED_MILLIS)
-                .forEach(hold -> hold.untilMillis = Math.min(hold.untilMillis, now + LostResponses.SHORTENED_MILLIS));
+                .forEach(hold ->
+                        hold.untilMillis = Math.min(hold.untilMillis, now + LostResponses.SHORTENED_LEASE_MILLIS));
     }
 
     /** What push consumers hold comes again soon after the return of its topic, also if they still work on it. */
     void revokeLeases() {
-        groups.values().stream().flatMap(Group::holds).forEach(hold -> hold.doubtful = true);
+        groups.values().stream().flatMap(Group::holds).forEach(hold -> hold.inDoubt = true);
     }
 
     /** What an older leader had under way may come now, and who began since it stood still. */
     void onReplicaResumed(long now) {
         readers.values().stream()
-                .filter(reader -> reader.knownMillis > lostMillis)
-                .forEach(reader -> reader.knownMillis = now + PROPAGATION_MILLIS);
+                .filter(reader -> reader.registeredMillis > replicaLostMillis)
+                .forEach(reader -> reader.registeredMillis = now + PROPAGATION_MILLIS);
         // The replica reports now which connections ended while it was paused.
         shortenLeases(now, hold -> true);
-        lostMillis = now;
+        replicaLostMillis = now;
     }
 
     void onLogStalled(long now, long millis) {
         if (now > fullUntilMillis) {
-            fullSinceMillis = now - APPLIED_MILLIS;
+            fullSinceMillis = now - APPLY_LAG_MILLIS;
         }
-        fullUntilMillis = Math.max(fullUntilMillis, now + millis + APPLIED_MILLIS);
-        delaysConsumers(fullUntilMillis);
+        fullUntilMillis = Math.max(fullUntilMillis, now + millis + APPLY_LAG_MILLIS);
+        allowDelayUntil(fullUntilMillis);
     }
 
     /** The leader is lost, or the way between it and the consumers: their last answers may be, too. */
     void answersMayBeLost(long now) {
-        long sinceMillis = Math.min(now - DOUBT_MILLIS, now <= fullUntilMillis ? fullSinceMillis : now);
+        long sinceMillis = Math.min(now - IN_DOUBT_MILLIS, now <= fullUntilMillis ? fullSinceMillis : now);
         groups.values().stream()
                 .flatMap(Group::holds)
                 .filter(hold -> hold.receivedMillis > sinceMillis)
-                .forEach(hold -> hold.doubtful = true);
+                .forEach(hold -> hold.inDoubt = true);
     }
 
     /** What came since its last question is unknown to the servers. */
@@ -902,17 +913,17 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         }
         reader.lastDisconnectedMillis = now;
         shortenLeases(now, hold -> hold.reader == reader);
-        group(reader.group).lost.disconnected(now, name);
+        group(reader.group).lost.onDisconnected(now, name);
         answersMayBeLost(now);
         // A lost answer with what has ended consumers looks like another one that it ended.
-        group(reader.group).courses.values().stream()
-                .filter(delivery -> delivery.ended >= 2 && delivery.done != Done.YES)
+        group(reader.group).deliveriesById.values().stream()
+                .filter(delivery -> delivery.consumerExitCount >= 2 && delivery.done != Done.YES)
                 .forEach(delivery -> delivery.failures++);
     }
 
-    void isAttempt(long now, String name, String id, int attempt) {
+    void onDeliveryAttempt(long now, String name, String id, int attempt) {
         String groupName = reader(name).group;
-        outages.onDelivered(now, groupName, topicOf(id), id, attempt);
+        backoffChecker.onDelivered(now, groupName, topicOf(id), id, attempt);
         int attempts = group(groupName).attempts;
         if (attempt > attempts) {
             throw new RuleViolation(
@@ -923,23 +934,23 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         }
     }
 
-    void becomesDeadLetter(long now, String groupName, String id, boolean expired) {
+    void onDeadLettered(long now, String groupName, String id, boolean expired) {
         Group group = group(groupName);
         DeliveryState delivery = group.deliveryState(id);
         if (delivery.deadLetter
-                && !group.seekingTopics.contains(sends.of(id).sent.topic())) {
+                && !group.seekingTopics.contains(sends.recordOf(id).sent.topic())) {
             throw new RuleViolation(Rule.LETTER_ONCE, id, id + " is a dead letter of " + groupName + " twice");
         }
         if (!expired) {
-            outages.becomesDeadLetter(groupName, topicOf(id), id);
+            backoffChecker.onDeadLettered(groupName, topicOf(id), id);
         }
         long timedOut = delivery.holds.stream()
-                .filter(hold -> !hold.finished || (hold.aroundSeek && !hold.counted))
-                .filter(hold -> now + TRANSIT_MILLIS >= hold.untilMillis || hold.reader.seemsGone(now))
+                .filter(hold -> !hold.finished || (hold.racesWithSeek && !hold.outcomeCounted))
+                .filter(hold -> now + TRANSIT_MILLIS >= hold.untilMillis || hold.reader.mayBeExpired(now))
                 .count();
         if (!expired
                 && delivery.failures + timedOut + delivery.unprocessedResponses < group.attempts
-                && !group.seekingTopics.contains(sends.of(id).sent.topic())) {
+                && !group.seekingTopics.contains(sends.recordOf(id).sent.topic())) {
             throw new RuleViolation(
                     Rule.LETTER,
                     id,
@@ -949,13 +960,13 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         delivery.deadLetter = true;
         delivery.expired = expired;
         delivery.deadLetterMillis = now;
-        group.left.removeIf(left -> left.send.sent.id().equals(id));
+        group.heldDuringSeek.removeIf(left -> left.send.sent.id().equals(id));
         delivery.holds.forEach(hold -> hold.finished = true);
     }
 
     void onSeekStarted(long now, String groupName, String topic) {
         group(groupName).seekingTopics.add(topic);
-        group(groupName).soughtMillis.put(topic, now);
+        group(groupName).seekStartMillis.put(topic, now);
     }
 
     /**
@@ -966,18 +977,18 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         Group group = group(groupName);
         group.seekingTopics.remove(topic);
         group.seekedTopics.add(topic);
-        group.movedMillis = now;
-        for (SendRecord send : sends.all()) {
+        group.lastSeekMillis = now;
+        for (SendRecord send : sends.allRecords()) {
             Position place =
                     send.position.filter(at -> at.topic().equals(topic)).orElse(null);
             if (place != null) {
                 if (!messageGroup(send, place).isEmpty()) {
                     group.deliveryState(send.sent.id()).holds.stream()
                             .filter(hold -> hold.isActive(now) && !hold.outcomeReported)
-                            .forEach(hold -> group.left.add(new HeldDuringSeek(send, hold)));
+                            .forEach(hold -> group.heldDuringSeek.add(new HeldDuringSeek(send, hold)));
                 }
                 boolean again = place.offset() >= offsets.getOrDefault(place.queue(), 0L);
-                long since = group.soughtMillis.getOrDefault(topic, now);
+                long since = group.seekStartMillis.getOrDefault(topic, now);
                 DeliveryState before = group.deliveryState(send.sent.id());
                 DeliveryState delivery = new DeliveryState();
                 delivery.done = !again ? Done.YES : before.doneMillis >= since ? Done.MAYBE : Done.NO;
@@ -985,7 +996,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                         .filter(hold -> hold.sinceMillis >= since)
                         .count();
                 delivery.skipped = !again;
-                group.courses.put(send.sent.id(), delivery);
+                group.deliveriesById.put(send.sent.id(), delivery);
             }
         }
     }
@@ -997,7 +1008,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     void trimmed(String queueName, long offset, long sinceMillis, Rule promise) {
-        for (SendRecord send : sends.all()) {
+        for (SendRecord send : sends.allRecords()) {
             if (send.position
                     .filter(at -> at.queueName().equals(queueName)
                             && at.offset() == offset - 1
@@ -1007,15 +1018,15 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                         promise, send.sent.id(), send.sent.id() + " is deleted, and there is room for it");
             }
         }
-        trimmed.merge(queueName, offset, Math::max);
+        minOffsets.merge(queueName, offset, Math::max);
     }
 
-    void beginsToPull(String topic) {
+    void onPullStarted(String topic) {
         pulledTopics.add(topic);
     }
 
     /** Returns whether no known fault has an effect any more. */
-    boolean isCalm(long now) {
+    boolean isFaultFree(long now) {
         return now > servingMillis + TRANSIT_MILLIS;
     }
 
@@ -1028,9 +1039,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                         group.seekingTopics.contains(message.topic()) || group.seekedTopics.contains(message.topic()));
         if (reading.isEmpty()) {
             // The topic may be a dead-letter queue, which a redrive reads.
-            return !wasReset && groups.values().stream().noneMatch(group -> group.sendsBack);
+            return !wasReset && groups.values().stream().noneMatch(group -> group.redriveRequested);
         }
-        SendRecord send = sends.of(message.id());
+        SendRecord send = sends.recordOf(message.id());
         // The broker may not know a consumer group yet that has just begun.
         return isCurrentCopy(send, message)
                 && ((!wasReset && reading.stream().allMatch(group -> hasNotRead(group, send)))
@@ -1045,11 +1056,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         String topic = send.sent.topic();
         return delivery.done == Done.NO
                 && !delivery.deadLetter
-                && !group.latest
-                && !group.soughtMillis.containsKey(topic)
+                && !group.startsAtLatest
+                && !group.seekStartMillis.containsKey(topic)
                 && readers.values().stream()
                         .filter(reader -> group(reader.group) == group && reader.tagsByTopic.containsKey(topic))
-                        .allMatch(reader -> reader.wants(send.sent));
+                        .allMatch(reader -> reader.subscribesTo(send.sent));
     }
 
     @Override
@@ -1057,8 +1068,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         List<Group> reading = groupsOf(message.topic());
         return !reading.isEmpty()
                 && !pulledTopics.contains(message.topic())
-                && isCurrentCopy(sends.of(message.id()), message)
-                && reading.stream().allMatch(group -> isReadSince(group, sends.of(message.id()), sinceMillis));
+                && isCurrentCopy(sends.recordOf(message.id()), message)
+                && reading.stream().allMatch(group -> isReadSince(group, sends.recordOf(message.id()), sinceMillis));
     }
 
     /** Returns whether the consumer group has certainly finished the message before the given time. */
@@ -1068,7 +1079,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     private static boolean isReadSince(Group group, SendRecord send, long sinceMillis) {
         DeliveryState delivery = group.deliveryState(send.sent.id());
-        return !group.soughtMillis.containsKey(send.sent.topic())
+        return !group.seekStartMillis.containsKey(send.sent.topic())
                 && (delivery.deadLetter
                         ? delivery.deadLetterMillis < sinceMillis
                         : delivery.done == Done.YES && delivery.doneMillis < sinceMillis);
@@ -1076,7 +1087,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** Returns whether the consumer group must still get the message, and was not reset since the given time. */
     boolean isAwaitedSince(String group, SendRecord send, long sinceMillis) {
-        return group(group).movedMillis < sinceMillis && mustComeFirst(group(group), send);
+        return group(group).lastSeekMillis < sinceMillis && mustComeFirst(group(group), send);
     }
 
     String groupOf(String reader) {
@@ -1101,7 +1112,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** Where the queue begins. */
     long trimmed(String queueName) {
-        return trimmed.getOrDefault(queueName, 0L);
+        return minOffsets.getOrDefault(queueName, 0L);
     }
 
     /** Names of the consumers that had the message, or would have wanted it in a group that the text names. */
@@ -1109,11 +1120,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         if (!sends.contains(id)) {
             return readers.keySet().stream().filter(text::contains).toList();
         }
-        SendRecord send = sends.of(id);
+        SendRecord send = sends.recordOf(id);
         return readers.values().stream()
                 .filter(reader ->
                         group(reader.group).deliveryState(id).holds.stream().anyMatch(hold -> hold.reader == reader)
-                                || (text.contains(reader.group) && reader.wants(send.sent)))
+                                || (text.contains(reader.group) && reader.subscribesTo(send.sent)))
                 .map(reader -> reader.name)
                 .toList();
     }
@@ -1122,17 +1133,17 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
      * What a group still must get; a message in the hands of a living consumer may stay there, with those that wait for
      * it.
      */
-    Optional<RuleViolation> unfinished(long now) {
-        overtakings.check(now);
+    Optional<RuleViolation> findUndelivered(long now) {
+        orderViolations.check(now);
         for (Map.Entry<String, Group> named : groups.entrySet()) {
             Group group = named.getValue();
-            for (SendRecord send : sends.all()) {
+            for (SendRecord send : sends.allRecords()) {
                 if (send.position.isPresent()
                         && mustComeFirst(group, send)
                         && !isHeld(group, send, now)
                         && !isLostForLong(group, send, now)
-                        && !waits(group, send, now)) {
-                    boolean others = inOrder.contains(send.sent.topic())
+                        && !isBlocked(group, send, now)) {
+                    boolean others = fifoTopics.contains(send.sent.topic())
                             && !send.sent.messageGroup().isEmpty();
                     return Optional.of(new RuleViolation(
                             others ? Rule.OTHERS_GO_ON : Rule.DONE,
@@ -1149,10 +1160,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 .anyMatch(hold -> hold.isActive(now) && !hold.reader.gone);
     }
 
-    private boolean waits(Group group, SendRecord send, long now) {
+    private boolean isBlocked(Group group, SendRecord send, long now) {
         Position place = send.position.orElseThrow();
-        if (group.left.stream()
-                .anyMatch(left -> holdsUp(left, send)
+        if (group.heldDuringSeek.stream()
+                .anyMatch(left -> blocksDelivery(left, send)
                         && !left.hold.outcomeReported
                         && left.hold.isActive(now)
                         && !left.hold.reader.gone)) {

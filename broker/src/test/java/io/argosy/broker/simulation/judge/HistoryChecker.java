@@ -20,17 +20,17 @@ public final class HistoryChecker {
     private record Line(long millis, String text, Set<String> subjects) {}
 
     private final SendChecker sends = new SendChecker();
-    private final DeliveryChecker readers = new DeliveryChecker(sends);
+    private final DeliveryChecker deliveries = new DeliveryChecker(sends);
     private final BackupChecker backup = new BackupChecker();
-    private final ReserveChecker reserves = new ReserveChecker(readers);
-    private final DeletionChecker deletions = new DeletionChecker(sends, readers);
+    private final ReserveChecker reserves = new ReserveChecker(deliveries);
+    private final DeletionChecker deletions = new DeletionChecker(sends, deliveries);
     private final List<Line> trace = new ArrayList<>();
-    private final Set<String> shortened = new HashSet<>();
+    private final Set<String> shortenedRetentionTopics = new HashSet<>();
     private long now;
     private long lastDeadLetterMillis;
 
     /** The time of all that follows. */
-    public HistoryChecker at(long millis) {
+    public HistoryChecker atTime(long millis) {
         now = millis;
         return this;
     }
@@ -40,7 +40,7 @@ public final class HistoryChecker {
     }
 
     /** Something that happened to the group or its network: part of every story. */
-    public void note(String text) {
+    public void recordEvent(String text) {
         record(text);
     }
 
@@ -48,19 +48,19 @@ public final class HistoryChecker {
 
     public void topic(String name, boolean messagesInOrder) {
         if (messagesInOrder) {
-            readers.topicInOrder(name);
+            deliveries.addFifoTopic(name);
         }
         record("topic " + name + (messagesInOrder ? " (fifo)" : ""));
     }
 
     /** @param latest it begins with what comes after its first consumer */
     public void group(String name, int attempts, boolean latest) {
-        readers.group(name, attempts, latest);
+        deliveries.group(name, attempts, latest);
         record("group " + name + ", " + attempts + " attempts" + (latest ? ", from latest" : ""));
     }
 
     public void waitsIfAllFail(String group) {
-        readers.waitsIfAllFail(group);
+        deliveries.waitsIfAllFail(group);
         record("group " + group + " waits if everything fails");
     }
 
@@ -71,7 +71,8 @@ public final class HistoryChecker {
         for (int i = 0; i < together.size(); i++) {
             sends(together.get(i));
             if (i > 0) {
-                sends.follows(together.get(i).id(), together.get(i - 1).id());
+                sends.recordRequestOrder(
+                        together.get(i).id(), together.get(i - 1).id());
             }
         }
     }
@@ -87,7 +88,7 @@ public final class HistoryChecker {
                 sent.id());
     }
 
-    public void stored(String id, long offset) {
+    public void onStored(String id, long offset) {
         record(id + " is acknowledged", id);
         sends.stored(id, offset);
     }
@@ -98,25 +99,25 @@ public final class HistoryChecker {
     }
 
     /** An attempt to send has got the error TOO_MANY_REQUESTS. */
-    public void isBusy(String topic, String reason) {
-        if (readers.isCalm(now)) {
-            reserves.onRejected(now, topic, sends.waitingIn(topic), reason);
+    public void onThrottled(String topic, String reason) {
+        if (deliveries.isFaultFree(now)) {
+            reserves.onRejected(now, topic, sends.pendingCount(topic), reason);
         }
     }
 
-    public void sendUnknown(String id) {
+    public void onSendOutcomeUnknown(String id) {
         record("its producer does not know what became of " + id, id);
     }
 
     /** The first replica that applies it says where it stands. */
     public void onEnqueued(String id, String topic, int queue, long offset) {
-        if (readers.onRedriven(id)) {
+        if (deliveries.onRedriven(id)) {
             sends.onRedriven(id);
         }
         record(id + " stands in " + topic + "/" + queue + " at " + offset, id);
         sends.onEnqueued(now, id, topic, queue, offset);
-        SendRecord fate = sends.of(id);
-        readers.onEnqueued(fate, fate.position.orElseThrow());
+        SendRecord fate = sends.recordOf(id);
+        deliveries.onEnqueued(fate, fate.position.orElseThrow());
     }
 
     public void onEndRequested(String id, boolean commit) {
@@ -140,21 +141,21 @@ public final class HistoryChecker {
     }
 
     /** No end of its transaction was asked for yet. */
-    public boolean isOpen(String id) {
-        return sends.of(id).isOpen();
+    public boolean isTransactionOpen(String id) {
+        return sends.recordOf(id).isTransactionOpen();
     }
 
     // ---- consumers
 
     /** @param wants by topic, the tags; none for all */
     public void onConsumerStarted(String reader, String group, Map<String, Set<String>> wants, String habits) {
-        readers.onConsumerStarted(now, reader, group, wants);
+        deliveries.onConsumerStarted(now, reader, group, wants);
         record(reader + " begins in group " + group + ", " + habits + ", wants " + wants, reader);
     }
 
     /** The consumer is a push consumer, and the feature level accepts its late acknowledgements. */
     public void mayAcknowledgeLate(String reader) {
-        readers.mayAcknowledgeLate(reader);
+        deliveries.mayAcknowledgeLate(reader);
     }
 
     /**
@@ -164,7 +165,7 @@ public final class HistoryChecker {
      * @param leaseMillis the documented time after which the messages are redelivered if the response is lost
      */
     public void onResponseSent(String reader, Map<String, String> handles, long leaseMillis) {
-        readers.onResponseSent(now, reader, handles, leaseMillis);
+        deliveries.onResponseSent(now, reader, handles, leaseMillis);
     }
 
     /** The network or a relay drops a response with these messages, and the connection stays open. */
@@ -174,26 +175,26 @@ public final class HistoryChecker {
 
     /** A poll has ended without an error. Call it before {@link #onDelivered}. */
     public void onPolled(String reader, String topic, long askedMillis, long cameMillis) {
-        readers.onPolled(reader, topic, askedMillis, cameMillis);
+        deliveries.onPolled(reader, topic, askedMillis, cameMillis);
     }
 
     /** A fault or an operator may keep the leader from serving consumers for this long. */
-    public void delaysConsumers(long millis) {
-        readers.delaysConsumers(now + millis);
+    public void allowConsumerDelay(long millis) {
+        deliveries.allowDelayUntil(now + millis);
     }
 
     public void onPollStarted(String reader, String topic) {
-        readers.onPollStarted(now, reader, topic);
+        deliveries.onPollStarted(now, reader, topic);
     }
 
     /** Its first answer that is none: from now on nothing is missed. */
     public void onFirstResponse(String reader, String topic) {
-        readers.onFirstResponse(now, reader, topic);
+        deliveries.onFirstResponse(now, reader, topic);
     }
 
     /** An answer with the message is there; the program hears it now, or when it goes on. */
     public void onArrived(String reader, String id) {
-        readers.onArrived(reader, id);
+        deliveries.onArrived(reader, id);
     }
 
     /**
@@ -207,66 +208,66 @@ public final class HistoryChecker {
         List<String> subjects = new ArrayList<>(handles.keySet());
         subjects.add(reader);
         trace.add(new Line(now, reader + " gets " + String.join(" ", handles.keySet()), Set.copyOf(subjects)));
-        readers.onDelivered(now, cameMillis, reader, handles, untilMillis);
+        deliveries.onDelivered(now, cameMillis, reader, handles, untilMillis);
     }
 
     /** A message says which attempt this is. */
-    public void isAttempt(String reader, String id, int attempt) {
-        readers.isAttempt(now, reader, id, attempt);
+    public void checkDeliveryAttempt(String reader, String id, int attempt) {
+        deliveries.onDeliveryAttempt(now, reader, id, attempt);
     }
 
     /**
      * The answer came so shortly before the consumer would have stopped to wait that no server knows whether it did.
      */
     public void onLateResponse(String reader, String id, String handle) {
-        readers.onLateResponse(reader, id, handle);
+        deliveries.onLateResponse(reader, id, handle);
     }
 
     /** The broker has confirmed a renewal, so the lease lasts at least until the given time. */
     public void onRenewed(String reader, String id, String handle, long untilMillis) {
         record(reader + " has renewed " + id + " until " + seconds(untilMillis), reader, id);
-        readers.renewed(reader, id, handle, untilMillis);
+        deliveries.renewed(reader, id, handle, untilMillis);
     }
 
     /** The broker has responded to a renewal that the lease has ended. */
-    public void leaseEnded(String reader, String id, String handle) {
+    public void onLeaseExpired(String reader, String id, String handle) {
         record(reader + " is told that its lease of " + id + " has ended", reader, id);
-        readers.leaseEnded(now, reader, id, handle);
+        deliveries.onLeaseEnded(now, reader, id, handle);
     }
 
     /** The output of an atomic send that acknowledges the message is stored. */
-    public void outputIsStored(String group, String id) {
+    public void onOutputStored(String group, String id) {
         record("an output of " + id + " by " + group + " is stored", id);
-        readers.outputIsStored(group, id);
+        deliveries.onOutputStored(group, id);
     }
 
     /** An atomic send is rejected, because the consumer has lost the lease of its input. */
-    public void atomicSendRejected(String reader, String id, String handle) {
+    public void onAtomicSendRejected(String reader, String id, String handle) {
         record("the atomic send of " + reader + " for " + id + " is rejected", reader, id);
-        readers.atomicSendRejected(now, reader, id, handle);
+        deliveries.atomicSendRejected(now, reader, id, handle);
     }
 
     public void onNack(String reader, String id, String handle) {
         record(reader + " refuses " + id, reader, id);
-        readers.onNack(now, reader, id, handle);
+        deliveries.onNack(now, reader, id, handle);
     }
 
     /** It keeps the message and tries again by itself. */
     public void onFailure(String reader, String id) {
         record(reader + " fails with " + id, reader, id);
-        readers.onFailure(reader, id);
+        deliveries.onFailure(reader, id);
     }
 
     /** It asks that the message becomes a dead letter. */
     public void onDeadLetterRequested(String reader, String id) {
         record(reader + " gives up " + id, reader, id);
-        readers.onDeadLetterRequested(reader, id);
+        deliveries.onDeadLetterRequested(reader, id);
     }
 
     public void onAckSent(String reader, String id, String handle) {
         record(reader + " acknowledges " + id, reader, id);
-        deletions.mayBeDone(readers.groupOf(reader), id);
-        readers.onAckSent(now, reader, id, handle);
+        deletions.markPossiblyAcked(deliveries.groupOf(reader), id);
+        deliveries.onAckSent(now, reader, id, handle);
     }
 
     /** @param counts false if the message is told to be somebody else's by now */
@@ -275,55 +276,55 @@ public final class HistoryChecker {
                 reader + " is told that its acknowledgement of " + id + (counts ? " is done" : " is too late"),
                 reader,
                 id);
-        readers.onAcked(now, reader, id, handle, counts);
+        deliveries.onAcked(now, reader, id, handle, counts);
     }
 
     /** @param inGoodOrder it said goodbye: none of its messages ended it */
     public void onConsumerEnded(String reader, boolean inGoodOrder) {
         record(reader + (inGoodOrder ? " leaves" : " dies"), reader);
-        readers.onConsumerEnded(now, reader, inGoodOrder);
+        deliveries.onConsumerEnded(now, reader, inGoodOrder);
     }
 
     /** A replica is lost, perhaps the leader, and with it the last answers and what it alone knew. */
     public void leaderMayBeLost() {
-        readers.leaderIsLost(now);
+        deliveries.onLeaderLost(now);
     }
 
     /** What the leader decides meanwhile stays unknown to the next one. */
     public void onLogStalled(long millis) {
         record("the leader's log takes nothing for " + millis + " ms");
-        readers.onLogStalled(now, millis);
+        deliveries.onLogStalled(now, millis);
     }
 
     /** A replica that stood still goes on, with answers that it had under way. */
     public void onReplicaResumed() {
-        readers.onReplicaResumed(now);
+        deliveries.onReplicaResumed(now);
     }
 
     public void onDisconnected(String reader) {
         record(reader + " loses its connection", reader);
-        readers.onDisconnected(now, reader);
+        deliveries.onDisconnected(now, reader);
     }
 
     /** Answers take so much longer to the client, perhaps as long as it runs. */
     public void onResponsesDelayed(String client, long millis) {
-        readers.onResponsesDelayed(client, millis);
+        deliveries.onResponsesDelayed(client, millis);
     }
 
     /** Returns the time of the last dead-letter message or lease expiry that a history must wait for; 0 if none. */
     public long lastAwaitedMillis() {
-        return Math.max(lastDeadLetterMillis, readers.lastAwaitedLeaseMillis());
+        return Math.max(lastDeadLetterMillis, deliveries.lastAwaitedLeaseMillis());
     }
 
     /** @param expired it was about to be deleted */
-    public void becomesDeadLetter(String group, String id, boolean expired) {
+    public void onDeadLettered(String group, String id, boolean expired) {
         record(id + " is a dead letter of " + group + (expired ? ", because it is about to be deleted" : ""), id);
         lastDeadLetterMillis = now;
-        deletions.mayBeDone(group, id);
+        deletions.markPossiblyAcked(group, id);
         if (expired) {
-            sends.of(id).position.ifPresent(at -> reserves.onExpired(now, at.topic(), at.queue(), at.offset()));
+            sends.recordOf(id).position.ifPresent(at -> reserves.onExpired(now, at.topic(), at.queue(), at.offset()));
         }
-        readers.becomesDeadLetter(now, group, id, expired);
+        deliveries.onDeadLettered(now, group, id, expired);
     }
 
     // ---- operators
@@ -331,23 +332,23 @@ public final class HistoryChecker {
     /** Its dead letters, to the only topic that it reads; no other group does. */
     public void onRedrive(String group) {
         record("an operator sends the dead letters of " + group + " back");
-        readers.sendsBack(group);
+        deliveries.sendsBack(group);
     }
 
     public void onSeekStarted(String group, String topic) {
         record("an operator lets " + group + " go on elsewhere in " + topic);
-        readers.onSeekStarted(now, group, topic);
+        deliveries.onSeekStarted(now, group, topic);
     }
 
     public void onSeekApplied(String group, String topic, Map<Integer, Long> offsets) {
         record(group + " goes on in " + topic + " at " + offsets);
-        readers.onSeekApplied(now, group, topic, offsets);
+        deliveries.onSeekApplied(now, group, topic, offsets);
     }
 
     /** A consumer reads the topic by offset, and never commits one. */
-    public void beginsToPull(String reader, String topic) {
+    public void onPullStarted(String reader, String topic) {
         record(reader + " begins to pull from " + topic);
-        readers.beginsToPull(topic);
+        deliveries.onPullStarted(topic);
     }
 
     /** A consumer that knows its place read the queue from one offset to another, and got these. */
@@ -355,27 +356,27 @@ public final class HistoryChecker {
         if (!ids.isEmpty()) {
             record(reader + " pulls " + String.join(" ", ids) + " from " + topic + "/" + queue);
         }
-        sends.onPulled(reader, topic + "/" + queue, from, ids, next, readers.trimmed(topic + "/" + queue));
+        sends.onPulled(reader, topic + "/" + queue, from, ids, next, deliveries.trimmed(topic + "/" + queue));
     }
 
     public void onPaused(String group, boolean paused) {
         record("an operator " + (paused ? "pauses " : "resumes ") + group);
-        readers.onPaused(now, group, paused);
+        deliveries.onPaused(now, group, paused);
     }
 
     /** For a day. What the leader alone knew of the topic is lost. */
     public void onTopicDeleted(String topic) {
         record("an operator deletes " + topic);
-        reserves.exempt(topic);
-        readers.leaderIsLost(now);
+        reserves.exemptTopic(topic);
+        deliveries.onLeaderLost(now);
     }
 
     /** @param ends of its queues */
     public void onUndeleted(String topic, Map<Integer, Long> ends) {
         record(topic + " is back, and ends at " + ends);
-        readers.leaderIsLost(now);
-        readers.revokeLeases();
-        for (SendRecord fate : sends.all()) {
+        deliveries.onLeaderLost(now);
+        deliveries.revokeLeases();
+        for (SendRecord fate : sends.allRecords()) {
             if (fate.position
                     .filter(at -> at.topic().equals(topic) && at.offset() >= ends.getOrDefault(at.queue(), 0L))
                     .isPresent()) {
@@ -388,8 +389,8 @@ public final class HistoryChecker {
     /** Less than an hour before the history ends. */
     public void onRetentionShortened(String topic) {
         record("an operator shortens the retention of " + topic);
-        shortened.add(topic);
-        reserves.exempt(topic);
+        shortenedRetentionTopics.add(topic);
+        reserves.exemptTopic(topic);
     }
 
     /**
@@ -400,11 +401,11 @@ public final class HistoryChecker {
     public void onTrimmed(String topic, int queue, long offset, long keptSinceMillis) {
         record(topic + "/" + queue + " begins at " + offset);
         deletions.deleted(topic, queue, offset);
-        readers.trimmed(
+        deliveries.trimmed(
                 new Position(topic, queue, offset, now).queueName(),
                 offset,
                 keptSinceMillis,
-                shortened.contains(topic) ? Rule.SHORTENED : Rule.KEPT);
+                shortenedRetentionTopics.contains(topic) ? Rule.SHORTENED : Rule.KEPT);
         reserves.deleted(now, topic, queue, offset);
     }
 
@@ -416,19 +417,19 @@ public final class HistoryChecker {
     // ---- the end
 
     /** What must still happen, if faults are over and everybody is there; empty if that is all. */
-    public Optional<RuleViolation> unfinished() {
+    public Optional<RuleViolation> livenessViolation() {
         try {
-            sends.finish();
+            sends.checkFinalState();
         } catch (RuleViolation unfinished) {
             return Optional.of(unfinished);
         }
-        return readers.unfinished(now);
+        return deliveries.findUndelivered(now);
     }
 
     /** What happened to the message and to those that had it, with all that happened to the group. */
-    public String story(RuleViolation broken) {
+    public String formatHistory(RuleViolation broken) {
         Set<String> subjects = new HashSet<>(Set.of(broken.messageId()));
-        subjects.addAll(readers.affectedConsumers(broken.messageId(), String.valueOf(broken.getMessage())));
+        subjects.addAll(deliveries.affectedConsumers(broken.messageId(), String.valueOf(broken.getMessage())));
         StringBuilder text = new StringBuilder("BROKEN  \"" + broken.rule().statement() + "\" (docs/"
                 + broken.rule().section() + "): " + broken.getMessage() + "\n");
         for (Line line : trace) {

@@ -9,7 +9,7 @@ import java.util.function.Predicate;
 final class LostResponses {
 
     /** The lease that remains after a lost connection, and the grace period that a new leader grants. */
-    static final long SHORTENED_MILLIS = 30_000;
+    static final long SHORTENED_LEASE_MILLIS = 30_000;
 
     /** The maximum age of a lease that a lost connection is certain to shorten: 90 s, less a margin. */
     private static final long SHORTENED_AGE_MILLIS = 80_000;
@@ -21,39 +21,41 @@ final class LostResponses {
      */
     record Response(String reader, String handle, long sentMillis, long dueMillis) {}
 
-    private final Map<String, Response> byMessage = new HashMap<>();
+    private final Map<String, Response> responsesById = new HashMap<>();
 
     /** By message: the deliveries that may have ended without a reply from the consumer. */
-    private final Map<String, Integer> deliveries = new HashMap<>();
+    private final Map<String, Integer> deliveryCounts = new HashMap<>();
 
-    void sent(String id, Response response) {
-        byMessage.put(id, response);
-        mayBeLeased(id);
+    void onSent(String id, Response response) {
+        responsesById.put(id, response);
+        countPossibleDelivery(id);
     }
 
     /** Counts a delivery. A leader that fails may have recorded one without sending the response. */
-    void mayBeLeased(String id) {
-        deliveries.merge(id, 1, Integer::sum);
+    void countPossibleDelivery(String id) {
+        deliveryCounts.merge(id, 1, Integer::sum);
     }
 
-    void received(String id, String handle) {
-        of(id).filter(response -> response.handle.equals(handle)).ifPresent(response -> byMessage.remove(id));
+    void onReceived(String id, String handle) {
+        responseOf(id)
+                .filter(response -> response.handle.equals(handle))
+                .ifPresent(response -> responsesById.remove(id));
     }
 
     /** Applies the fast path: the brokers see that a connection of the consumer has ended. */
-    void disconnected(long now, String reader) {
-        byMessage.replaceAll(
+    void onDisconnected(long now, String reader) {
+        responsesById.replaceAll(
                 (id, response) -> response.reader.equals(reader) && now - response.sentMillis < SHORTENED_AGE_MILLIS
                         ? new Response(
                                 reader,
                                 response.handle,
                                 response.sentMillis,
-                                Math.min(response.dueMillis, now + SHORTENED_MILLIS))
+                                Math.min(response.dueMillis, now + SHORTENED_LEASE_MILLIS))
                         : response);
     }
 
-    Optional<Response> of(String id) {
-        return Optional.ofNullable(byMessage.get(id));
+    Optional<Response> responseOf(String id) {
+        return Optional.ofNullable(responsesById.get(id));
     }
 
     /**
@@ -64,11 +66,11 @@ final class LostResponses {
      */
     boolean mayBeIsolated(String id, Predicate<String> isUnfinished) {
         return maybeSuspect(id)
-                && deliveries.keySet().stream()
+                && deliveryCounts.keySet().stream()
                         .anyMatch(other -> !other.equals(id) && maybeSuspect(other) && isUnfinished.test(other));
     }
 
     private boolean maybeSuspect(String id) {
-        return deliveries.getOrDefault(id, 0) >= 2;
+        return deliveryCounts.getOrDefault(id, 0) >= 2;
     }
 }

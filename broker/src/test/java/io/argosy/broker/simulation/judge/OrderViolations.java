@@ -16,21 +16,21 @@ final class OrderViolations {
      */
     private static final long DELETED_BY_MILLIS = 1_000;
 
-    private record Reordering(long untilMillis, BooleanSupplier deleted, RuleViolation broken) {}
+    private record Reordering(long untilMillis, BooleanSupplier deleted, RuleViolation violation) {}
 
-    private final List<Reordering> open = new ArrayList<>();
+    private final List<Reordering> unresolvedReorderings = new ArrayList<>();
 
     /** @param deleted whether the earlier message is gone by now, or became a dead letter because it was about to go */
     void add(long now, BooleanSupplier deleted, RuleViolation broken) {
-        open.add(new Reordering(now + DELETED_BY_MILLIS, deleted, broken));
+        unresolvedReorderings.add(new Reordering(now + DELETED_BY_MILLIS, deleted, broken));
     }
 
     /** Throws as soon as it is clear that an earlier message stays. */
     void check(long now) {
-        open.removeIf(reordering -> reordering.deleted.getAsBoolean());
-        for (Reordering reordering : open) {
+        unresolvedReorderings.removeIf(reordering -> reordering.deleted.getAsBoolean());
+        for (Reordering reordering : unresolvedReorderings) {
             if (now > reordering.untilMillis) {
-                throw reordering.broken;
+                throw reordering.violation;
             }
         }
     }

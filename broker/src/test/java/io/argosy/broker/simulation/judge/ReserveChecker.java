@@ -17,7 +17,7 @@ import java.util.TreeMap;
 public final class ReserveChecker {
 
     /** The maximum age of the measurements on which a leader acts, including a leader that is paused or slow. */
-    static final long DECISION_MILLIS = 25_000;
+    static final long MEASUREMENT_AGE_MILLIS = 25_000;
 
     private static final int LOG_TO_POOL_RATIO = 10;
 
@@ -42,7 +42,7 @@ public final class ReserveChecker {
 
         final Map<Stored, Long> deletedMillis = new HashMap<>();
         long reserveBytes;
-        boolean rejects;
+        boolean rejectsWhenFull;
         /** The history does not list its messages, so its backlog has no upper bound. */
         boolean isFlood;
     }
@@ -63,15 +63,15 @@ public final class ReserveChecker {
     }
 
     /** The broker group has a reserve pool from the start. Without this call, deletions are not checked. */
-    public void hasPool(long logBytesMax, long retentionMillis) {
+    public void setPool(long logBytesMax, long retentionMillis) {
         this.poolBytes = logBytesMax / LOG_TO_POOL_RATIO;
         this.retentionMillis = retentionMillis;
         exemptUntilMillis = -1;
     }
 
-    public void hasReserve(String name, long bytes, boolean rejects) {
+    public void setReserve(String name, long bytes, boolean rejects) {
         topic(name).reserveBytes = bytes;
-        topic(name).rejects = rejects;
+        topic(name).rejectsWhenFull = rejects;
     }
 
     public void isFlood(String name) {
@@ -79,17 +79,17 @@ public final class ReserveChecker {
     }
 
     /** An operator has deleted the topic or shortened its retention. */
-    void exempt(String name) {
+    void exemptTopic(String name) {
         exemptTopics.add(name);
     }
 
     /** The simulation has proposed a trim that ignores the pool. */
-    public void trimIsUnchecked(long nowMillis) {
-        exemptUntilMillis = Math.max(exemptUntilMillis, nowMillis + DECISION_MILLIS);
+    public void onUncheckedTrim(long nowMillis) {
+        exemptUntilMillis = Math.max(exemptUntilMillis, nowMillis + MEASUREMENT_AGE_MILLIS);
     }
 
     /** A message or a dead letter was appended to a queue. */
-    public void stored(String id, String name, int queue, long offset, long entryBytes, long nowMillis) {
+    public void onStored(String id, String name, int queue, long offset, long entryBytes, long nowMillis) {
         topic(name)
                 .queues
                 .computeIfAbsent(queue, any -> new ArrayList<>())
@@ -114,10 +114,10 @@ public final class ReserveChecker {
     }
 
     private void requireUnprotected(long now, Stored message, String what) {
-        long since = now - DECISION_MILLIS;
+        long since = now - MEASUREMENT_AGE_MILLIS;
         if (now > exemptUntilMillis
                 && !exemptTopics.contains(message.topic)
-                && now - message.sinceMillis < retentionMillis - DECISION_MILLIS
+                && now - message.sinceMillis < retentionMillis - MEASUREMENT_AGE_MILLIS
                 && consumption.isSurelyUnread(message, since)
                 && fitsItsShare(topic(message.topic), since)) {
             throw new RuleViolation(
@@ -130,13 +130,13 @@ public final class ReserveChecker {
     }
 
     private boolean fitsItsShare(Topic topic, long since) {
-        if (topic.rejects) {
+        if (topic.rejectsWhenFull) {
             return true;
         }
         long excess = excessBytesMax(topic, since);
         long needed = 0;
         for (Topic each : topics.values()) {
-            needed += each.reserveBytes + (each.rejects ? 0 : Math.min(excess, excessBytesMax(each, since)));
+            needed += each.reserveBytes + (each.rejectsWhenFull ? 0 : Math.min(excess, excessBytesMax(each, since)));
         }
         return needed <= poolBytes;
     }
@@ -163,8 +163,8 @@ public final class ReserveChecker {
      */
     void onRejected(long now, String name, long waiting, String reason) {
         Topic topic = topic(name);
-        boolean fillsReserve = topic.rejects
-                && unreadBytesMax(topic, now - DECISION_MILLIS) + (waiting + 1) * REQUEST_BYTES_MAX
+        boolean fillsReserve = topic.rejectsWhenFull
+                && unreadBytesMax(topic, now - MEASUREMENT_AGE_MILLIS) + (waiting + 1) * REQUEST_BYTES_MAX
                         >= topic.reserveBytes;
         if (!fillsReserve && topics.values().stream().anyMatch(each -> each.isFlood)) {
             throw new RuleViolation(Rule.NOT_BLOCKED, "", "a send to " + name + " is rejected: " + reason);

@@ -22,65 +22,65 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RulesTest {
 
     private static final Map<Rule, Consumer<HistoryChecker>> BAD_HISTORIES = new EnumMap<>(Map.ofEntries(
-            Map.entry(Rule.BACKUP_PREFIX, checker -> checker.backup().isInJournal(1, false)),
-            Map.entry(Rule.BACKUP_RETAINED, checker -> checker.backup().gapIsReported(1, 2, 1_000)),
-            Map.entry(Rule.BACKUP_NO_WAIT, checker -> checker.backup().rejectsSends(20_000)),
-            Map.entry(Rule.BACKUP_GAP, checker -> checker.backup().areDeleted(1, 1)),
-            Map.entry(Rule.BACKUP_RESUMES, checker -> checker.backup().shouldBeRestorable(1, false)),
-            Map.entry(Rule.BACKUP_WINDOW, checker -> checker.backup().wasRestorable(1, false)),
+            Map.entry(Rule.BACKUP_PREFIX, checker -> checker.backup().onJournaled(1, false)),
+            Map.entry(Rule.BACKUP_RETAINED, checker -> checker.backup().onGapReported(1, 2, 1_000)),
+            Map.entry(Rule.BACKUP_NO_WAIT, checker -> checker.backup().onSendsRejected(20_000)),
+            Map.entry(Rule.BACKUP_GAP, checker -> checker.backup().onEntriesDeleted(1, 1)),
+            Map.entry(Rule.BACKUP_RESUMES, checker -> checker.backup().checkRestorable(1, false)),
+            Map.entry(Rule.BACKUP_WINDOW, checker -> checker.backup().checkStillRestorable(1, false)),
             Map.entry(Rule.BACKUP_HAND_OVER, checker -> {
-                checker.backup().acknowledged(2);
-                checker.backup().handedOverAt(1);
+                checker.backup().onWriteAcked(2);
+                checker.backup().onHandOver(1);
             }),
-            Map.entry(Rule.BACKUP_FENCED, checker -> checker.backup().shouldBeFenced(false)),
+            Map.entry(Rule.BACKUP_FENCED, checker -> checker.backup().checkFenced(false)),
             Map.entry(Rule.PLACE, checker -> {
                 send(checker, "m1", "");
-                checker.stored("m1", 0);
+                checker.onStored("m1", 0);
             }),
             Map.entry(Rule.FULL_SPEED, checker -> {
                 checker.waitsIfAllFail("g");
                 consumer(checker, "C1");
-                stored(checker, "m1", "", 0);
-                stored(checker, "m2", "", 1);
+                sendAndStore(checker, "m1", "", 0);
+                sendAndStore(checker, "m2", "", 1);
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
                 checker.onAckSent("C1", "m1", "h1");
                 checker.onAcked("C1", "m1", "h1", true);
-                checker.at(11_000).onPolled("C1", "t", 1_000, 11_000);
+                checker.atTime(11_000).onPolled("C1", "t", 1_000, 11_000);
             }),
             Map.entry(Rule.ATOMIC, checker -> {
-                stored(checker, "m1", "", 0);
-                checker.outputIsStored("g", "m1");
-                checker.outputIsStored("g", "m1");
+                sendAndStore(checker, "m1", "", 0);
+                checker.onOutputStored("g", "m1");
+                checker.onOutputStored("g", "m1");
             }),
             Map.entry(Rule.LOST_RESPONSE, checker -> {
                 consumer(checker, "C1");
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 checker.onResponseSent("C1", Map.of("m1", "h1"), 30_000);
-                checker.at(41_000).onPolled("C1", "t", 31_000, 41_000);
+                checker.atTime(41_000).onPolled("C1", "t", 31_000, 41_000);
             }),
             Map.entry(Rule.LATE_ACK, checker -> {
                 consumer(checker, "C1");
                 checker.mayAcknowledgeLate("C1");
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 31_000);
-                checker.at(60_000).onAckSent("C1", "m1", "h1");
+                checker.atTime(60_000).onAckSent("C1", "m1", "h1");
                 checker.onAcked("C1", "m1", "h1", false);
             }),
             Map.entry(Rule.COUNTED, checker -> {
                 var nothing = List.of(new DeletionChecker.Counts(0, Map.of("g", Map.of(0, 0L))));
                 consumer(checker, "C1");
-                stored(checker, "m1", "", 0);
-                checker.at(2_000).onDeletionCounts("t", nothing);
+                sendAndStore(checker, "m1", "", 0);
+                checker.atTime(2_000).onDeletionCounts("t", nothing);
                 checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
                 checker.onDeletionCounts("t", nothing);
             }),
             Map.entry(Rule.UNDELETED, checker -> {
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 checker.onTopicDeleted("t");
                 checker.onUndeleted("t", Map.of(0, 0L));
             }),
             Map.entry(Rule.SHORTENED, checker -> {
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 checker.onRetentionShortened("t");
                 checker.onTrimmed("t", 0, 1, 0);
             }),
@@ -90,23 +90,23 @@ class RulesTest {
                 checker.onRejected("m1");
             }),
             Map.entry(Rule.ONCE, checker -> {
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 checker.onEnqueued("m1", "t", 0, 1);
             }),
             Map.entry(Rule.SENT_IN_ORDER, checker -> {
-                stored(checker, "m1", "", 5);
+                sendAndStore(checker, "m1", "", 5);
                 send(checker, "m2", "");
                 checker.onEnqueued("m2", "t", 0, 4);
             }),
             Map.entry(Rule.NOT_EARLY, checker -> {
                 checker.sends(new SentMessage("m1", "P", "t", "", "", 9_000, false));
-                checker.at(3_000).onEnqueued("m1", "t", 0, 0);
+                checker.atTime(3_000).onEnqueued("m1", "t", 0, 0);
             }),
             Map.entry(Rule.DELIVERED_LATER, checker -> {
                 checker.sends(new SentMessage("m1", "P", "t", "", "", 9_000, false));
                 checker.onRecallRequested("m1");
                 checker.onRecalled("m1", true);
-                checker.at(9_000).onEnqueued("m1", "t", 0, 0);
+                checker.atTime(9_000).onEnqueued("m1", "t", 0, 0);
             }),
             Map.entry(Rule.COMMITTED, checker -> {
                 checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
@@ -119,8 +119,8 @@ class RulesTest {
             }),
             Map.entry(Rule.ASKED, checker -> {
                 checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
-                checker.stored("m1", 0);
-                checker.unfinished().ifPresent(broken -> {
+                checker.onStored("m1", 0);
+                checker.livenessViolation().ifPresent(broken -> {
                     throw broken;
                 });
             }),
@@ -128,29 +128,29 @@ class RulesTest {
                 checker.waitsIfAllFail("g");
                 consumer(checker, "C1");
                 for (int i = 0; i < 5; i++) {
-                    stored(checker, "m" + i, "", i);
-                    checker.isAttempt("C1", "m" + i, 1);
-                    checker.isAttempt("C1", "m" + i, 2);
+                    sendAndStore(checker, "m" + i, "", i);
+                    checker.checkDeliveryAttempt("C1", "m" + i, 1);
+                    checker.checkDeliveryAttempt("C1", "m" + i, 2);
                 }
-                checker.at(40_000).isAttempt("C1", "m1", 2);
-                checker.becomesDeadLetter("g", "m1", false);
+                checker.atTime(40_000).checkDeliveryAttempt("C1", "m1", 2);
+                checker.onDeadLettered("g", "m1", false);
             }),
             Map.entry(Rule.AGAIN, checker -> {
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 consumer(checker, "C1");
                 consumer(checker, "C2");
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
-                checker.at(20_000).onDelivered("C2", 20_000, Map.of("m1", "h2"), 60_000);
+                checker.atTime(20_000).onDelivered("C2", 20_000, Map.of("m1", "h2"), 60_000);
             }),
             Map.entry(Rule.DONE, checker -> {
                 consumer(checker, "C1");
-                stored(checker, "m1", "", 0);
-                checker.at(90_000).unfinished().ifPresent(broken -> {
+                sendAndStore(checker, "m1", "", 0);
+                checker.atTime(90_000).livenessViolation().ifPresent(broken -> {
                     throw broken;
                 });
             }),
             Map.entry(Rule.ACKNOWLEDGED, checker -> {
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 consumer(checker, "C1");
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
                 checker.onAckSent("C1", "m1", "h1");
@@ -158,83 +158,83 @@ class RulesTest {
             }),
             Map.entry(Rule.GROUP_WAITS, checker -> {
                 checker.topic("t", true);
-                stored(checker, "m1", "k", 0);
-                stored(checker, "m2", "k", 1);
+                sendAndStore(checker, "m1", "k", 0);
+                sendAndStore(checker, "m2", "k", 1);
                 consumer(checker, "C1");
                 checker.onDelivered("C1", 1_000, Map.of("m2", "h1"), 60_000);
-                checker.at(3_000).unfinished();
+                checker.atTime(3_000).livenessViolation();
             }),
             Map.entry(Rule.OTHERS_GO_ON, checker -> {
                 checker.topic("t", true);
                 consumer(checker, "C1");
-                stored(checker, "m1", "k", 0);
-                stored(checker, "m2", "l", 1);
+                sendAndStore(checker, "m1", "k", 0);
+                sendAndStore(checker, "m2", "l", 1);
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 600_000);
-                checker.at(90_000).unfinished().ifPresent(broken -> {
+                checker.atTime(90_000).livenessViolation().ifPresent(broken -> {
                     throw broken;
                 });
             }),
             Map.entry(Rule.LETTER, checker -> {
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 consumer(checker, "C1");
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
                 checker.onNack("C1", "m1", "h1");
-                checker.becomesDeadLetter("g", "m1", false);
+                checker.onDeadLettered("g", "m1", false);
             }),
             Map.entry(Rule.LETTER_ONCE, checker -> {
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 consumer(checker, "C1");
                 checker.onFailure("C1", "m1");
                 checker.onFailure("C1", "m1");
-                checker.becomesDeadLetter("g", "m1", false);
-                checker.at(2_000);
+                checker.onDeadLettered("g", "m1", false);
+                checker.atTime(2_000);
                 checker.onDelivered("C1", 2_000, Map.of("m1", "h1"), 60_000);
             }),
             Map.entry(Rule.WANTED, checker -> {
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 checker.onConsumerStarted("C1", "g", Map.of("t", Set.of("a")), "");
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
             }),
             Map.entry(Rule.BEGINS, checker -> {
                 checker.group("g", 2, true);
-                stored(checker, "m1", "", 0);
-                checker.at(5_000);
+                sendAndStore(checker, "m1", "", 0);
+                checker.atTime(5_000);
                 consumer(checker, "C1");
                 checker.onDelivered("C1", 5_000, Map.of("m1", "h1"), 60_000);
             }),
             Map.entry(Rule.SOUGHT, checker -> {
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 consumer(checker, "C1");
                 checker.onSeekStarted("g", "t");
                 checker.onSeekApplied("g", "t", Map.of(0, 1L));
-                checker.at(9_000);
+                checker.atTime(9_000);
                 checker.onDelivered("C1", 9_000, Map.of("m1", "h1"), 60_000);
             }),
             Map.entry(Rule.PAUSED, checker -> {
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 consumer(checker, "C1");
                 checker.onPaused("g", true);
-                checker.at(9_000).onDelivered("C1", 9_000, Map.of("m1", "h1"), 60_000);
+                checker.atTime(9_000).onDelivered("C1", 9_000, Map.of("m1", "h1"), 60_000);
             }),
             Map.entry(Rule.KEPT, checker -> {
-                stored(checker, "m1", "", 0);
+                sendAndStore(checker, "m1", "", 0);
                 checker.onTrimmed("t", 0, 1, 0);
             }),
             Map.entry(Rule.PROTECTED, checker -> {
-                besideAFlood(checker, 500);
+                storeDuringFlood(checker, 500);
                 checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
             }),
             Map.entry(Rule.SAVED, checker -> {
-                besideAFlood(checker, 500);
+                storeDuringFlood(checker, 500);
                 checker.reserves().checkServed("2", "t", 0, List.of());
             }),
             Map.entry(Rule.NOT_BLOCKED, checker -> {
-                besideAFlood(checker, 500);
-                checker.at(60_000).isBusy("flood", "the log is full");
+                storeDuringFlood(checker, 500);
+                checker.atTime(60_000).onThrottled("flood", "the log is full");
             }),
             Map.entry(Rule.PULLED, checker -> {
-                stored(checker, "m1", "", 0);
-                stored(checker, "m2", "", 1);
+                sendAndStore(checker, "m1", "", 0);
+                sendAndStore(checker, "m2", "", 1);
                 checker.onPulled("L1", "t", 0, 0, List.of("m2"), 2);
             })));
 
@@ -242,18 +242,18 @@ class RulesTest {
         checker.sends(new SentMessage(id, "P", "t", messageGroup, "", 0, false));
     }
 
-    private static void stored(HistoryChecker checker, String id, String messageGroup, long offset) {
+    private static void sendAndStore(HistoryChecker checker, String id, String messageGroup, long offset) {
         send(checker, id, messageGroup);
         checker.onEnqueued(id, "t", 0, offset);
-        checker.stored(id, offset);
+        checker.onStored(id, offset);
     }
 
     /** Stores one message beside a flood. The pool has 1,000 bytes, so the topic's share is at least 500. */
-    private static void besideAFlood(HistoryChecker checker, long entryBytes) {
-        checker.reserves().hasPool(10_000, Long.MAX_VALUE);
+    private static void storeDuringFlood(HistoryChecker checker, long entryBytes) {
+        checker.reserves().setPool(10_000, Long.MAX_VALUE);
         checker.reserves().isFlood("flood");
-        stored(checker, "m1", "", 0);
-        checker.reserves().stored("m1", "t", 0, 0, entryBytes, 1_000);
+        sendAndStore(checker, "m1", "", 0);
+        checker.reserves().onStored("m1", "t", 0, 0, entryBytes, 1_000);
     }
 
     private static void consumer(HistoryChecker checker, String name) {
@@ -263,7 +263,7 @@ class RulesTest {
     }
 
     private static HistoryChecker checker() {
-        HistoryChecker checker = new HistoryChecker().at(1_000);
+        HistoryChecker checker = new HistoryChecker().atTime(1_000);
         checker.topic("t", false);
         checker.group("g", 2, false);
         return checker;
@@ -271,7 +271,7 @@ class RulesTest {
 
     @ParameterizedTest
     @EnumSource
-    void refersToAnExistingSectionOfTheDocumentation(Rule rule) throws IOException {
+    void everyRuleCitesAnExistingDocumentationSection(Rule rule) throws IOException {
         String[] pageAndAnchor = rule.section().split("#", -1);
 
         List<String> anchors = Files.readAllLines(Path.of("../docs").resolve(pageAndAnchor[0])).stream()
@@ -286,7 +286,7 @@ class RulesTest {
 
     @ParameterizedTest
     @EnumSource
-    void isBrokenByABadHistory(Rule rule) {
+    void everyRuleIsViolatedByItsBadHistory(Rule rule) {
         Consumer<HistoryChecker> history =
                 Optional.ofNullable(BAD_HISTORIES.get(rule)).orElseThrow();
 
@@ -298,13 +298,14 @@ class RulesTest {
 
     /** The other half of J15. */
     @Test
-    void noMessageIsDeliveredMoreOftenThanItsGroupSays() {
+    void deliveriesMayNotExceedTheGroupsAttemptLimit() {
         HistoryChecker checker = checker();
-        stored(checker, "m1", "", 0);
+        sendAndStore(checker, "m1", "", 0);
         consumer(checker, "C1");
-        checker.isAttempt("C1", "m1", 2);
+        checker.checkDeliveryAttempt("C1", "m1", 2);
 
-        RuleViolation broken = catchThrowableOfType(RuleViolation.class, () -> checker.isAttempt("C1", "m1", 3));
+        RuleViolation broken =
+                catchThrowableOfType(RuleViolation.class, () -> checker.checkDeliveryAttempt("C1", "m1", 3));
 
         assertThat(broken.rule()).isEqualTo(Rule.LETTER);
     }
@@ -314,12 +315,12 @@ class RulesTest {
         assertThatCode(() -> {
                     HistoryChecker checker = checker();
                     checker.topic("t", true);
-                    stored(checker, "m1", "k", 0);
-                    stored(checker, "m2", "k", 1);
+                    sendAndStore(checker, "m1", "k", 0);
+                    sendAndStore(checker, "m2", "k", 1);
                     consumer(checker, "C1");
                     checker.onDelivered("C1", 1_000, Map.of("m2", "h1"), 60_000);
-                    checker.at(1_100).onTrimmed("t", 0, 1, Long.MAX_VALUE);
-                    checker.at(3_000).unfinished();
+                    checker.atTime(1_100).onTrimmed("t", 0, 1, Long.MAX_VALUE);
+                    checker.atTime(3_000).livenessViolation();
                 })
                 .doesNotThrowAnyException();
     }
@@ -327,7 +328,7 @@ class RulesTest {
     @Test
     void topicThatMayExceedItsShareMayLoseUnreadMessages() {
         HistoryChecker checker = checker();
-        besideAFlood(checker, 501);
+        storeDuringFlood(checker, 501);
 
         assertThatCode(() -> checker.onTrimmed("t", 0, 1, Long.MAX_VALUE)).doesNotThrowAnyException();
     }
@@ -336,7 +337,7 @@ class RulesTest {
     void messageIsProtectedUntilTheSlowestConsumerGroupMayHaveReadIt() {
         for (boolean hasSlowGroup : List.of(false, true)) {
             HistoryChecker checker = checker();
-            besideAFlood(checker, 500);
+            storeDuringFlood(checker, 500);
             consumer(checker, "C1");
             checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
             checker.onAckSent("C1", "m1", "h1");
@@ -347,29 +348,29 @@ class RulesTest {
             }
 
             RuleViolation broken = catchThrowableOfType(
-                    RuleViolation.class, () -> checker.at(60_000).onTrimmed("t", 0, 1, Long.MAX_VALUE));
+                    RuleViolation.class, () -> checker.atTime(60_000).onTrimmed("t", 0, 1, Long.MAX_VALUE));
 
             assertThat(broken != null).isEqualTo(hasSlowGroup);
         }
     }
 
     @Test
-    void goodHistoryBreaksNone() {
+    void validHistoryViolatesNoRule() {
         assertThatCode(() -> {
                     HistoryChecker checker = checker();
                     checker.topic("t", true);
                     consumer(checker, "C1");
-                    stored(checker, "m1", "k", 0);
-                    stored(checker, "m2", "k", 1);
+                    sendAndStore(checker, "m1", "k", 0);
+                    sendAndStore(checker, "m2", "k", 1);
                     checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
                     checker.onNack("C1", "m1", "h1");
-                    checker.at(3_000).onDelivered("C1", 3_000, Map.of("m1", "h2"), 60_000);
+                    checker.atTime(3_000).onDelivered("C1", 3_000, Map.of("m1", "h2"), 60_000);
                     checker.onAckSent("C1", "m1", "h2");
                     checker.onDelivered("C1", 1_000, Map.of("m2", "h3"), 60_000);
                     checker.onAckSent("C1", "m2", "h3");
                     checker.onAcked("C1", "m1", "h2", true);
                     checker.onAcked("C1", "m2", "h3", true);
-                    assertThat(checker.unfinished()).isEmpty();
+                    assertThat(checker.livenessViolation()).isEmpty();
                 })
                 .doesNotThrowAnyException();
     }

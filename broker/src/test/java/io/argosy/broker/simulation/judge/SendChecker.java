@@ -14,7 +14,7 @@ final class SendChecker {
     private static final long COMMIT_REMEMBERED_MILLIS = 590_000;
 
     /** Clocks may be wrong by so much, and no promise is broken: docs/operate/troubleshooting.md#a-clock-is-wrong. */
-    private static final long CLOCK_MILLIS = 5_000;
+    private static final long CLOCK_SKEW_MILLIS = 5_000;
 
     /** Where a message stands; the first replica that applied it said so. */
     record Position(String topic, int queue, long offset, long sinceMillis) {
@@ -34,9 +34,9 @@ final class SendChecker {
     static final class SendRecord {
         final SentMessage sent;
         /** By queue: messages of the same producer that were stored there before this one was sent. */
-        final Map<String, Long> after;
+        final Map<String, Long> earlierOffsetsByQueue;
         /** In the same request, in front of this one. */
-        Optional<SendRecord> before = Optional.empty();
+        Optional<SendRecord> previousInRequest = Optional.empty();
 
         boolean stored;
         boolean rejected;
@@ -51,12 +51,12 @@ final class SendChecker {
         RequestState rollback = RequestState.NONE;
         RequestState recall = RequestState.NONE;
 
-        SendRecord(SentMessage sent, Map<String, Long> after) {
+        SendRecord(SentMessage sent, Map<String, Long> earlierOffsetsByQueue) {
             this.sent = sent;
-            this.after = after;
+            this.earlierOffsetsByQueue = earlierOffsetsByQueue;
         }
 
-        boolean isOpen() {
+        boolean isTransactionOpen() {
             return sent.half() && commit == RequestState.NONE && rollback == RequestState.NONE;
         }
 
@@ -66,9 +66,9 @@ final class SendChecker {
     }
 
     private final Map<String, SendRecord> records = new LinkedHashMap<>();
-    private final Map<String, Map<String, Long>> storedBy = new HashMap<>();
+    private final Map<String, Map<String, Long>> offsetsByProducer = new HashMap<>();
 
-    SendRecord of(String id) {
+    SendRecord recordOf(String id) {
         SendRecord send = records.get(id);
         if (send == null) {
             throw new RuleViolation(Rule.DONE, id, id + " was never sent");
@@ -80,29 +80,30 @@ final class SendChecker {
         return records.containsKey(id);
     }
 
-    Iterable<SendRecord> all() {
+    Iterable<SendRecord> allRecords() {
         return records.values();
     }
 
     /** Returns the number of delayed and transactional messages that were sent to the topic and are in no queue. */
-    long waitingIn(String topic) {
+    long pendingCount(String topic) {
         return records.values().stream()
                 .filter(send -> send.sent.topic().equals(topic) && send.isPending() && send.position.isEmpty())
                 .count();
     }
 
     void onSent(SentMessage sent) {
-        records.put(sent.id(), new SendRecord(sent, Map.copyOf(storedBy.getOrDefault(sent.producer(), Map.of()))));
+        records.put(
+                sent.id(), new SendRecord(sent, Map.copyOf(offsetsByProducer.getOrDefault(sent.producer(), Map.of()))));
     }
 
     /** Both are in one request. */
-    void follows(String id, String before) {
-        of(id).before = Optional.of(of(before));
+    void recordRequestOrder(String id, String before) {
+        recordOf(id).previousInRequest = Optional.of(recordOf(before));
     }
 
     /** The producer hears that it is stored. */
     void stored(String id, long offset) {
-        SendRecord send = of(id);
+        SendRecord send = recordOf(id);
         send.stored = true;
         if (send.isPending()) {
             return;
@@ -117,13 +118,14 @@ final class SendChecker {
                                     .orElse("stands nowhere"));
         }
         Position at = send.firstPosition.get();
-        storedBy.computeIfAbsent(send.sent.producer(), name -> new HashMap<>())
+        offsetsByProducer
+                .computeIfAbsent(send.sent.producer(), name -> new HashMap<>())
                 .merge(at.queueName(), at.offset(), Math::max);
     }
 
     /** The producer hears that nothing happened, and none of its tries may have had an effect. */
     void rejected(String id) {
-        SendRecord send = of(id);
+        SendRecord send = recordOf(id);
         send.rejected = true;
         requireNotRejected(send);
     }
@@ -137,11 +139,11 @@ final class SendChecker {
 
     /** It was a dead letter, and gets another place. */
     void onRedriven(String id) {
-        of(id).position = Optional.empty();
+        recordOf(id).position = Optional.empty();
     }
 
     void onEnqueued(long now, String id, String topic, int queue, long offset) {
-        SendRecord send = of(id);
+        SendRecord send = recordOf(id);
         Position at = new Position(topic, queue, offset, now);
         if (send.position.isPresent()) {
             throw new RuleViolation(
@@ -153,7 +155,7 @@ final class SendChecker {
         send.position = Optional.of(at);
         send.firstPosition = send.firstPosition.or(() -> Optional.of(at));
         requireNotRejected(send);
-        if (now < send.sent.dueMillis() - CLOCK_MILLIS) {
+        if (now < send.sent.dueMillis() - CLOCK_SKEW_MILLIS) {
             throw new RuleViolation(
                     Rule.NOT_EARLY, id, id + " is delivered " + (send.sent.dueMillis() - now) + " ms before its time");
         }
@@ -167,7 +169,7 @@ final class SendChecker {
                     id + " is delivered, but its transaction was "
                             + (send.commit == RequestState.NONE ? "never committed" : "rolled back"));
         }
-        Long before = send.after.get(at.queueName());
+        Long before = send.earlierOffsetsByQueue.get(at.queueName());
         if (before != null && before > offset && !send.isPending()) {
             throw new RuleViolation(
                     Rule.SENT_IN_ORDER,
@@ -176,7 +178,9 @@ final class SendChecker {
                             + " had sent earlier, at " + before);
         }
         // Messages of a request and a queue are one entry: what was in front stands already.
-        for (Optional<SendRecord> first = send.before; first.isPresent(); first = first.get().before) {
+        for (Optional<SendRecord> first = send.previousInRequest;
+                first.isPresent();
+                first = first.get().previousInRequest) {
             SendRecord missing = first.get();
             if (missing.position.isEmpty()
                     && missing.sent.messageGroup().equals(send.sent.messageGroup())
@@ -211,7 +215,7 @@ final class SendChecker {
     }
 
     void onEndRequested(String id, boolean commit) {
-        SendRecord send = of(id);
+        SendRecord send = recordOf(id);
         if (commit && send.commit == RequestState.NONE) {
             send.commit = RequestState.ASKED;
         } else if (!commit && send.rollback == RequestState.NONE) {
@@ -221,7 +225,7 @@ final class SendChecker {
 
     /** @param granted it was, or it is told that the other end holds */
     void onTransactionEnded(long now, String id, boolean commit, boolean granted) {
-        SendRecord send = of(id);
+        SendRecord send = recordOf(id);
         if (commit && send.commit != RequestState.GRANTED) {
             send.committedMillis = now;
         } else if (commit && !granted && now - send.committedMillis > COMMIT_REMEMBERED_MILLIS) {
@@ -248,13 +252,13 @@ final class SendChecker {
     }
 
     void onRecallRequested(String id) {
-        of(id).recall = RequestState.ASKED;
+        recordOf(id).recall = RequestState.ASKED;
     }
 
     /** @param granted false if it was delivered already */
     void onRecalled(long now, String id, boolean granted) {
-        SendRecord send = of(id);
-        if (granted ? send.position.isPresent() : now < send.sent.dueMillis() - CLOCK_MILLIS) {
+        SendRecord send = recordOf(id);
+        if (granted ? send.position.isPresent() : now < send.sent.dueMillis() - CLOCK_SKEW_MILLIS) {
             throw new RuleViolation(
                     Rule.DELIVERED_LATER,
                     id,
@@ -264,9 +268,9 @@ final class SendChecker {
     }
 
     /** Faults are over, and there was time enough for everything. */
-    void finish() {
+    void checkFinalState() {
         for (SendRecord send : records.values()) {
-            if (send.stored && send.isOpen()) {
+            if (send.stored && send.isTransactionOpen()) {
                 throw new RuleViolation(
                         Rule.ASKED, send.sent.id(), "no producer is asked about the transaction of " + send.sent.id());
             }

@@ -13,18 +13,18 @@ final class AtomicOutputs {
     static final String TOPIC = "outputs";
 
     private static final String GROUP = "group";
-    private static final String INPUT = "input";
+    private static final String INPUT_PROPERTY = "input";
 
     private AtomicOutputs() {}
 
     static Message of(String id, String group, String inputId) {
         return textMessage(TOPIC, propertiesWithId(id).setMessageType(MessageType.NORMAL), id)
                 .putUserProperties(GROUP, group)
-                .putUserProperties(INPUT, inputId)
+                .putUserProperties(INPUT_PROPERTY, inputId)
                 .build();
     }
 
     static void reportStored(Message output, HistoryChecker checker) {
-        checker.outputIsStored(output.getUserPropertiesOrThrow(GROUP), output.getUserPropertiesOrThrow(INPUT));
+        checker.onOutputStored(output.getUserPropertiesOrThrow(GROUP), output.getUserPropertiesOrThrow(INPUT_PROPERTY));
     }
 }

@@ -51,7 +51,7 @@ import java.util.concurrent.Executor;
 final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
 
     private static final long REACTION_NANOS = 100_000;
-    private static final long HOUSE_NANOS = 500 * VirtualTime.MILLI;
+    private static final long HOUSEKEEPING_NANOS = 500 * VirtualTime.MILLI;
     private static final long REPORT_NANOS = VirtualTime.SECOND;
     private static final int SEGMENT_BYTES = 4 << 10;
     /** The size of a {@link ReplicaLog}'s file that holds messages of a {@link FloodProducer}. */
@@ -64,7 +64,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private final ReplicatedState state;
     private final ComponentLifecycle lifecycle = new ComponentLifecycle();
     private final LeaderWiring leader;
-    private final Map<String, LeaderOnlyRpcMethod> calls;
+    private final Map<String, LeaderOnlyRpcMethod> rpcMethods;
     private final MajorityWallClock clock;
     private final long nanoOffset;
     private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
@@ -73,7 +73,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     /** Questions that producers got here since the last report. */
     private List<Long> checkedTickets = List.of();
 
-    private LeadershipView.View reportedTo = LeadershipView.View.NONE;
+    private LeadershipView.View lastReportView = LeadershipView.View.NONE;
 
     BrokerProcess(
             BrokerSimulation simulation,
@@ -98,12 +98,12 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                         state,
                         ALLOW_ALL,
                         new TopicDefaults(
-                                new AutoCreate(simulation.plan().topicsAppear(), 2),
-                                simulation.plan().retention()),
+                                new AutoCreate(simulation.script().autoCreatesTopics(), 2),
+                                simulation.script().retention()),
                         Duration.ofDays(7),
                         RetentionConfig.of(
-                                LogCapacity.fixed(simulation.plan().logBytesMax()),
-                                simulation.plan().hasFlood() ? FLOOD_SEGMENT_BYTES : SEGMENT_BYTES),
+                                LogCapacity.fixed(simulation.script().logBytesMax()),
+                                simulation.script().hasFlood() ? FLOOD_SEGMENT_BYTES : SEGMENT_BYTES),
                         this,
                         this,
                         new ByteBudget(64 << 20, Integer.MAX_VALUE),
@@ -112,10 +112,10 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                         noLevelHold(),
                         simulation.backup().environmentOf(this),
                         clock,
-                        clock::isCompared,
+                        clock::isComparedWithPeers,
                         this::nanoTime),
                 lifecycle);
-        this.calls = LeaderMethodTable.of(leader.api(), "g1", clock);
+        this.rpcMethods = LeaderMethodTable.of(leader.api(), "g1", clock);
         log.start(state.machine(), firstIndex);
     }
 
@@ -128,10 +128,12 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     }
 
     void start() {
-        state.queues().onAdvance((topicId, queueId, end) -> simulation.places().onAdvance(this, topicId, queueId, end));
-        leader.startSchedulers(source -> checkSource = source, ProducerRpcMethods::statusCheck, lifecycle);
-        leader.leadership().onChange(() -> run(0, () -> simulation.connections().leadershipChanged(this)));
-        if (simulation.plan().hasFlood()) {
+        state.queues()
+                .onAdvance(
+                        (topicId, queueId, end) -> simulation.offsetObserver().onAdvance(this, topicId, queueId, end));
+        leader.startSchedulers(source -> checkSource = source, ProducerRpcMethods::encodeTransactionCheck, lifecycle);
+        leader.leadership().onChange(() -> run(0, () -> simulation.connections().onLeadershipChanged(this)));
+        if (simulation.script().hasFlood()) {
             // As in production, growth triggers a check. A flood could otherwise fill the log between two checks.
             state.machine().onApplied(entries -> {
                 if (leader.retention().isCheckDueAfter(entries)) {
@@ -139,7 +141,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
                 }
             });
         }
-        run(random.nextLong(HOUSE_NANOS), this::keepHouse);
+        run(random.nextLong(HOUSEKEEPING_NANOS), this::runHousekeeping);
         run(random.nextLong(REPORT_NANOS), this::report);
         run(random.nextLong(REPORT_NANOS), this::sendTransactionChecks);
         run(0, this::compareClocks);
@@ -147,7 +149,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
 
     /** As replicas ask each other for their time. */
     private void compareClocks() {
-        clock.compare();
+        clock.compareWithPeers();
         for (Machine other : simulation.group().machines()) {
             if (other != machine
                     && simulation.reachableProcess(machine, other.id()).isPresent()
@@ -158,13 +160,13 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         run(simulation.pauseNanos(VirtualTime.SECOND), this::compareClocks);
     }
 
-    void end() {
+    void terminate() {
         alive = false;
         simulation.connections().onBrokerDied(this);
     }
 
     long logBytesMax() {
-        return simulation.plan().logBytesMax();
+        return simulation.script().logBytesMax();
     }
 
     boolean isAlive() {
@@ -202,12 +204,12 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         if (method.equals(PendingBatchSend.METHOD)) {
             return PendingBatchSend.handlerAt(leader);
         }
-        return Optional.ofNullable(calls.get(method))
+        return Optional.ofNullable(rpcMethods.get(method))
                 .orElseThrow(() -> new IllegalArgumentException(method))
                 .handler();
     }
 
-    private void keepHouse() {
+    private void runHousekeeping() {
         if (random.nextInt(8) == 0) {
             state.machine().flush();
         }
@@ -215,11 +217,11 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
             checkRetention();
         }
         leader.runChecks(peer -> CompletableFuture.completedFuture(simulation.levelKnownTo(peer)));
-        run(simulation.pauseNanos(HOUSE_NANOS), this::keepHouse);
+        run(simulation.pauseNanos(HOUSEKEEPING_NANOS), this::runHousekeeping);
     }
 
     private void checkRetention() {
-        simulation.backup().retentionSees(log.usedFraction());
+        simulation.backup().onRetentionCheck(log.usedFraction());
         leader.retention().check();
     }
 
@@ -227,14 +229,15 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private void report() {
         leader.clients().expire();
         LeadershipView.View view = view();
-        Optional<ReplicaId> leader = view.leader().filter(id -> !view.self());
+        Optional<ReplicaId> leader = view.leader().filter(id -> !view.isLeader());
         if (leader.isPresent()) {
-            boolean everything = !view.equals(reportedTo);
+            boolean everything = !view.equals(lastReportView);
             var report = this.leader.clients().report(everything);
             Optional<BrokerProcess> to = simulation.reachableProcess(machine, leader.get());
-            reportedTo = to.isPresent() ? view : LeadershipView.View.NONE;
+            lastReportView = to.isPresent() ? view : LeadershipView.View.NONE;
             to.ifPresent(process -> process.run(
-                    simulation.group().delay(), () -> process.leader.clients().merge(report)));
+                    simulation.group().networkDelayNanos(),
+                    () -> process.leader.clients().merge(report)));
         }
         run(simulation.pauseNanos(REPORT_NANOS), this::report);
     }
@@ -243,8 +246,9 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private void sendTransactionChecks() {
         run(simulation.pauseNanos(REPORT_NANOS), this::sendTransactionChecks);
         LeadershipView.View view = view();
-        Optional<BrokerProcess> leader =
-                view.self() ? Optional.of(this) : view.leader().flatMap(id -> simulation.reachableProcess(machine, id));
+        Optional<BrokerProcess> leader = view.isLeader()
+                ? Optional.of(this)
+                : view.leader().flatMap(id -> simulation.reachableProcess(machine, id));
         List<Producer> producers = simulation.producersAt(this);
         if (leader.isEmpty() || producers.isEmpty()) {
             return;
@@ -258,12 +262,12 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         checkedTickets = List.of();
         leader.get()
                 .run(
-                        simulation.group().delay(),
+                        simulation.group().networkDelayNanos(),
                         () -> leader.get()
                                 .checkSource
-                                .next(
+                                .nextChecks(
                                         report,
-                                        due -> run(simulation.group().delay(), () -> {
+                                        due -> run(simulation.group().networkDelayNanos(), () -> {
                                             checkedTickets = due.stream()
                                                     .map(ProducerQuestion::getNumber)
                                                     .toList();
@@ -276,10 +280,10 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
 
     /** Runs the action as this process would: later if it is stopped, never if it has died by then. */
     void run(long delayNanos, Runnable action) {
-        simulation.time().after(delayNanos, () -> deliver(action));
+        simulation.time().schedule(delayNanos, () -> runOrDefer(action));
     }
 
-    private void deliver(Runnable action) {
+    private void runOrDefer(Runnable action) {
         if (!alive) {
             return;
         }
@@ -291,15 +295,15 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         if (deferredTasks.size() == 1) {
             simulation
                     .time()
-                    .after(machine.pausedUntilNanos() - simulation.time().nanos(), this::release);
+                    .schedule(machine.pausedUntilNanos() - simulation.time().nanos(), this::runDeferredTasks);
         }
     }
 
-    private void release() {
+    private void runDeferredTasks() {
         if (machine.isPaused()) {
             simulation
                     .time()
-                    .after(machine.pausedUntilNanos() - simulation.time().nanos(), this::release);
+                    .schedule(machine.pausedUntilNanos() - simulation.time().nanos(), this::runDeferredTasks);
             return;
         }
         while (alive && !deferredTasks.isEmpty()) {
@@ -324,12 +328,12 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     }
 
     @Override
-    public EventLoop loop(String name) {
+    public EventLoop newEventLoop(String name) {
         return new VirtualLoop();
     }
 
     @Override
-    public ScheduledTaskThread timer(String name) {
+    public ScheduledTaskThread newTimer(String name) {
         return new ScheduledTaskThread() {
             @Override
             public void execute(Runnable task) {
@@ -359,7 +363,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         private final Deque<Runnable> tasks = new ArrayDeque<>();
         private final TreeSet<Alarm> alarms =
                 new TreeSet<>(Comparator.comparingLong(Alarm::nanoTime).thenComparingLong(Alarm::number));
-        private Runnable turnEnd = () -> {};
+        private Runnable onIterationEnd = () -> {};
         private long nextSequence;
         private boolean started;
         private long nextTurnNanos = Long.MAX_VALUE;
@@ -367,7 +371,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         @Override
         public void start() {
             started = true;
-            turnBy(nanoTime());
+            scheduleIteration(nanoTime());
         }
 
         @Override
@@ -379,25 +383,25 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         }
 
         @Override
-        public void onTurnEnd(Runnable action) {
-            turnEnd = action;
+        public void onIterationEnd(Runnable action) {
+            onIterationEnd = action;
         }
 
         @Override
         public void execute(Runnable task) {
             tasks.addLast(task);
-            turnBy(nanoTime() + random.nextLong(REACTION_NANOS));
+            scheduleIteration(nanoTime() + random.nextLong(REACTION_NANOS));
         }
 
         @Override
         public EventLoop.Timer scheduleAt(long atNanos, Runnable task) {
             Alarm alarm = new Alarm(atNanos, nextSequence++, task);
             alarms.add(alarm);
-            turnBy(atNanos);
+            scheduleIteration(atNanos);
             return () -> alarms.remove(alarm);
         }
 
-        private void turnBy(long atNanos) {
+        private void scheduleIteration(long atNanos) {
             if (started && atNanos < nextTurnNanos) {
                 nextTurnNanos = atNanos;
                 run(atNanos - nanoTime(), () -> {
@@ -416,11 +420,11 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
             while (!alarms.isEmpty() && alarms.first().nanoTime <= nanoTime()) {
                 alarms.pollFirst().task.run();
             }
-            turnEnd.run();
+            onIterationEnd.run();
             if (!tasks.isEmpty()) {
-                turnBy(nanoTime());
+                scheduleIteration(nanoTime());
             } else if (!alarms.isEmpty()) {
-                turnBy(alarms.first().nanoTime);
+                scheduleIteration(alarms.first().nanoTime);
             }
         }
     }

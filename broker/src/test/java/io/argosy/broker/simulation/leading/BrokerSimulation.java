@@ -58,12 +58,12 @@ import java.util.function.LongFunction;
 final class BrokerSimulation {
 
     /** At the end of a message's id: each consumer fails with it, or dies of it. */
-    static final String FAILS = "-fails";
+    static final String FAILURE_SUFFIX = "-fails";
 
-    static final String KILLS = "-kills";
+    static final String CRASH_SUFFIX = "-kills";
 
     /** The suffix of the id of a message that takes a push consumer long to process. */
-    static final String SLOW = "-slow";
+    static final String SLOW_SUFFIX = "-slow";
 
     static final int REPLICAS = 3;
 
@@ -73,7 +73,7 @@ final class BrokerSimulation {
      * Between two steps that lie further apart, what runs all the time runs seldom, for the sake of histories that last
      * for days.
      */
-    private static final long NIGHT_NANOS = 1_000 * VirtualTime.SECOND;
+    private static final long IDLE_GAP_NANOS = 1_000 * VirtualTime.SECOND;
 
     private static final long AT_NIGHT_NANOS = 30 * VirtualTime.SECOND;
 
@@ -85,39 +85,42 @@ final class BrokerSimulation {
     private final HistoryChecker checker = new HistoryChecker();
     private final GroupLog group;
     private final ClientConnections connections = new ClientConnections();
-    private final OffsetObserver places = new OffsetObserver(this);
+    private final OffsetObserver offsetObserver = new OffsetObserver(this);
     private final SimulatedBackup backup;
     private final SplittableRandom random;
-    private final Map<String, Slot> clients = new TreeMap<>();
+    private final Map<String, ConsumerSlot> clients = new TreeMap<>();
     private final Map<String, Producer> producers = new TreeMap<>();
-    private final NavigableSet<Long> stepsNanos = new TreeSet<>();
+    private final NavigableSet<Long> stepTimesNanos = new TreeSet<>();
     /** The disk on which replicas exchange snapshots. It is never made to fail. */
-    private final Disk snapshots = new FaultyDisk(new SplittableRandom(0));
+    private final Disk snapshotDisk = new FaultyDisk(new SplittableRandom(0));
 
     private Optional<SplittableRandom> savingFault = Optional.empty();
-    private boolean allFail;
+    private boolean allConsumersFail;
 
     /** A topic is deleted, and will come back. */
     private boolean deleted;
 
     /** A consumer as its users know it: a program that is started again and again. */
-    private static final class Slot {
+    private static final class ConsumerSlot {
         final String name;
-        final BiFunction<String, SplittableRandom, ReadingClient> program;
+        final BiFunction<String, SplittableRandom, ReadingClient> clientFactory;
         final SplittableRandom random;
-        Optional<ReadingClient> running = Optional.empty();
-        int starts;
+        Optional<ReadingClient> runningClient = Optional.empty();
+        int startCount;
 
-        Slot(String name, BiFunction<String, SplittableRandom, ReadingClient> program, SplittableRandom random) {
+        ConsumerSlot(
+                String name,
+                BiFunction<String, SplittableRandom, ReadingClient> clientFactory,
+                SplittableRandom random) {
             this.name = name;
-            this.program = program;
+            this.clientFactory = clientFactory;
             this.random = random;
         }
 
         void start() {
-            if (running.filter(ClientProcess::isAlive).isEmpty()) {
-                ReadingClient begun = program.apply(name + "." + ++starts, random.split());
-                running = Optional.of(begun);
+            if (runningClient.filter(ClientProcess::isAlive).isEmpty()) {
+                ReadingClient begun = clientFactory.apply(name + "." + ++startCount, random.split());
+                runningClient = Optional.of(begun);
                 begun.start();
             }
         }
@@ -129,7 +132,7 @@ final class BrokerSimulation {
         this.random = new SplittableRandom(script.seed() * 0x9E3779B97F4A7C15L);
         this.group = new GroupLog(time, this::pauseNanos, random.split());
         for (int i = 1; i <= REPLICAS; i++) {
-            group.join(new Machine(this, i, random.split()));
+            group.addMachine(new Machine(this, i, random.split()));
         }
         for (String name : List.of("P1", "P2")) {
             producers.put(name, new Producer(this, name, random.split()));
@@ -140,27 +143,28 @@ final class BrokerSimulation {
     void run() {
         try (backup) {
             runScript();
-            backup.finish();
+            backup.checkFinalState();
         }
     }
 
     private void runScript() {
         group.machines().forEach(Machine::start);
         group.start();
-        runUntilLed();
+        runUntilLeaderElected();
         prepare();
         producers.values().forEach(Producer::start);
         checkOffsets();
         long begin = time.nanos();
         for (Script.Step step : script.selectedSteps()) {
-            stepsNanos.add(begin + step.atMillis() * VirtualTime.MILLI);
-            time.after(step.atMillis() * VirtualTime.MILLI, () -> step.action().accept(this, script.diceOf(step)));
+            stepTimesNanos.add(begin + step.atMillis() * VirtualTime.MILLI);
+            time.schedule(
+                    step.atMillis() * VirtualTime.MILLI, () -> step.action().accept(this, script.randomOf(step)));
         }
         time.runUntil(begin + script.lengthMillis() * VirtualTime.MILLI);
-        settle();
+        healAndConverge();
     }
 
-    private void runUntilLed() {
+    private void runUntilLeaderElected() {
         while (leader().isEmpty()) {
             time.runUntil(time.nanos() + 10 * VirtualTime.MILLI);
         }
@@ -168,13 +172,14 @@ final class BrokerSimulation {
 
     private void prepare() {
         // A consumer group's default acknowledgement timeout depends on the level at its creation.
-        while (leader().filter(process -> process.state().features().current() == Script.firstLevel(script.seed()))
+        while (leader().filter(
+                        process -> process.state().features().current() == Script.initialFeatureLevel(script.seed()))
                 .isEmpty()) {
             time.runUntil(time.nanos() + 10 * VirtualTime.MILLI);
         }
         int[] open = {0};
         for (GroupPlan plan : script.groups()) {
-            checker().group(plan.name(), plan.attempts(), plan.latest());
+            checker().group(plan.name(), plan.attempts(), plan.startsAtLatest());
             if (plan.backsOff()) {
                 checker().waitsIfAllFail(plan.name());
             }
@@ -187,7 +192,7 @@ final class BrokerSimulation {
                                             Optional.of(plan.attempts()),
                                             Optional.of(List.of(Duration.ofSeconds(1))),
                                             Optional.of(
-                                                    plan.latest()
+                                                    plan.startsAtLatest()
                                                             ? ConsumerGroupSettings.StartPosition.LATEST
                                                             : ConsumerGroupSettings.StartPosition.EARLIEST),
                                             Optional.empty())
@@ -204,18 +209,18 @@ final class BrokerSimulation {
             topics.add(new TopicPlan(FloodProducer.TOPIC, false, 1, true));
             checker().reserves().isFlood(FloodProducer.TOPIC);
         }
-        if (Script.firstLevel(script.seed()) >= Feature.RESERVES.level()) {
+        if (Script.initialFeatureLevel(script.seed()) >= Feature.RESERVES.level()) {
             checker()
                     .reserves()
-                    .hasPool(script.logBytesMax(), script.retention().toMillis());
+                    .setPool(script.logBytesMax(), script.retention().toMillis());
         }
         for (TopicPlan plan : topics) {
             checker().topic(plan.name(), plan.inOrder());
             if (plan.reserveBytes() > 0) {
                 checker()
-                        .note(plan.name() + " has a reserve of " + plan.reserveBytes()
-                                + (plan.rejects() ? " and refuses" : ""));
-                checker().reserves().hasReserve(plan.name(), plan.reserveBytes(), plan.rejects());
+                        .recordEvent(plan.name() + " has a reserve of " + plan.reserveBytes()
+                                + (plan.rejectsWhenFull() ? " and refuses" : ""));
+                checker().reserves().setReserve(plan.name(), plan.reserveBytes(), plan.rejectsWhenFull());
             }
             if (plan.precreated()) {
                 open[0]++;
@@ -225,7 +230,7 @@ final class BrokerSimulation {
                                 plan.name(),
                                 plan.queues(),
                                 script.retention(),
-                                plan.rejects() ? FullLogPolicy.REFUSE : FullLogPolicy.DELETE_OLDEST,
+                                plan.rejectsWhenFull() ? FullLogPolicy.REFUSE : FullLogPolicy.DELETE_OLDEST,
                                 plan.inOrder() ? TopicType.FIFO : TopicType.NORMAL,
                                 0,
                                 Optional.of(plan.reserveBytes())
@@ -240,25 +245,25 @@ final class BrokerSimulation {
     }
 
     private void checkOffsets() {
-        places.checkDeletions();
-        time.after(pauseNanos(100 * VirtualTime.MILLI), this::checkOffsets);
+        offsetObserver.checkDeletions();
+        time.schedule(pauseNanos(100 * VirtualTime.MILLI), this::checkOffsets);
     }
 
     /** What runs again and again rests for so long in between. */
     long pauseNanos(long usualNanos) {
-        if (script.lengthMillis() * VirtualTime.MILLI < NIGHT_NANOS) {
+        if (script.lengthMillis() * VirtualTime.MILLI < IDLE_GAP_NANOS) {
             return usualNanos;
         }
-        Long before = stepsNanos.floor(time.nanos() - NIGHT_NANOS / 2);
-        Long next = stepsNanos.higher(time.nanos() - NIGHT_NANOS / 2);
-        boolean night = before != null && next != null && next > time.nanos() + NIGHT_NANOS / 2;
+        Long before = stepTimesNanos.floor(time.nanos() - IDLE_GAP_NANOS / 2);
+        Long next = stepTimesNanos.higher(time.nanos() - IDLE_GAP_NANOS / 2);
+        boolean night = before != null && next != null && next > time.nanos() + IDLE_GAP_NANOS / 2;
         return night ? Math.max(usualNanos, AT_NIGHT_NANOS) : usualNanos;
     }
 
     /** Faults are over and everybody is back: now all must happen that was promised. */
-    private void settle() {
-        checker().note("all faults are over, and all clients are there");
-        allFail = false;
+    private void healAndConverge() {
+        checker().recordEvent("all faults are over, and all clients are there");
+        allConsumersFail = false;
         savingFault = Optional.empty();
         group.machines().forEach(machine -> {
             machine.heal();
@@ -269,7 +274,7 @@ final class BrokerSimulation {
         Optional<RuleViolation> unfinished;
         do {
             time.runUntil(time.nanos() + 2 * VirtualTime.SECOND);
-            unfinished = checker().unfinished();
+            unfinished = checker().livenessViolation();
             // Each message that ends its consumers takes minutes to become a dead letter, and none does twice.
             calmMillis = Math.max(calmMillis, checker.lastAwaitedMillis());
         } while ((unfinished.isPresent() || deleted) && time.millis() < calmMillis + TIMEOUT_MILLIS);
@@ -285,7 +290,7 @@ final class BrokerSimulation {
     }
 
     HistoryChecker checker() {
-        return checker.at(time.millis());
+        return checker.atTime(time.millis());
     }
 
     GroupLog group() {
@@ -296,19 +301,19 @@ final class BrokerSimulation {
         return connections;
     }
 
-    OffsetObserver places() {
-        return places;
+    OffsetObserver offsetObserver() {
+        return offsetObserver;
     }
 
     SimulatedBackup backup() {
         return backup;
     }
 
-    Disk snapshots() {
-        return snapshots;
+    Disk snapshotDisk() {
+        return snapshotDisk;
     }
 
-    Script plan() {
+    Script script() {
         return script;
     }
 
@@ -327,18 +332,20 @@ final class BrokerSimulation {
                 .filter(machine -> machine.id().equals(id))
                 .filter(machine -> machine == from || (!machine.isIsolated() && !from.isIsolated()))
                 .findFirst()
-                .flatMap(Machine::life);
+                .flatMap(Machine::process);
     }
 
     int levelKnownTo(ReplicaId peer) {
-        return reachableProcess(group.machines().get(0), peer).isPresent() ? Script.firstLevel(script.seed()) : 0;
+        return reachableProcess(group.machines().get(0), peer).isPresent()
+                ? Script.initialFeatureLevel(script.seed())
+                : 0;
     }
 
     /** Who serves as the leader. */
     Optional<BrokerProcess> leader() {
         return group.machines().stream()
-                .flatMap(machine -> machine.life().stream())
-                .filter(process -> process.view().self() && group.isLeader(process.log()))
+                .flatMap(machine -> machine.process().stream())
+                .filter(process -> process.view().isLeader() && group.isLeader(process.log()))
                 .findFirst();
     }
 
@@ -346,22 +353,23 @@ final class BrokerSimulation {
 
     void startConsumer(
             String name, BiFunction<String, SplittableRandom, ReadingClient> program, SplittableRandom random) {
-        Slot slot = new Slot(name, program, random);
+        ConsumerSlot slot = new ConsumerSlot(name, program, random);
         clients.put(name, slot);
         slot.start();
     }
 
-    void pull(String name, String topic, SplittableRandom random) {
-        checker().beginsToPull(name, topic);
+    void startPullConsumer(String name, String topic, SplittableRandom random) {
+        checker().onPullStarted(name, topic);
         new PullConsumer(this, name, topic, random.split()).start();
     }
 
     Optional<ReadingClient> client(String name) {
-        return Optional.ofNullable(clients.get(name)).flatMap(slot -> slot.running.filter(ClientProcess::isAlive));
+        return Optional.ofNullable(clients.get(name))
+                .flatMap(slot -> slot.runningClient.filter(ClientProcess::isAlive));
     }
 
     /** It ends, and comes again after a while. */
-    void restart(String name, boolean saysGoodbye, SplittableRandom random) {
+    void restartClient(String name, boolean saysGoodbye, SplittableRandom random) {
         client(name).ifPresent(client -> {
             if (saysGoodbye) {
                 client.shutDown();
@@ -372,7 +380,7 @@ final class BrokerSimulation {
         });
     }
 
-    void endConsumers(SplittableRandom random) {
+    void terminateConsumers(SplittableRandom random) {
         for (String name : clients.keySet()) {
             client(name).ifPresent(random.nextBoolean() ? ReadingClient::shutDown : ReadingClient::crash);
         }
@@ -380,21 +388,21 @@ final class BrokerSimulation {
 
     /** Ends the consumers, and does not start them again. */
     void stopClients(SplittableRandom random) {
-        endConsumers(random);
+        terminateConsumers(random);
         clients.clear();
     }
 
     void startConsumers() {
-        clients.values().forEach(Slot::start);
+        clients.values().forEach(ConsumerSlot::start);
     }
 
     private void restartLater(String name, long nanos) {
-        time.after(nanos, () -> Optional.ofNullable(clients.get(name)).ifPresent(Slot::start));
+        time.schedule(nanos, () -> Optional.ofNullable(clients.get(name)).ifPresent(ConsumerSlot::start));
     }
 
     /** A message ends the program that begins it; somebody starts it again. */
-    void killedBy(ReadingClient client, String id) {
-        checker().note(id + " kills " + client.name);
+    void crashOnMessage(ReadingClient client, String id) {
+        checker().recordEvent(id + " kills " + client.name);
         client.crash();
         restartLater(client.name.substring(0, client.name.indexOf('.')), 2 * VirtualTime.SECOND);
     }
@@ -408,16 +416,16 @@ final class BrokerSimulation {
     }
 
     boolean failsConsumer(String id) {
-        return allFail || id.endsWith(FAILS);
+        return allConsumersFail || id.endsWith(FAILURE_SUFFIX);
     }
 
-    void databaseIsAway(boolean away) {
-        checker().note("the database of all consumers is " + (away ? "away" : "back"));
-        allFail = away;
+    void simulateDatabaseOutage(boolean away) {
+        checker().recordEvent("the database of all consumers is " + (away ? "away" : "back"));
+        allConsumersFail = away;
     }
 
     boolean crashesConsumer(String id) {
-        return id.endsWith(KILLS);
+        return id.endsWith(CRASH_SUFFIX);
     }
 
     int attempts(String groupName) {
@@ -458,10 +466,11 @@ final class BrokerSimulation {
             throw new IllegalStateException("a question cannot be read", e);
         }
         String id = about.getMessage().getSystemProperties().getMessageId();
-        checker().note(asked + " is asked about " + id);
-        asked.after(group.delay(), () -> {
-            if (checker().isOpen(id) && producers.values().stream().allMatch(producer -> producer.isDecided(id))) {
-                asked.end(
+        checker().recordEvent(asked + " is asked about " + id);
+        asked.schedule(group.networkDelayNanos(), () -> {
+            if (checker().isTransactionOpen(id)
+                    && producers.values().stream().allMatch(producer -> producer.isDecided(id))) {
+                asked.endTransaction(
                         new SentMessage(id, "", question.getTopic(), "", "", 0, true),
                         about.getTransactionId(),
                         id.hashCode() % 2 == 0);
@@ -480,10 +489,10 @@ final class BrokerSimulation {
     }
 
     void kill(Machine machine, SplittableRandom random) {
-        checker().note("replica " + machine.id() + " dies" + (isLeader(machine) ? ", the leader" : ""));
+        checker().recordEvent("replica " + machine.id() + " dies" + (isLeader(machine) ? ", the leader" : ""));
         checker().leaderMayBeLost();
         machine.kill();
-        time.after(random.nextLong(15 * VirtualTime.SECOND), machine::start);
+        time.schedule(random.nextLong(15 * VirtualTime.SECOND), machine::start);
     }
 
     /** Kills all replicas at once. Each loses the state that it has not flushed. */
@@ -494,10 +503,10 @@ final class BrokerSimulation {
     /** Kills a replica for so long that a flood replaces the whole log, so that the replica needs a snapshot. */
     void keepDownBeyondTheLog(SplittableRandom random) {
         Machine machine = anyMachine(random);
-        checker().note("replica " + machine.id() + " dies for half a minute");
+        checker().recordEvent("replica " + machine.id() + " dies for half a minute");
         checker().leaderMayBeLost();
         machine.kill();
-        time.after(25 * VirtualTime.SECOND + random.nextLong(10 * VirtualTime.SECOND), machine::start);
+        time.schedule(25 * VirtualTime.SECOND + random.nextLong(10 * VirtualTime.SECOND), machine::start);
     }
 
     /** Injects a fault when a leader next proposes to save messages. */
@@ -512,15 +521,15 @@ final class BrokerSimulation {
         }
         SplittableRandom random = savingFault.get();
         savingFault = Optional.empty();
-        checker().note("the leader proposes to save messages");
+        checker().recordEvent("the leader proposes to save messages");
         // The delay spans the commit of this command and that of the trim which follows it.
         long delayNanos = random.nextLong(12 * VirtualTime.MILLI);
         switch (random.nextInt(5)) {
             case 0 -> machine.fillLog(1); // Only this command is rejected.
-            case 1 -> time.after(delayNanos, () -> kill(machine, random));
-            case 2 -> time.after(delayNanos, () -> losePower(random));
-            case 3 -> time.after(delayNanos, () -> pause(machine, random));
-            default -> time.after(delayNanos, this::transfer);
+            case 1 -> time.schedule(delayNanos, () -> kill(machine, random));
+            case 2 -> time.schedule(delayNanos, () -> losePower(random));
+            case 3 -> time.schedule(delayNanos, () -> pause(machine, random));
+            default -> time.schedule(delayNanos, this::transferLeadership);
         }
     }
 
@@ -530,32 +539,32 @@ final class BrokerSimulation {
 
     void isolate(Machine machine, SplittableRandom random) {
         checker()
-                .note("replica " + machine.id() + " is cut off from the others"
+                .recordEvent("replica " + machine.id() + " is cut off from the others"
                         + (isLeader(machine) ? ", the leader" : ""));
         checker().leaderMayBeLost();
         machine.isolate(true);
-        time.after(random.nextLong(15 * VirtualTime.SECOND), () -> {
-            checker().note("replica " + machine.id() + " reaches the others again");
+        time.schedule(random.nextLong(15 * VirtualTime.SECOND), () -> {
+            checker().recordEvent("replica " + machine.id() + " reaches the others again");
             machine.isolate(false);
         });
     }
 
     void pause(Machine machine, SplittableRandom random) {
-        checker().note("replica " + machine.id() + " stands still" + (isLeader(machine) ? ", the leader" : ""));
+        checker().recordEvent("replica " + machine.id() + " stands still" + (isLeader(machine) ? ", the leader" : ""));
         checker().leaderMayBeLost();
         long nanos = random.nextLong(8 * VirtualTime.SECOND);
         machine.pause(nanos);
-        time.after(nanos, () -> checker().onReplicaResumed());
+        time.schedule(nanos, () -> checker().onReplicaResumed());
     }
 
     /** Until all faults are over: by minutes, or up to a day. */
-    void breakClock(Machine machine, SplittableRandom random) {
+    void skewClock(Machine machine, SplittableRandom random) {
         long offMillis = (random.nextBoolean() ? 1 : -1)
                 * (random.nextBoolean() ? random.nextLong(10 * 60_000) : random.nextLong(24 * 3_600_000L));
         checker()
-                .note("the clock of replica " + machine.id() + " is " + offMillis / 1000 + " s ahead"
+                .recordEvent("the clock of replica " + machine.id() + " is " + offMillis / 1000 + " s ahead"
                         + (isLeader(machine) ? ", the leader" : ""));
-        machine.setClock(offMillis);
+        machine.setClockSkew(offMillis);
     }
 
     /**
@@ -564,22 +573,22 @@ final class BrokerSimulation {
      */
     void trimUnchecked() {
         leader().ifPresent(process -> {
-            checker().note("the leader proposes a trim without checking for waiting messages");
+            checker().recordEvent("the leader proposes a trim without checking for waiting messages");
             long upToIndex = process.log().appliedIndex();
             commitWithRetry(
                     now -> {
-                        places.allowTrim();
-                        checker().reserves().trimIsUnchecked(time.millis());
+                        offsetObserver.allowTrim();
+                        checker().reserves().onUncheckedTrim(time.millis());
                         return new TrimLog(now, upToIndex);
                     },
-                    index -> places.allowTrim());
+                    index -> offsetObserver.allowTrim());
         });
     }
 
-    void transfer() {
-        checker().note("the leader hands over");
+    void transferLeadership() {
+        checker().recordEvent("the leader hands over");
         checker().leaderMayBeLost();
-        group.transfer();
+        group.transferLeadership();
     }
 
     // ---- operators
@@ -587,7 +596,7 @@ final class BrokerSimulation {
     /** Again until it is committed. */
     void commitWithRetry(LongFunction<Command> command, Consumer<Long> done) {
         Optional<BrokerProcess> at = leader();
-        Runnable again = () -> time.after(RETRY_NANOS, () -> commitWithRetry(command, done));
+        Runnable again = () -> time.schedule(RETRY_NANOS, () -> commitWithRetry(command, done));
         if (at.isEmpty()) {
             again.run();
             return;
@@ -602,13 +611,13 @@ final class BrokerSimulation {
         });
     }
 
-    void raiseLevel() {
-        checker().note("an operator raises the feature level");
+    void raiseFeatureLevel() {
+        checker().recordEvent("an operator raises the feature level");
         commitWithRetry(now -> new RaiseFeatureLevel(now, Feature.LEVEL_SUPPORTED), index -> {});
     }
 
     void addQueues(String topic) {
-        checker().note("an operator adds a queue to " + topic);
+        checker().recordEvent("an operator adds a queue to " + topic);
         Optional<TopicView> now =
                 leader().flatMap(process -> process.state().topics().topic(topic));
         now.ifPresent(view -> commitWithRetry(
@@ -645,7 +654,7 @@ final class BrokerSimulation {
             deleted = true;
             commitWithRetry(
                     now -> new DeleteTopic(now, topic, now + UndoWindow.DELETION.toMillis()),
-                    index -> time.after(random.nextLong(15 * VirtualTime.SECOND), () -> undelete(view)));
+                    index -> time.schedule(random.nextLong(15 * VirtualTime.SECOND), () -> undelete(view)));
         });
     }
 
@@ -658,7 +667,7 @@ final class BrokerSimulation {
     private void checkUndelete(TopicView topic, long index) {
         Optional<BrokerProcess> at = leader().filter(process -> process.log().appliedIndex() >= index);
         if (at.isEmpty()) {
-            time.after(RETRY_NANOS, () -> checkUndelete(topic, index));
+            time.schedule(RETRY_NANOS, () -> checkUndelete(topic, index));
             return;
         }
         Map<Integer, Long> ends = new TreeMap<>();
@@ -693,15 +702,15 @@ final class BrokerSimulation {
 
     void pauseGroup(String groupName, long millis) {
         long until = timeOfDayMillis() + millis;
-        checker().delaysConsumers(millis);
+        checker().allowConsumerDelay(millis);
         commitWithRetry(
                 now -> new ConfigureConsumerGroup(now, groupName, TestSettings.pausedUntil(until, "why not")),
                 index -> {
                     // What was on its way when it began may still arrive.
-                    time.after(2 * VirtualTime.SECOND, () -> {
+                    time.schedule(2 * VirtualTime.SECOND, () -> {
                         if (timeOfDayMillis() < until - 1_000) {
                             checker().onPaused(groupName, true);
-                            time.after(
+                            time.schedule(
                                     (until - 1_000 - timeOfDayMillis()) * VirtualTime.MILLI,
                                     () -> checker().onPaused(groupName, false));
                         }

@@ -6,24 +6,24 @@ import java.util.List;
 /** All connections of clients; tells them when a process at one of their ends has died. */
 final class ClientConnections {
 
-    private final List<Connection> open = new ArrayList<>();
+    private final List<Connection> openConnections = new ArrayList<>();
 
     void onOpened(Connection connection) {
-        open.add(connection);
+        openConnections.add(connection);
     }
 
     void closed(Connection connection) {
-        open.remove(connection);
+        openConnections.remove(connection);
     }
 
     void onBrokerDied(BrokerProcess process) {
-        List.copyOf(open).forEach(connection -> connection.onBrokerDied(process));
+        List.copyOf(openConnections).forEach(connection -> connection.onBrokerDied(process));
     }
 
     /** A replica knows of another leader, or of none. */
-    void leadershipChanged(BrokerProcess process) {
-        List.copyOf(open).stream()
+    void onLeadershipChanged(BrokerProcess process) {
+        List.copyOf(openConnections).stream()
                 .filter(connection -> connection.broker() == process)
-                .forEach(Connection::drain);
+                .forEach(Connection::forwardPendingCalls);
     }
 }

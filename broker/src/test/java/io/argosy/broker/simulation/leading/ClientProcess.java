@@ -32,7 +32,7 @@ abstract class ClientProcess {
     private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
     private long pausedUntilNanos;
     private long dropsUntilNanos;
-    private Transit drops = Transit.DROPPED;
+    private Transit dropMode = Transit.DROPPED;
     private boolean alive = true;
     /** When the answer came that is being looked at: the program may have stood still. */
     long arrivedMillis;
@@ -57,8 +57,10 @@ abstract class ClientProcess {
     }
 
     private void heartbeat() {
-        after(HEARTBEAT_NANOS, this::heartbeat);
-        connected().ifPresent(known -> known.broker().run(simulation.group().delay(), () -> register(known.broker())));
+        schedule(HEARTBEAT_NANOS, this::heartbeat);
+        ensureConnected()
+                .ifPresent(known ->
+                        known.broker().run(simulation.group().networkDelayNanos(), () -> register(known.broker())));
     }
 
     boolean isAlive() {
@@ -73,10 +75,10 @@ abstract class ClientProcess {
 
     /** With a word to the replica that it is connected to. */
     void shutDown() {
-        connected()
+        ensureConnected()
                 .ifPresent(known -> known.broker()
                         .run(
-                                simulation.group().delay(),
+                                simulation.group().networkDelayNanos(),
                                 () -> known.broker().leader().clients().onTermination(name)));
         crash();
     }
@@ -94,17 +96,18 @@ abstract class ClientProcess {
     }
 
     void slowDown(long nanos) {
-        connected().ifPresent(known -> known.slowDown(nanos));
+        ensureConnected().ifPresent(known -> known.slowDown(nanos));
     }
 
     /** Drops half of the responses to this client, of any request, for up to 20 s. Its connection stays open. */
     void dropResponses(SplittableRandom random) {
         long nanos = random.nextLong(20 * VirtualTime.SECOND);
-        drops = random.nextBoolean() ? Transit.DROPPED : Transit.DROPPED_BY_RELAY;
+        dropMode = random.nextBoolean() ? Transit.DROPPED : Transit.DROPPED_BY_RELAY;
         dropsUntilNanos = simulation.time().nanos() + nanos;
         simulation
                 .checker()
-                .note("responses to " + name + " may be " + drops + " for " + nanos / VirtualTime.MILLI + " ms");
+                .recordEvent(
+                        "responses to " + name + " may be " + dropMode + " for " + nanos / VirtualTime.MILLI + " ms");
     }
 
     void pause(long nanos) {
@@ -116,11 +119,11 @@ abstract class ClientProcess {
     }
 
     /** Runs the action as this program would: later if it stands still, never if it has died. */
-    void after(long nanos, Runnable action) {
-        simulation.time().after(nanos, () -> inProcess(action));
+    void schedule(long nanos, Runnable action) {
+        simulation.time().schedule(nanos, () -> runOrDefer(action));
     }
 
-    private void inProcess(Runnable action) {
+    private void runOrDefer(Runnable action) {
         if (!alive) {
             return;
         }
@@ -130,13 +133,13 @@ abstract class ClientProcess {
         }
         deferredTasks.add(action);
         if (deferredTasks.size() == 1) {
-            simulation.time().after(pausedUntilNanos - simulation.time().nanos(), this::release);
+            simulation.time().schedule(pausedUntilNanos - simulation.time().nanos(), this::runDeferredTasks);
         }
     }
 
-    private void release() {
+    private void runDeferredTasks() {
         if (isPaused()) {
-            simulation.time().after(pausedUntilNanos - simulation.time().nanos(), this::release);
+            simulation.time().schedule(pausedUntilNanos - simulation.time().nanos(), this::runDeferredTasks);
             return;
         }
         while (alive && !deferredTasks.isEmpty()) {
@@ -144,13 +147,13 @@ abstract class ClientProcess {
         }
     }
 
-    private Optional<Connection> connected() {
+    private Optional<Connection> ensureConnected() {
         if (connection.filter(Connection::isOpen).isEmpty()) {
             List<BrokerProcess> able = new ArrayList<>();
             simulation
                     .group()
                     .machines()
-                    .forEach(machine -> machine.life()
+                    .forEach(machine -> machine.process()
                             .filter(process -> !machine.isPaused())
                             .ifPresent(able::add));
             connection = able.isEmpty()
@@ -162,7 +165,8 @@ abstract class ClientProcess {
                             language(),
                             userAgent(),
                             this::onDisconnected));
-            connection.ifPresent(made -> made.broker().run(simulation.group().delay(), () -> register(made.broker())));
+            connection.ifPresent(
+                    made -> made.broker().run(simulation.group().networkDelayNanos(), () -> register(made.broker())));
         }
         return connection;
     }
@@ -174,10 +178,10 @@ abstract class ClientProcess {
     void onArrived(Object response) {}
 
     /** A leader has sent a response to the request. */
-    void responseSent(MessageLite request, List<?> responses, boolean connectionIsOpen) {}
+    void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen) {}
 
     /** A response is dropped, and the connection stays open. */
-    void responseDropped(List<?> responses) {}
+    void onResponseDropped(List<?> responses) {}
 
     /** @param failed also if there is no replica to connect to */
     <T> void call(
@@ -187,60 +191,60 @@ abstract class ClientProcess {
             long timeoutNanos,
             Consumer<List<T>> heard,
             Runnable failed) {
-        Optional<Connection> to = connected();
+        Optional<Connection> to = ensureConnected();
         if (to.isEmpty()) {
-            after(CONNECT_NANOS, failed);
+            schedule(CONNECT_NANOS, failed);
             return;
         }
         to.get().call(method, request, timeoutNanos, new ResponseListener() {
-            private List<T> parsed(List<ByteString> responses) {
+            private List<T> parseAll(List<ByteString> responses) {
                 return responses.stream()
                         .map(response -> parse(parser, response))
                         .toList();
             }
 
             @Override
-            public void sent(List<ByteString> responses, boolean connectionIsOpen) {
-                responseSent(request, parsed(responses), connectionIsOpen);
+            public void onSent(List<ByteString> responses, boolean connectionIsOpen) {
+                onResponseSent(request, parseAll(responses), connectionIsOpen);
             }
 
             @Override
-            public Transit transit() {
-                return simulation.time().nanos() < dropsUntilNanos && random.nextBoolean() ? drops : Transit.ARRIVES;
+            public Transit transitOutcome() {
+                return simulation.time().nanos() < dropsUntilNanos && random.nextBoolean() ? dropMode : Transit.ARRIVES;
             }
 
             @Override
             public void onDropped(List<ByteString> responses) {
-                onTooLate(responses);
-                responseDropped(parsed(responses));
+                onLateResponse(responses);
+                onResponseDropped(parseAll(responses));
             }
 
             @Override
             public void onResponse(List<ByteString> responses) {
-                List<T> parsed = parsed(responses);
+                List<T> parsed = parseAll(responses);
                 long now = simulation.time().millis();
                 parsed.forEach(ClientProcess.this::onArrived);
-                inProcess(() -> {
+                runOrDefer(() -> {
                     arrivedMillis = now;
                     heard.accept(parsed);
                 });
             }
 
             @Override
-            public void onTooLate(List<ByteString> responses) {
+            public void onLateResponse(List<ByteString> responses) {
                 responses.forEach(response -> onArrived(parse(parser, response)));
             }
 
             @Override
             public void onLost(List<ByteString> responses) {
                 if (!alive) {
-                    onTooLate(responses); // For the leader it ended with them.
+                    onLateResponse(responses); // For the leader it ended with them.
                 }
             }
 
             @Override
             public void failed() {
-                inProcess(failed);
+                runOrDefer(failed);
             }
         });
     }

@@ -28,7 +28,7 @@ final class Connection {
     /** What a client hears of its call. */
     interface ResponseListener {
         /** A leader has sent the response. It may never arrive. */
-        void sent(List<ByteString> responses, boolean connectionIsOpen);
+        void onSent(List<ByteString> responses, boolean connectionIsOpen);
 
         void onResponse(List<ByteString> responses);
 
@@ -36,7 +36,7 @@ final class Connection {
         void onDropped(List<ByteString> responses);
 
         /** Messages came, and the client had stopped to wait for them. */
-        void onTooLate(List<ByteString> responses);
+        void onLateResponse(List<ByteString> responses);
 
         /** The leader sent messages when the connection was closed already, or after the call was given up. */
         void onLost(List<ByteString> responses);
@@ -45,7 +45,7 @@ final class Connection {
         void failed();
 
         /** Decides the fate of a response that the replica passes on to the client. */
-        Transit transit();
+        Transit transitOutcome();
     }
 
     /** The outcome of sending a response from the replica to the client. */
@@ -65,7 +65,7 @@ final class Connection {
         final ResponseListener response;
         final long arrivalNanos = simulation.time().nanos();
         final List<Runnable> onCancel = new ArrayList<>();
-        Optional<BrokerProcess> sentTo = Optional.empty();
+        Optional<BrokerProcess> targetLeader = Optional.empty();
         int attempt;
         /** A leader may have carried it out. */
         boolean outcomeUnknown;
@@ -94,7 +94,7 @@ final class Connection {
     private final String userAgent;
     private final Runnable onBroken;
     /** What another replica knows the connection by. */
-    private final Object relay = new Object();
+    private final Object relayKey = new Object();
 
     private final List<Call> calls = new ArrayList<>();
     private boolean open = true;
@@ -134,76 +134,76 @@ final class Connection {
     void call(String method, MessageLite request, long timeoutNanos, ResponseListener response) {
         Call call = new Call(method, request.toByteString(), timeoutNanos, response);
         calls.add(call);
-        broker.run(simulation.group().delay(), () -> {
+        broker.run(simulation.group().networkDelayNanos(), () -> {
             broker.leader().clients().touch(clientId, this);
-            drain();
+            forwardPendingCalls();
         });
         broker.run(call.holdUntilNanos - simulation.time().nanos(), () -> {
-            if (call.sentTo.isEmpty() && !call.finished) {
-                over(call);
-                simulation.time().after(simulation.group().delay(), response::failed);
+            if (call.targetLeader.isEmpty() && !call.finished) {
+                finishCall(call);
+                simulation.time().schedule(simulation.group().networkDelayNanos(), response::failed);
             }
         });
-        simulation.time().after(timeoutNanos, () -> {
+        simulation.time().schedule(timeoutNanos, () -> {
             if (!call.finished && open) {
-                over(call);
+                finishCall(call);
                 cancel(call);
                 response.failed();
             }
         });
     }
 
-    private void over(Call call) {
+    private void finishCall(Call call) {
         call.finished = true;
         calls.remove(call);
     }
 
     /** Hands on what can be handed on now. */
-    void drain() {
+    void forwardPendingCalls() {
         if (!open) {
             return;
         }
         LeadershipView.View view = broker.view();
-        Optional<BrokerProcess> leader = view.self()
+        Optional<BrokerProcess> leader = view.isLeader()
                 ? Optional.of(broker)
                 : view.leader().flatMap(id -> simulation.reachableProcess(broker.machine(), id));
-        boolean known = view.self() || view.leader().isPresent();
-        for (Call call : unanswered()) {
-            if (known && call.sentTo.isPresent() && !call.sentTo.equals(leader)) {
+        boolean known = view.isLeader() || view.leader().isPresent();
+        for (Call call : pendingCalls()) {
+            if (known && call.targetLeader.isPresent() && !call.targetLeader.equals(leader)) {
                 call.outcomeUnknown = true;
                 requeue(call);
             }
-            if (leader.isPresent() && call.sentTo.isEmpty()) {
+            if (leader.isPresent() && call.targetLeader.isEmpty()) {
                 send(call, leader.get());
             }
         }
     }
 
-    private List<Call> unanswered() {
+    private List<Call> pendingCalls() {
         return calls.stream().filter(call -> !call.answered).toList();
     }
 
     private void requeue(Call call) {
-        call.sentTo = Optional.empty();
+        call.targetLeader = Optional.empty();
         call.attempt++;
     }
 
     private void send(Call call, BrokerProcess leader) {
-        call.sentTo = Optional.of(leader);
+        call.targetLeader = Optional.of(leader);
         int attempt = ++call.attempt;
         long now = simulation.time().nanos();
         lastArrivalNanos = Math.max(
                 lastArrivalNanos + 1,
-                now + (leader == broker ? 0 : simulation.group().delay()));
+                now + (leader == broker ? 0 : simulation.group().networkDelayNanos()));
         Sink sink = new Sink(call, attempt, leader);
         leader.run(lastArrivalNanos - now, () -> {
             if (call.cancelled) {
                 return;
             }
             if (leader != broker) {
-                leader.leader().clients().touch(clientId, relay);
+                leader.leader().clients().touch(clientId, relayKey);
             }
-            if (!leader.view().self()) {
+            if (!leader.view().isLeader()) {
                 sink.notLeader();
                 return;
             }
@@ -227,7 +227,7 @@ final class Connection {
     }
 
     private void cancel(Call call) {
-        call.sentTo.ifPresent(leader -> leader.run(simulation.group().delay(), () -> {
+        call.targetLeader.ifPresent(leader -> leader.run(simulation.group().networkDelayNanos(), () -> {
             call.cancelled = true;
             List<Runnable> actions = List.copyOf(call.onCancel);
             call.onCancel.clear();
@@ -248,33 +248,37 @@ final class Connection {
             call.finished = true;
             cancel(call);
         });
-        broker.run(simulation.group().delay(), () -> broker.leader().clients().onConnectionEnded(clientId, this));
-        endRelay();
-        simulation.time().after(simulation.group().delay(), () -> left.forEach(call -> call.response.failed()));
+        broker.run(
+                simulation.group().networkDelayNanos(),
+                () -> broker.leader().clients().onConnectionEnded(clientId, this));
+        closeRelay();
+        simulation
+                .time()
+                .schedule(simulation.group().networkDelayNanos(), () -> left.forEach(call -> call.response.failed()));
     }
 
-    private void endRelay() {
+    private void closeRelay() {
         for (Machine machine : simulation.group().machines()) {
-            machine.life()
+            machine.process()
                     .filter(process -> process != broker)
                     .ifPresent(process -> process.run(
-                            simulation.group().delay(),
-                            () -> process.leader().clients().onConnectionEnded(clientId, relay)));
+                            simulation.group().networkDelayNanos(),
+                            () -> process.leader().clients().onConnectionEnded(clientId, relayKey)));
         }
     }
 
     void onBrokerDied(BrokerProcess process) {
         if (process == broker) {
             close();
-            simulation.time().after(2 * simulation.group().delay(), onBroken);
+            simulation.time().schedule(2 * simulation.group().networkDelayNanos(), onBroken);
         } else {
-            unanswered().stream()
-                    .filter(call -> call.sentTo.equals(Optional.of(process)))
+            pendingCalls().stream()
+                    .filter(call -> call.targetLeader.equals(Optional.of(process)))
                     .forEach(call -> {
                         call.outcomeUnknown = true;
                         requeue(call);
                     });
-            broker.run(PAUSE_NANOS, this::drain);
+            broker.run(PAUSE_NANOS, this::forwardPendingCalls);
         }
     }
 
@@ -307,8 +311,8 @@ final class Connection {
 
         @Override
         public void complete() {
-            call.response.sent(responses, open);
-            long back = leader == broker ? 0 : simulation.group().delay();
+            call.response.onSent(responses, open);
+            long back = leader == broker ? 0 : simulation.group().networkDelayNanos();
             broker.run(back, () -> {
                 boolean arrives = leader == broker
                         || simulation
@@ -318,35 +322,35 @@ final class Connection {
                                 .isPresent();
                 if (arrives && call.attempt == attempt && !call.finished) {
                     call.answered = true;
-                    simulation.time().after(simulation.group().delay() + latencyNanos, this::onResponse);
+                    simulation.time().schedule(simulation.group().networkDelayNanos() + latencyNanos, this::onResponse);
                 } else if (call.attempt == attempt && !call.finished) {
                     // The stream that it was to come on has broken.
                     call.outcomeUnknown = true;
                     requeue(call);
-                    tryOn();
+                    scheduleRetry();
                 } else if (call.attempt == attempt) {
                     call.response.onLost(responses);
                 }
             });
         }
 
-        private void tryOn() {
+        private void scheduleRetry() {
             broker.run(PAUSE_NANOS, () -> {
-                drain();
-                if (call.sentTo.isEmpty() && !call.finished && open) {
-                    tryOn();
+                forwardPendingCalls();
+                if (call.targetLeader.isEmpty() && !call.finished && open) {
+                    scheduleRetry();
                 }
             });
         }
 
         private void onResponse() {
             if (call.finished || !open) {
-                call.response.onTooLate(responses);
+                call.response.onLateResponse(responses);
                 return;
             }
-            switch (call.response.transit()) {
+            switch (call.response.transitOutcome()) {
                 case ARRIVES -> {
-                    over(call);
+                    finishCall(call);
                     boolean maybeStored = call.outcomeUnknown && call.method.equals("SendMessage");
                     call.response.onResponse(
                             maybeStored
@@ -357,7 +361,7 @@ final class Connection {
                 }
                 case DROPPED -> call.response.onDropped(responses);
                 case DROPPED_BY_RELAY -> {
-                    over(call);
+                    finishCall(call);
                     call.response.onDropped(responses);
                     call.response.failed();
                 }
@@ -375,7 +379,7 @@ final class Connection {
             broker.run(PAUSE_NANOS, () -> {
                 if (call.attempt == attempt && !call.finished) {
                     requeue(call);
-                    drain();
+                    forwardPendingCalls();
                 }
             });
         }

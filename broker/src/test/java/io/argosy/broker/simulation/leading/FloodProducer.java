@@ -18,19 +18,19 @@ final class FloodProducer extends ClientProcess {
 
     static final String TOPIC = "flood";
 
-    private static final int FILLS = 5;
+    private static final int LOG_FILL_COUNT = 5;
     private static final int BODY_BYTES = 1_000;
     private static final ByteString BODY = ByteString.copyFrom(new byte[BODY_BYTES]);
-    private static final long CALL_NANOS = 3 * VirtualTime.SECOND;
+    private static final long RPC_TIMEOUT_NANOS = 3 * VirtualTime.SECOND;
 
     private final long pauseNanos;
     private final long endMillis;
-    private int sent;
+    private int sentCount;
 
     FloodProducer(BrokerSimulation simulation, SplittableRandom random) {
         super(simulation, "F1", random);
-        Script script = simulation.plan();
-        pauseNanos = script.lengthMillis() * VirtualTime.MILLI / (FILLS * script.logBytesMax() / BODY_BYTES);
+        Script script = simulation.script();
+        pauseNanos = script.lengthMillis() * VirtualTime.MILLI / (LOG_FILL_COUNT * script.logBytesMax() / BODY_BYTES);
         endMillis = simulation.time().millis() + script.lengthMillis();
     }
 
@@ -54,22 +54,23 @@ final class FloodProducer extends ClientProcess {
         }
         Message message = Message.newBuilder()
                 .setTopic(resource(TOPIC))
-                .setSystemProperties(
-                        SystemProperties.newBuilder().setMessageId("f" + ++sent).setMessageType(MessageType.NORMAL))
+                .setSystemProperties(SystemProperties.newBuilder()
+                        .setMessageId("f" + ++sentCount)
+                        .setMessageType(MessageType.NORMAL))
                 .setBody(BODY)
                 .build();
         call(
                 "SendMessage",
                 SendMessageRequest.newBuilder().addMessages(message).build(),
                 SendMessageResponse.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> {
                     Status status = responses.get(0).getStatus();
                     if (status.getCode() == Code.TOO_MANY_REQUESTS) {
-                        simulation.checker().isBusy(TOPIC, status.getMessage());
+                        simulation.checker().onThrottled(TOPIC, status.getMessage());
                     }
-                    after(random.nextLong(2 * pauseNanos), this::sendNext);
+                    schedule(random.nextLong(2 * pauseNanos), this::sendNext);
                 },
-                () -> after(pauseNanos, this::sendNext));
+                () -> schedule(pauseNanos, this::sendNext));
     }
 }

@@ -40,7 +40,7 @@ final class GroupLog {
         this.random = random;
     }
 
-    void join(Machine machine) {
+    void addMachine(Machine machine) {
         machines.add(machine);
     }
 
@@ -51,7 +51,7 @@ final class GroupLog {
 
     /** Every replica that is in touch with a majority follows the leader; without one, an election comes. */
     private void tick() {
-        if (leader.filter(this::leadsOn).isEmpty()) {
+        if (leader.filter(this::remainsLeader).isEmpty()) {
             if (electionAtNanos < 0) {
                 electionAtNanos = time.nanos() + ELECTION_NANOS_MIN + random.nextLong(ELECTION_NANOS_SPAN);
             } else if (time.nanos() >= electionAtNanos) {
@@ -62,16 +62,16 @@ final class GroupLog {
             electionAtNanos = -1;
         }
         for (Machine machine : machines) {
-            machine.log().ifPresent(this::follow);
+            machine.log().ifPresent(this::replicateTo);
         }
-        time.after(pauseNanos.applyAsLong(TICK_NANOS), this::tick);
+        time.schedule(pauseNanos.applyAsLong(TICK_NANOS), this::tick);
     }
 
-    private boolean leadsOn(ReplicaLog log) {
-        return log.isLeader() && isAble(log);
+    private boolean remainsLeader(ReplicaLog log) {
+        return log.isLeader() && canLead(log);
     }
 
-    private boolean isAble(ReplicaLog log) {
+    private boolean canLead(ReplicaLog log) {
         return log.isAlive() && !log.machine().isPaused() && reachesMajority(log.machine());
     }
 
@@ -89,7 +89,7 @@ final class GroupLog {
     private void electAny() {
         List<ReplicaLog> able = machines.stream()
                 .flatMap(machine -> machine.log().stream())
-                .filter(this::isAble)
+                .filter(this::canLead)
                 .toList();
         if (!able.isEmpty()) {
             elect(able.get(random.nextInt(able.size())));
@@ -97,19 +97,19 @@ final class GroupLog {
     }
 
     /** Hands over in good order, if another one can lead. */
-    void transfer() {
-        if (leader.filter(this::leadsOn).isEmpty()) {
+    void transferLeadership() {
+        if (leader.filter(this::remainsLeader).isEmpty()) {
             return;
         }
         ReplicaLog old = leader.get();
         List<ReplicaLog> able = machines.stream()
                 .flatMap(machine -> machine.log().stream())
-                .filter(log -> log != old && isAble(log))
+                .filter(log -> log != old && canLead(log))
                 .toList();
         if (!able.isEmpty()) {
             commit(old);
             elect(able.get(random.nextInt(able.size())));
-            follow(old);
+            replicateTo(old);
         }
     }
 
@@ -130,7 +130,7 @@ final class GroupLog {
     }
 
     /** What a replica hears from the leader, if it can hear it. */
-    private void follow(ReplicaLog log) {
+    private void replicateTo(ReplicaLog log) {
         if (log.machine().isPaused() || !log.isAlive()) {
             return;
         }
@@ -151,22 +151,24 @@ final class GroupLog {
 
     /** The leader's proposals reach a majority. */
     void commit(ReplicaLog log) {
-        if (leader.filter(newest -> newest == log).isEmpty() || !leadsOn(log)) {
+        if (leader.filter(newest -> newest == log).isEmpty() || !remainsLeader(log)) {
             return;
         }
         for (ReplicaLog.Proposal proposal : log.takeUncommitted()) {
-            log.committed(append(EntryType.COMMAND, term, proposal.payload(), proposal.crc()), proposal);
+            log.onCommitted(append(EntryType.COMMAND, term, proposal.payload(), proposal.crc()), proposal);
         }
         log.advanceCommit(lastIndex());
         for (Machine machine : machines) {
-            machine.log().filter(other -> other != log).ifPresent(other -> time.after(delay(), () -> follow(other)));
+            machine.log()
+                    .filter(other -> other != log)
+                    .ifPresent(other -> time.schedule(networkDelayNanos(), () -> replicateTo(other)));
         }
     }
 
     private long append(EntryType type, long ofTerm, ByteBuffer payload, int crc) {
         LogEntry entry = LogEntry.of(entries.size() + 1, ofTerm, type, payload, crc);
         entries.add(entry);
-        bytes.add(bytesTo(entries.size() - 1) + entry.frameBytes());
+        bytes.add(bytesUpTo(entries.size() - 1) + entry.frameBytes());
         return entry.index();
     }
 
@@ -192,7 +194,7 @@ final class GroupLog {
     }
 
     /** Of all entries up to the index. */
-    long bytesTo(long index) {
+    long bytesUpTo(long index) {
         return index <= 0 ? 0 : bytes.get((int) index - 1);
     }
 
@@ -201,7 +203,7 @@ final class GroupLog {
     }
 
     /** Of one message between two machines. */
-    long delay() {
+    long networkDelayNanos() {
         return 50_000 + random.nextLong(2 * VirtualTime.MILLI);
     }
 }

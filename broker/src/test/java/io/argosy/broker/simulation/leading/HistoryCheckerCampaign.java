@@ -23,21 +23,21 @@ import java.util.stream.Collectors;
 public final class HistoryCheckerCampaign {
 
     private static final long SEEDS = 300;
-    private static final int SHOWN = 20;
+    private static final int SHOWN_FAILURES_MAX = 20;
 
-    private final AtomicLong next;
-    private final long end;
+    private final AtomicLong nextSeed;
+    private final long endSeed;
     private final long endNanos;
     private final Optional<Script.Theme> theme;
-    private final AtomicLong done = new AtomicLong();
+    private final AtomicLong completedSeeds = new AtomicLong();
     private final AtomicLong events = new AtomicLong();
     private final Map<Rule, Integer> violations = new ConcurrentSkipListMap<>();
     private final Map<Long, Long> checksums = new ConcurrentSkipListMap<>();
 
     private HistoryCheckerCampaign(long from, long count, long endNanos, Optional<Script.Theme> theme) {
         this.theme = theme;
-        this.next = new AtomicLong(from);
-        this.end = from + count;
+        this.nextSeed = new AtomicLong(from);
+        this.endSeed = from + count;
         this.endNanos = endNanos;
     }
 
@@ -68,7 +68,7 @@ public final class HistoryCheckerCampaign {
                 case "--seed" -> seed = Optional.of(Long.parseLong(value));
                 case "--steps" ->
                     steps = Optional.of(Arrays.stream(value.split(",", -1))
-                            .map(HistoryCheckerCampaign::step)
+                            .map(HistoryCheckerCampaign::parseStep)
                             .collect(Collectors.toCollection(TreeSet::new)));
                 case "--sums" -> checksums = Optional.of(Path.of(value));
                 case "--from" -> from = Long.parseLong(value);
@@ -88,7 +88,7 @@ public final class HistoryCheckerCampaign {
         }
         HistoryCheckerCampaign campaign = new HistoryCheckerCampaign(from, count, endNanos, theme);
         int result = campaign.run(jobs);
-        return checksums.isPresent() ? Math.max(result, campaign.compare(checksums.get())) : result;
+        return checksums.isPresent() ? Math.max(result, campaign.compareChecksums(checksums.get())) : result;
     }
 
     private static Script.Theme theme(String name) {
@@ -99,7 +99,7 @@ public final class HistoryCheckerCampaign {
                         "--theme takes one of " + Arrays.toString(Script.Theme.values()) + ", not '" + name + "'"));
     }
 
-    private static Integer step(String number) {
+    private static Integer parseStep(String number) {
         try {
             return Integer.valueOf(number);
         } catch (NumberFormatException e) {
@@ -110,7 +110,7 @@ public final class HistoryCheckerCampaign {
 
     private static int runSeed(long seed, Optional<Set<Integer>> steps) {
         Script script = Script.of(seed);
-        ScriptResult trial = ScriptResult.of(steps.isPresent() ? script.with(steps.get()) : script);
+        ScriptResult trial = ScriptResult.of(steps.isPresent() ? script.withSteps(steps.get()) : script);
         if (trial.violatedRule().isEmpty()) {
             System.out.println("seed " + seed + " keeps all promises");
             return 0;
@@ -123,7 +123,7 @@ public final class HistoryCheckerCampaign {
         long began = System.nanoTime();
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < jobs; i++) {
-            Thread thread = new Thread(this::work, "seeds-" + i);
+            Thread thread = new Thread(this::runSeeds, "seeds-" + i);
             thread.start();
             threads.add(thread);
         }
@@ -131,13 +131,13 @@ public final class HistoryCheckerCampaign {
             thread.join();
         }
         long seconds = Math.max(1, (System.nanoTime() - began) / 1_000_000_000);
-        System.out.println(done.get() + " seeds in " + seconds + " s, " + 60 * done.get() / seconds + " a minute, "
-                + events.get() + " events; promises broken: " + violations);
+        System.out.println(completedSeeds.get() + " seeds in " + seconds + " s, " + 60 * completedSeeds.get() / seconds
+                + " a minute, " + events.get() + " events; promises broken: " + violations);
         return violations.isEmpty() ? 0 : 1;
     }
 
     /** With what the file has of the same seeds; it is written if there is none. */
-    private int compare(Path file) throws IOException {
+    private int compareChecksums(Path file) throws IOException {
         if (!Files.exists(file)) {
             Files.write(
                     file,
@@ -164,21 +164,21 @@ public final class HistoryCheckerCampaign {
                         ? ""
                         : ": "
                                 + others.stream()
-                                        .limit(SHOWN)
+                                        .limit(SHOWN_FAILURES_MAX)
                                         .map(String::valueOf)
                                         .collect(Collectors.joining(" "))));
         return others.isEmpty() && compared > 0 ? 0 : 1;
     }
 
-    private void work() {
-        for (long seed = next.getAndIncrement();
-                seed < end && System.nanoTime() - endNanos < 0;
-                seed = next.getAndIncrement()) {
+    private void runSeeds() {
+        for (long seed = nextSeed.getAndIncrement();
+                seed < endSeed && System.nanoTime() - endNanos < 0;
+                seed = nextSeed.getAndIncrement()) {
             if (theme.isPresent() && theme.get() != Script.Theme.of(seed)) {
                 continue;
             }
             ScriptResult trial = ScriptResult.of(Script.of(seed));
-            done.incrementAndGet();
+            completedSeeds.incrementAndGet();
             events.addAndGet(trial.events());
             checksums.put(seed, trial.checksum());
             if (trial.violatedRule().isPresent()

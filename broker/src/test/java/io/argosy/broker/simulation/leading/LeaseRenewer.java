@@ -12,7 +12,7 @@ import java.util.Map;
 /** Renews the leases that a simulated Argosy push consumer holds in one topic. */
 final class LeaseRenewer {
 
-    private static final long CALL_NANOS = 3 * VirtualTime.SECOND;
+    private static final long RPC_TIMEOUT_NANOS = 3 * VirtualTime.SECOND;
     private static final long RETRY_NANOS = VirtualTime.SECOND;
 
     private final ReadingClient consumer;
@@ -31,7 +31,7 @@ final class LeaseRenewer {
         idsByHandle.put(ReadingClient.handleOf(message), ReadingClient.idOf(message));
         if (!scheduled) {
             scheduled = true;
-            consumer.after(LeaseRenewalTerms.INTERVAL.toNanos(), this::renew);
+            consumer.schedule(LeaseRenewalTerms.INTERVAL.toNanos(), this::renew);
         }
     }
 
@@ -40,7 +40,7 @@ final class LeaseRenewer {
     }
 
     /** Returns false once the broker has reported that the lease has ended. */
-    boolean holds(Message message) {
+    boolean holdsLease(Message message) {
         return idsByHandle.containsKey(ReadingClient.handleOf(message));
     }
 
@@ -51,7 +51,7 @@ final class LeaseRenewer {
         }
         List<String> handles = List.copyOf(idsByHandle.keySet());
         long sentMillis = consumer.simulation.time().millis();
-        Runnable retry = () -> consumer.after(RETRY_NANOS, this::renew);
+        Runnable retry = () -> consumer.schedule(RETRY_NANOS, this::renew);
         consumer.call(
                 "RenewLeases",
                 RenewLeasesRequest.newBuilder()
@@ -60,14 +60,14 @@ final class LeaseRenewer {
                         .addAllReceiptHandles(handles)
                         .build(),
                 RenewLeasesResponse.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK) {
                         report(handles, responses.get(0).getEndedList(), sentMillis);
                     }
                     if (code == Code.OK || code == Code.UNSUPPORTED) {
-                        consumer.after(LeaseRenewalTerms.INTERVAL.toNanos(), this::renew);
+                        consumer.schedule(LeaseRenewalTerms.INTERVAL.toNanos(), this::renew);
                     } else {
                         retry.run();
                     }
@@ -84,7 +84,7 @@ final class LeaseRenewer {
             }
             if (ended.contains(i)) {
                 idsByHandle.remove(handle);
-                consumer.simulation.checker().leaseEnded(consumer.name, id, handle);
+                consumer.simulation.checker().onLeaseExpired(consumer.name, id, handle);
             } else {
                 consumer.simulation
                         .checker()

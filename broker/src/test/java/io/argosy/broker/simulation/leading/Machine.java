@@ -17,7 +17,7 @@ final class Machine implements InstantSource {
     private final SplittableRandom random;
     private InMemoryStateStore store;
     private long firstIndex = 1;
-    private Optional<BrokerProcess> life = Optional.empty();
+    private Optional<BrokerProcess> process = Optional.empty();
 
     private long clockOffMillis;
     private long pausedUntilNanos;
@@ -29,39 +29,39 @@ final class Machine implements InstantSource {
         this.simulation = simulation;
         this.id = new ReplicaId(number);
         this.random = random;
-        this.store = new InMemoryStateStore(simulation.snapshots());
+        this.store = new InMemoryStateStore(simulation.snapshotDisk());
     }
 
     ReplicaId id() {
         return id;
     }
 
-    Optional<BrokerProcess> life() {
-        return life;
+    Optional<BrokerProcess> process() {
+        return process;
     }
 
     Optional<ReplicaLog> log() {
-        return life.map(BrokerProcess::log);
+        return process.map(BrokerProcess::log);
     }
 
     boolean isUp() {
-        return life.isPresent();
+        return process.isPresent();
     }
 
     void start() {
-        if (life.isEmpty()) {
+        if (process.isEmpty()) {
             BrokerProcess begun = new BrokerProcess(simulation, this, store, firstIndex, random.split());
-            life = Optional.of(begun);
+            process = Optional.of(begun);
             begun.start();
         }
     }
 
     /** The process dies; what was not flushed comes from the log again. */
     void kill() {
-        Optional<BrokerProcess> dying = life;
-        life = Optional.empty();
+        Optional<BrokerProcess> dying = process;
+        process = Optional.empty();
         pausedUntilNanos = 0;
-        dying.ifPresent(BrokerProcess::end);
+        dying.ifPresent(BrokerProcess::terminate);
         store = store.crash();
     }
 
@@ -92,14 +92,14 @@ final class Machine implements InstantSource {
         simulation.checker().onLogStalled(nanos / VirtualTime.MILLI);
     }
 
-    boolean isFull() {
+    boolean isLogFull() {
         return fullUntilNanos > simulation.time().nanos();
     }
 
     /** It applies entries late for a while. */
     void slowDown(long nanos) {
         slowUntilNanos = simulation.time().nanos() + nanos;
-        simulation.checker().delaysConsumers(nanos / VirtualTime.MILLI);
+        simulation.checker().allowConsumerDelay(nanos / VirtualTime.MILLI);
     }
 
     long applyDelayNanos(SplittableRandom random) {
@@ -109,7 +109,7 @@ final class Machine implements InstantSource {
     }
 
     /** Its time of day is wrong by so much from now on. */
-    void setClock(long offMillis) {
+    void setClockSkew(long offMillis) {
         clockOffMillis = offMillis;
     }
 

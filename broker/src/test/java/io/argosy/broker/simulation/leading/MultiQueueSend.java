@@ -32,12 +32,12 @@ final class MultiQueueSend {
 
     static final String METHOD = "ProduceMany";
 
-    private static final int PRODUCER_FIRST = 1_000_000;
+    private static final int FIRST_PRODUCER_ID = 1_000_000;
 
     private MultiQueueSend() {}
 
     static String id(int message) {
-        return PendingBatchSend.id(PRODUCER_FIRST + message, 0);
+        return PendingBatchSend.id(FIRST_PRODUCER_ID + message, 0);
     }
 
     static boolean matches(SentMessage sent) {
@@ -93,7 +93,7 @@ final class MultiQueueSend {
                         .setCode(ErrorStatusMapper.code(outcome.error().get().code())
                                 .getNumber()));
             } else {
-                outcome.end(sink);
+                outcome.failRequest(sink);
                 return;
             }
         }

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 final class OffsetObserver {
 
     /** From here on the oldest messages go (docs/concepts/retention.md), by whole files of the log. */
-    private static final double TRIM_SHARE = 0.70;
+    private static final double TRIM_THRESHOLD = 0.70;
 
     private static final long TRIM_MILLIS = 15_000;
     private static final long READ_INTERVAL_MILLIS = 2_000;
@@ -38,7 +38,7 @@ final class OffsetObserver {
      */
     private final Map<String, Long> trimmedForSpace = new TreeMap<>();
 
-    private long fullMillis = Long.MIN_VALUE / 2;
+    private long logFullAtMillis = Long.MIN_VALUE / 2;
     private long checkedIndex;
     private long readMillis;
 
@@ -47,7 +47,7 @@ final class OffsetObserver {
     }
 
     void onAdvance(BrokerProcess process, int topicId, int queueId, long end) {
-        TopicView topic = process.state().topics().stored(topicId).orElseThrow();
+        TopicView topic = process.state().topics().topicOrDeleted(topicId).orElseThrow();
         String queue = topic.name() + "/" + queueId;
         long from = endOffsets.getOrDefault(queue, 0L);
         if (end <= from || topic.name().equals(FloodProducer.TOPIC)) {
@@ -95,7 +95,7 @@ final class OffsetObserver {
         simulation
                 .checker()
                 .reserves()
-                .stored(
+                .onStored(
                         ReadingClient.idOf(message),
                         topic,
                         queueId,
@@ -105,7 +105,7 @@ final class OffsetObserver {
         if (topic.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
             simulation
                     .checker()
-                    .becomesDeadLetter(
+                    .onDeadLettered(
                             topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length()),
                             message.getUserPropertiesOrThrow("DLQ_ORIGIN_MESSAGE_ID"),
                             message.getUserPropertiesOrThrow("DLQ_REASON").equals("expired"));
@@ -120,22 +120,22 @@ final class OffsetObserver {
 
     /** Permits the deletion of recent messages for a short time, as if the log were nearly full. */
     void allowTrim() {
-        fullMillis = simulation.time().millis();
+        logFullAtMillis = simulation.time().millis();
     }
 
     /** What was deleted since the last look: only what is old, unless the log was nearly full. */
     void checkDeletions() {
         simulation.leader().ifPresent(process -> {
-            if (process.log().usedFraction() >= TRIM_SHARE) {
+            if (process.log().usedFraction() >= TRIM_THRESHOLD) {
                 allowTrim();
             }
             if (process.log().appliedIndex() == checkedIndex) {
                 return;
             }
             checkedIndex = process.log().appliedIndex();
-            boolean wasFull = simulation.time().millis() - fullMillis < TRIM_MILLIS;
+            boolean wasFull = simulation.time().millis() - logFullAtMillis < TRIM_MILLIS;
             long retainedSinceMillis =
-                    simulation.time().millis() - simulation.plan().retention().toMillis();
+                    simulation.time().millis() - simulation.script().retention().toMillis();
             TopicTable topics = process.state().topics();
             for (TopicView topic :
                     Stream.concat(topics.all().stream(), topics.deleted()).toList()) {
@@ -163,13 +163,13 @@ final class OffsetObserver {
     /** Checks the replicas that have applied the whole log, as the leader has. */
     private void checkReplicas(BrokerProcess leader) {
         List<BrokerProcess> replicas = simulation.group().machines().stream()
-                .flatMap(machine -> machine.life().stream())
+                .flatMap(machine -> machine.process().stream())
                 .filter(replica -> replica.log().appliedIndex() == checkedIndex)
                 .toList();
-        if (simulation.plan().logBytesMax() < Integer.MAX_VALUE
+        if (simulation.script().logBytesMax() < Integer.MAX_VALUE
                 && simulation.time().millis() >= readMillis + READ_INTERVAL_MILLIS) {
             readMillis = simulation.time().millis();
-            replicas.forEach(this::readEverything);
+            replicas.forEach(this::readAllQueues);
         }
         if (leader.state().features().isOn(Feature.DELETION_COUNTS)) {
             List<BrokerProcess> counting = leader.state().queues().trimCount() == 0 ? List.of(leader) : replicas;
@@ -180,14 +180,14 @@ final class OffsetObserver {
                             .onDeletionCounts(
                                     topic.name(),
                                     counting.stream()
-                                            .map(replica -> counts(replica, topic))
+                                            .map(replica -> deletionCounts(replica, topic))
                                             .toList());
                 }
             }
         }
     }
 
-    private static DeletionChecker.Counts counts(BrokerProcess replica, TopicView topic) {
+    private static DeletionChecker.Counts deletionCounts(BrokerProcess replica, TopicView topic) {
         ConsumerGroupTable progress = replica.state().progress();
         Map<String, Map<Integer, Long>> byGroup = new TreeMap<>();
         for (var reader : progress.subscribers(topic.topicId())) {
@@ -201,7 +201,7 @@ final class OffsetObserver {
     }
 
     /** Reads all queues on a replica, because clients notice a missing message only while that replica leads. */
-    private void readEverything(BrokerProcess replica) {
+    private void readAllQueues(BrokerProcess replica) {
         for (TopicView topic : replica.state().topics().all()) {
             for (int queueId = 0;
                     queueId < topic.queueCount() && !topic.name().equals(FloodProducer.TOPIC);

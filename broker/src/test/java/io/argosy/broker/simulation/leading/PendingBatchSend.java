@@ -58,7 +58,7 @@ final class PendingBatchSend {
     }
 
     static long dueMillis(BrokerSimulation simulation, SentMessage sent) {
-        return sent.half() ? CompactBatch.HALF : simulation.timeOfDayMillis(sent.dueMillis());
+        return sent.half() ? CompactBatch.HALF_MESSAGE : simulation.timeOfDayMillis(sent.dueMillis());
     }
 
     static LeaderRpcHandler handlerAt(LeaderWiring leader) {
@@ -74,7 +74,7 @@ final class PendingBatchSend {
                     response.setCode(
                             ErrorStatusMapper.code(outcome.error().get().code()).getNumber());
                 } else {
-                    outcome.end(sink);
+                    outcome.failRequest(sink);
                     return;
                 }
                 sink.next(response.build().toByteString());

@@ -27,13 +27,13 @@ class PlantedBugDetectionTest {
      * One place of the sources with a fault.
      *
      * @param file below {@code io/argosy/broker}
-     * @param from the text to replace, which must occur exactly once
+     * @param originalCode the text to replace, which must occur exactly once
      * @param firstSeed the seed to try first. An outdated hint only makes the search longer
      */
-    record Fault(Rule rule, String description, String file, String from, String to, long firstSeed) {
+    record Fault(Rule rule, String description, String file, String originalCode, String faultyCode, long firstSeed) {
         /** Returns a class loader for the broker and its tests with this fault. */
         ClassLoader load() throws IOException {
-            return new SourceChange("io.argosy.broker.", file, from, to).load();
+            return new SourceChange("io.argosy.broker.", file, originalCode, faultyCode).load();
         }
 
         @Override
@@ -104,7 +104,7 @@ class PlantedBugDetectionTest {
                         Rule.BACKUP_HAND_OVER,
                         "commands pass the fence",
                         "leader/core/BackupFence.java",
-                        "return EXEMPT.contains(kind);",
+                        "return EXEMPT_COMMANDS.contains(kind);",
                         "return true;",
                         28),
                 new Fault(
@@ -182,7 +182,7 @@ class PlantedBugDetectionTest {
                         "a late acknowledgement unblocks a message group that another consumer works on",
                         "leader/leases/LeaseTable.java",
                         "if (redelivered.isPresent()) {",
-                        "if (redelivered.isPresent() && !inOrder) {",
+                        "if (redelivered.isPresent() && !fifo) {",
                         5_734_401),
                 new Fault(
                         Rule.PLACE,
@@ -202,7 +202,7 @@ class PlantedBugDetectionTest {
                         Rule.ONCE,
                         "a message that is sent again is stored again",
                         "state/queue/PublishApplier.java",
-                        "duplicate[i] = dedupWindow.find(hashes.high(), hashes.low());",
+                        "duplicate[i] = dedupWindow.find(hashes.hashHigh(), hashes.hashLow());",
                         "duplicate[i] = false;",
                         89_665),
                 new Fault(
@@ -230,8 +230,8 @@ class PlantedBugDetectionTest {
                         Rule.DELIVERED_LATER,
                         "a delayed message is lost when the log is trimmed before its time",
                         "state/pending/PendingMessageTable.java",
-                        "add(message.with(kept.tagHash(), kept.bytes()));",
-                        "if (message.state() == State.HALF) add(message.with(kept.tagHash(), kept.bytes()));",
+                        "add(message.withPayload(kept.tagHash(), kept.bytes()));",
+                        "if (message.state() == State.HALF) add(message.withPayload(kept.tagHash(), kept.bytes()));",
                         6),
                 new Fault(
                         Rule.ENDED,
@@ -252,7 +252,7 @@ class PlantedBugDetectionTest {
                         "a rollback delivers",
                         "leader/timer/TransactionResolver.java",
                         "propose(found.get().cancelCommand(nowMillis), List.of(decision));",
-                        "commits.add(pendingReader.withBytes(found.get()).orElseThrow()); answer(decision, EndResult.DONE);",
+                        "commits.add(pendingReader.withBytes(found.get()).orElseThrow()); respond(decision, EndResult.DONE);",
                         2),
                 new Fault(
                         Rule.ENDED,
@@ -286,8 +286,8 @@ class PlantedBugDetectionTest {
                         Rule.ASKED,
                         "the leader does not ask about open transactions",
                         "leader/timer/TransactionCheckScheduler.java",
-                        "if (ledAs.self()) {",
-                        "if (!ledAs.self()) {",
+                        "if (leaderView.isLeader()) {",
+                        "if (!leaderView.isLeader()) {",
                         448_008),
                 new Fault(
                         Rule.GROUP_WAITS,
@@ -300,8 +300,8 @@ class PlantedBugDetectionTest {
                         Rule.DONE,
                         "some messages do not come again when their time is over",
                         "leader/leases/LeaseTable.java",
-                        "delivery.queue.due.put(delivery.offset, delivery);",
-                        "if (delivery.offset % 5 != 3) delivery.queue.due.put(delivery.offset, delivery);",
+                        "delivery.queue.redeliverable.put(delivery.offset, delivery);",
+                        "if (delivery.offset % 5 != 3) delivery.queue.redeliverable.put(delivery.offset, delivery);",
                         4),
                 new Fault(
                         Rule.ACKNOWLEDGED,
@@ -314,7 +314,7 @@ class PlantedBugDetectionTest {
                         Rule.GROUP_WAITS,
                         "a message group goes on while one of its messages is in work",
                         "leader/leases/FifoDeliveryScheduler.java",
-                        "return group.out == 0 && ",
+                        "return group.inFlightCount == 0 && ",
                         "return ",
                         1),
                 new Fault(
@@ -370,8 +370,8 @@ class PlantedBugDetectionTest {
                         Rule.ENDED,
                         "a commit that is told again is refused if the transaction was open for long",
                         "state/pending/PendingMessageTable.java",
-                        "found.ended(State.COMMITTED, entryTimeMillis)",
-                        "found.ended(State.COMMITTED, found.dueMillis())",
+                        "found.withOutcome(State.COMMITTED, entryTimeMillis)",
+                        "found.withOutcome(State.COMMITTED, found.dueMillis())",
                         179),
                 new Fault(
                         Rule.BEGINS,
@@ -384,8 +384,8 @@ class PlantedBugDetectionTest {
                         Rule.SOUGHT,
                         "a group that goes back goes back too far",
                         "state/group/QueueProgress.java",
-                        "acked = new AckedOffsets(base);\n        leases.clear();\n        next = base;",
-                        "acked = new AckedOffsets(base / 2);\n        leases.clear();\n        next = base / 2;",
+                        "acked = new AckedOffsets(base);\n        leases.clear();\n        nextOffset = base;",
+                        "acked = new AckedOffsets(base / 2);\n        leases.clear();\n        nextOffset = base / 2;",
                         5),
                 new Fault(
                         Rule.PAUSED,
@@ -398,8 +398,8 @@ class PlantedBugDetectionTest {
                         Rule.ALL_FAIL,
                         "a group in which everything fails gets one message after the other",
                         "leader/leases/FailingConsumerBackoff.java",
-                        "nextTrialMillis = steadyMillis.getAsLong() + TRIAL_MILLIS;",
-                        "nextTrialMillis = steadyMillis.getAsLong();",
+                        "nextTrialMillis = monotonicMillis.getAsLong() + PROBE_INTERVAL_MILLIS;",
+                        "nextTrialMillis = monotonicMillis.getAsLong();",
                         22),
                 new Fault(
                         Rule.ALL_FAIL,
@@ -419,7 +419,7 @@ class PlantedBugDetectionTest {
                         Rule.PROTECTED,
                         "a trim ignores protection",
                         "leader/retention/LogRetention.java",
-                        "plan.map(TrimPlan::toSave).orElse(List.of())",
+                        "plan.map(TrimPlan::topicsToSave).orElse(List.of())",
                         "List.of()",
                         12),
                 new Fault(
@@ -440,7 +440,7 @@ class PlantedBugDetectionTest {
                         Rule.SAVED,
                         "the applier lets a trim pass the saved messages of a queue",
                         "state/queue/QueueIndex.java",
-                        "saved.trimmable(Math.min(command.upToIndex(), entry.index()))",
+                        "saved.maxTrimIndex(Math.min(command.upToIndex(), entry.index()))",
                         "Math.min(command.upToIndex(), entry.index())",
                         12),
                 new Fault(
@@ -469,7 +469,7 @@ class PlantedBugDetectionTest {
                         "a topic with a reserve blocks the trim instead of being saved",
                         "leader/retention/ReserveAllocation.java",
                         "return new TrimPlan(",
-                        "saved.stream().filter(Demand::holdsLog).forEach(unprotected::add); toleratedIds.clear(); return new TrimPlan(",
+                        "saved.stream().filter(Demand::blocksTrim).forEach(unprotected::add); toleratedIds.clear(); return new TrimPlan(",
                         12),
                 new Fault(
                         Rule.PULLED,
@@ -497,7 +497,7 @@ class PlantedBugDetectionTest {
     /** Detects an outdated fault in every build. The search for the faults belongs to the long run. */
     @ParameterizedTest
     @MethodSource("faults")
-    void matchesItsSourceAndCompiles(Fault fault) {
+    void plantedBugAppliesToItsSourceAndCompiles(Fault fault) {
         assertThatNoException().isThrownBy(fault::load);
     }
 
@@ -522,7 +522,7 @@ class PlantedBugDetectionTest {
     }
 
     @Test
-    void eachRuleHasAFault() {
+    void eachRuleHasAPlantedBug() {
         Set<Rule> examined = faults().stream().map(Fault::rule).collect(Collectors.toSet());
 
         assertThat(examined).containsExactlyInAnyOrderElementsOf(Arrays.asList(Rule.values()));

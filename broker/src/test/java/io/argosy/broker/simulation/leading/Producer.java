@@ -38,10 +38,10 @@ import java.util.function.Consumer;
  */
 final class Producer extends ClientProcess {
 
-    private static final long CALL_NANOS = 3 * VirtualTime.SECOND;
+    private static final long RPC_TIMEOUT_NANOS = 3 * VirtualTime.SECOND;
     private static final long MINUTE_NANOS = 60 * VirtualTime.SECOND;
     private static final long RACE_NANOS = 10 * VirtualTime.MILLI;
-    private static final int TRIES = 3;
+    private static final int ATTEMPTS_MAX = 3;
 
     /** What it does with a message after it is stored. */
     enum FollowUp {
@@ -62,11 +62,11 @@ final class Producer extends ClientProcess {
     }
 
     /** Messages of one request. */
-    private record Task(List<SentMessage> sent, FollowUp then) {}
+    private record Task(List<SentMessage> sent, FollowUp followUp) {}
 
     private final Deque<Task> tasks = new ArrayDeque<>();
     private final Map<String, Integer> queues = new HashMap<>();
-    private final Set<String> undecided = new HashSet<>();
+    private final Set<String> undecidedIds = new HashSet<>();
     private boolean busy;
 
     Producer(BrokerSimulation simulation, String name, SplittableRandom random) {
@@ -84,7 +84,7 @@ final class Producer extends ClientProcess {
     void send(List<SentMessage> sent, FollowUp then) {
         tasks.add(new Task(sent, then));
         if (!busy) {
-            next();
+            sendNext();
         }
     }
 
@@ -97,17 +97,17 @@ final class Producer extends ClientProcess {
     /** Again every half minute. */
     private void refreshRoutes() {
         queues.clear();
-        after(30 * VirtualTime.SECOND, this::refreshRoutes);
+        schedule(30 * VirtualTime.SECOND, this::refreshRoutes);
     }
 
-    private void next() {
+    private void sendNext() {
         Task task = tasks.poll();
         busy = task != null;
         if (task != null) {
             simulation.checker().sends(task.sent);
             SentMessage first = task.sent.get(0);
             if (MultiQueueSend.matches(first)) {
-                attemptMany(task, MultiQueueSend.request(task.sent, this::queueOf), 1);
+                sendMultiQueue(task, MultiQueueSend.request(task.sent, this::queueOf), 1);
             } else if (PendingBatchSend.matches(first)) {
                 attempt(task, PendingBatchSend.request(simulation, task.sent, queueOf(first)), 1);
             } else {
@@ -119,8 +119,8 @@ final class Producer extends ClientProcess {
     /** The same bytes each time. The connection repeats them too, so a refusal says nothing of earlier tries. */
     private void attempt(Task task, ProduceRequest batch, int tries) {
         Runnable again = () -> {
-            if (tries < TRIES) {
-                after(random.nextLong(VirtualTime.SECOND), () -> attempt(task, batch, tries + 1));
+            if (tries < ATTEMPTS_MAX) {
+                schedule(random.nextLong(VirtualTime.SECOND), () -> attempt(task, batch, tries + 1));
             } else {
                 retry(task, tries, true);
             }
@@ -129,12 +129,12 @@ final class Producer extends ClientProcess {
                 PendingBatchSend.METHOD,
                 batch,
                 ProduceOutcome.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> {
                     // Some answers are lost.
                     if (responses.get(0).getCode() == Code.OK_VALUE && random.nextInt(6) != 0) {
-                        waitInBatch(task, responses.get(0));
-                        next();
+                        sendPendingBatch(task, responses.get(0));
+                        sendNext();
                     } else {
                         again.run();
                     }
@@ -143,10 +143,10 @@ final class Producer extends ClientProcess {
     }
 
     /** Retries all batches until one response acknowledges all of them. */
-    private void attemptMany(Task task, ProduceRequest batches, int tries) {
+    private void sendMultiQueue(Task task, ProduceRequest batches, int tries) {
         Runnable again = () -> {
-            if (tries < TRIES) {
-                after(random.nextLong(VirtualTime.SECOND), () -> attemptMany(task, batches, tries + 1));
+            if (tries < ATTEMPTS_MAX) {
+                schedule(random.nextLong(VirtualTime.SECOND), () -> sendMultiQueue(task, batches, tries + 1));
             } else {
                 retry(task, tries, true);
             }
@@ -155,7 +155,7 @@ final class Producer extends ClientProcess {
                 MultiQueueSend.METHOD,
                 batches.toBuilder().setCorrelation(tries).build(),
                 ProduceResponse.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> {
                     List<ProduceOutcome> outcomes = responses.get(0).getOutcomesList();
                     boolean allStored = outcomes.size() == task.sent.size()
@@ -168,18 +168,18 @@ final class Producer extends ClientProcess {
                     for (int i = 0; i < outcomes.size(); i++) {
                         simulation
                                 .checker()
-                                .stored(task.sent.get(i).id(), outcomes.get(i).getBaseOffset());
+                                .onStored(task.sent.get(i).id(), outcomes.get(i).getBaseOffset());
                     }
-                    next();
+                    sendNext();
                 },
                 again);
     }
 
-    private void waitInBatch(Task task, ProduceOutcome stored) {
-        boolean together = task.then == FollowUp.COMMIT || task.then == FollowUp.ROLL_BACK;
+    private void sendPendingBatch(Task task, ProduceOutcome stored) {
+        boolean together = task.followUp == FollowUp.COMMIT || task.followUp == FollowUp.ROLL_BACK;
         for (int i = 0; i < task.sent.size(); i++) {
             SentMessage sent = task.sent.get(i);
-            simulation.checker().stored(sent.id(), -1);
+            simulation.checker().onStored(sent.id(), -1);
             String handle = RecallHandleCodec.text(
                     "g1",
                     stored.getTopicId(),
@@ -191,10 +191,12 @@ final class Producer extends ClientProcess {
                     .setRecallHandle(handle)
                     .build();
             if (!together) {
-                after(random.nextLong(2 * VirtualTime.SECOND), () -> then(sent, task.then, entry));
+                schedule(random.nextLong(2 * VirtualTime.SECOND), () -> then(sent, task.followUp, entry));
             } else if (random.nextInt(3) == 0) {
                 // Another thread ends one of them at about the same time, either way.
-                after(random.nextLong(VirtualTime.SECOND / 2), () -> end(sent, handle, random.nextBoolean()));
+                schedule(
+                        random.nextLong(VirtualTime.SECOND / 2),
+                        () -> endTransaction(sent, handle, random.nextBoolean()));
             }
         }
         if (together) {
@@ -202,17 +204,17 @@ final class Producer extends ClientProcess {
                     .setTopicId(stored.getTopicId())
                     .setFirstTicket(stored.getBaseOffset())
                     .setCount(task.sent.size())
-                    .setCommit(task.then == FollowUp.COMMIT)
+                    .setCommit(task.followUp == FollowUp.COMMIT)
                     .build();
-            after(random.nextLong(VirtualTime.SECOND), () -> {
+            schedule(random.nextLong(VirtualTime.SECOND), () -> {
                 task.sent.forEach(sent -> simulation.checker().onEndRequested(sent.id(), run.getCommit()));
-                tryToEnd(task.sent, run);
+                tryEndTransaction(task.sent, run);
             });
         }
     }
 
-    private void tryToEnd(List<SentMessage> sent, TicketRun run) {
-        Runnable again = () -> after(VirtualTime.SECOND, () -> tryToEnd(sent, run));
+    private void tryEndTransaction(List<SentMessage> sent, TicketRun run) {
+        Runnable again = () -> schedule(VirtualTime.SECOND, () -> tryEndTransaction(sent, run));
         call(
                 "EndTransactions",
                 EndTransactionsRequest.newBuilder()
@@ -220,7 +222,7 @@ final class Producer extends ClientProcess {
                         .addRuns(run)
                         .build(),
                 EndTransactionsResponse.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> {
                     if (responses.get(0).getStatus().getCode() != Code.OK
                             || responses.get(0).getFailuresList().stream()
@@ -245,7 +247,7 @@ final class Producer extends ClientProcess {
                         .addAllMessages(task.sent.stream().map(this::message).toList())
                         .build(),
                 SendMessageResponse.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> {
                     SendMessageResponse response = responses.get(0);
                     Code code = response.getStatus().getCode();
@@ -253,15 +255,15 @@ final class Producer extends ClientProcess {
                         for (int i = 0; i < task.sent.size(); i++) {
                             SentMessage sent = task.sent.get(i);
                             SendResultEntry entry = response.getEntries(i);
-                            simulation.checker().stored(sent.id(), entry.getOffset());
-                            after(random.nextLong(2 * VirtualTime.SECOND), () -> then(sent, task.then, entry));
+                            simulation.checker().onStored(sent.id(), entry.getOffset());
+                            schedule(random.nextLong(2 * VirtualTime.SECOND), () -> then(sent, task.followUp, entry));
                         }
-                        next();
+                        sendNext();
                     } else {
                         if (code == Code.TOO_MANY_REQUESTS) {
                             simulation
                                     .checker()
-                                    .isBusy(
+                                    .onThrottled(
                                             task.sent.get(0).topic(),
                                             response.getStatus().getMessage());
                         }
@@ -272,18 +274,18 @@ final class Producer extends ClientProcess {
     }
 
     private void retry(Task task, int tries, boolean unknown) {
-        if (tries < TRIES) {
-            after(random.nextLong(VirtualTime.SECOND), () -> attempt(task, tries + 1, unknown));
+        if (tries < ATTEMPTS_MAX) {
+            schedule(random.nextLong(VirtualTime.SECOND), () -> attempt(task, tries + 1, unknown));
             return;
         }
         for (SentMessage sent : task.sent) {
             if (unknown) {
-                simulation.checker().sendUnknown(sent.id());
+                simulation.checker().onSendOutcomeUnknown(sent.id());
             } else {
                 simulation.checker().onRejected(sent.id());
             }
         }
-        next();
+        sendNext();
     }
 
     private int queueOf(SentMessage sent) {
@@ -314,39 +316,41 @@ final class Producer extends ClientProcess {
                 .setTopic(resource(sent.topic()))
                 .setSystemProperties(system)
                 .setBody(ByteString.copyFromUtf8(
-                        sent.id() + " ".repeat(simulation.plan().paddingBytes())))
+                        sent.id() + " ".repeat(simulation.script().paddingBytes())))
                 .build();
     }
 
     private void then(SentMessage sent, FollowUp then, SendResultEntry stored) {
         switch (then) {
             case NOTHING, FORGET -> {}
-            case COMMIT -> end(sent, stored.getTransactionId(), true);
+            case COMMIT -> endTransaction(sent, stored.getTransactionId(), true);
             case COMMIT_LATE -> {
-                Runnable commit = () -> end(sent, stored.getTransactionId(), true);
-                undecided.add(sent.id());
-                after(10 * MINUTE_NANOS + random.nextLong(MINUTE_NANOS), () -> {
-                    undecided.remove(sent.id());
+                Runnable commit = () -> endTransaction(sent, stored.getTransactionId(), true);
+                undecidedIds.add(sent.id());
+                schedule(10 * MINUTE_NANOS + random.nextLong(MINUTE_NANOS), () -> {
+                    undecidedIds.remove(sent.id());
                     commit.run();
-                    after(random.nextLong(MINUTE_NANOS), commit);
+                    schedule(random.nextLong(MINUTE_NANOS), commit);
                 });
             }
-            case ROLL_BACK -> end(sent, stored.getTransactionId(), false);
+            case ROLL_BACK -> endTransaction(sent, stored.getTransactionId(), false);
             case ROLL_BACK_AGAIN -> {
-                end(sent, stored.getTransactionId(), false);
-                after(random.nextLong(23 * 60) * MINUTE_NANOS, () -> end(sent, stored.getTransactionId(), false));
+                endTransaction(sent, stored.getTransactionId(), false);
+                schedule(
+                        random.nextLong(23 * 60) * MINUTE_NANOS,
+                        () -> endTransaction(sent, stored.getTransactionId(), false));
             }
             case RECALL_WHEN_DUE ->
-                after(
+                schedule(
                         (sent.dueMillis() - simulation.time().millis() - 500 + random.nextLong(600))
                                 * VirtualTime.MILLI,
                         () -> recall(sent, stored.getRecallHandle()));
             case END_BOTH_WAYS -> {
                 String transaction = stored.getTransactionId();
-                after(random.nextLong(RACE_NANOS), () -> end(sent, transaction, true));
-                after(random.nextLong(RACE_NANOS), () -> {
+                schedule(random.nextLong(RACE_NANOS), () -> endTransaction(sent, transaction, true));
+                schedule(random.nextLong(RACE_NANOS), () -> {
                     if (random.nextBoolean()) {
-                        end(sent, transaction, false);
+                        endTransaction(sent, transaction, false);
                     } else {
                         simulation.checker().onEndRequested(sent.id(), false);
                         tryToRecall(
@@ -366,17 +370,17 @@ final class Producer extends ClientProcess {
     }
 
     boolean isDecided(String id) {
-        return !undecided.contains(id);
+        return !undecidedIds.contains(id);
     }
 
     /** Again until the answer is known: that may be told as often as anybody likes. */
-    void end(SentMessage sent, String transaction, boolean commit) {
+    void endTransaction(SentMessage sent, String transaction, boolean commit) {
         simulation.checker().onEndRequested(sent.id(), commit);
-        tryToEnd(sent, transaction, commit);
+        tryEndTransaction(sent, transaction, commit);
     }
 
-    private void tryToEnd(SentMessage sent, String transaction, boolean commit) {
-        Runnable again = () -> after(VirtualTime.SECOND, () -> tryToEnd(sent, transaction, commit));
+    private void tryEndTransaction(SentMessage sent, String transaction, boolean commit) {
+        Runnable again = () -> schedule(VirtualTime.SECOND, () -> tryEndTransaction(sent, transaction, commit));
         call(
                 "EndTransaction",
                 EndTransactionRequest.newBuilder()
@@ -389,7 +393,7 @@ final class Producer extends ClientProcess {
                                         : io.argosy.proto.v2.TransactionResolution.ROLLBACK)
                         .build(),
                 EndTransactionResponse.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK || code == Code.INVALID_TRANSACTION_ID) {
@@ -407,7 +411,7 @@ final class Producer extends ClientProcess {
     }
 
     private void tryToRecall(SentMessage sent, String handle, Consumer<Boolean> granted) {
-        Runnable again = () -> after(VirtualTime.SECOND, () -> tryToRecall(sent, handle, granted));
+        Runnable again = () -> schedule(VirtualTime.SECOND, () -> tryToRecall(sent, handle, granted));
         call(
                 "RecallMessage",
                 RecallMessageRequest.newBuilder()
@@ -415,7 +419,7 @@ final class Producer extends ClientProcess {
                         .setRecallHandle(handle)
                         .build(),
                 RecallMessageResponse.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK || code == Code.NOT_FOUND) {

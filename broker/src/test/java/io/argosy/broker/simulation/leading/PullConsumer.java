@@ -13,7 +13,7 @@ final class PullConsumer extends ClientProcess {
 
     private static final String GROUP = "pulls";
     private static final long POLL_MILLIS = 5_000;
-    private static final long CALL_NANOS = 8 * VirtualTime.SECOND;
+    private static final long RPC_TIMEOUT_NANOS = 8 * VirtualTime.SECOND;
 
     private final String topic;
     private int queues;
@@ -44,7 +44,7 @@ final class PullConsumer extends ClientProcess {
                 pull(queues, 0);
             }
         }
-        after(10 * VirtualTime.SECOND, this::discoverQueues);
+        schedule(10 * VirtualTime.SECOND, this::discoverQueues);
     }
 
     private void pull(int queueId, long from) {
@@ -61,9 +61,9 @@ final class PullConsumer extends ClientProcess {
                         .setLongPollingTimeout(duration(POLL_MILLIS))
                         .build(),
                 PullMessageResponse.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> onPulled(queueId, from, responses),
-                () -> after(VirtualTime.SECOND, () -> pull(queueId, from)));
+                () -> schedule(VirtualTime.SECOND, () -> pull(queueId, from)));
     }
 
     private void onPulled(int queueId, long from, List<PullMessageResponse> responses) {
@@ -76,10 +76,10 @@ final class PullConsumer extends ClientProcess {
                 next = response.getNextOffset();
             }
         }
-        simulation.places().checkDeletions();
+        simulation.offsetObserver().checkDeletions();
         simulation.checker().onPulled(name, topic, queueId, from, ids, next);
         long then = next;
         Code code = responses.get(0).getStatus().getCode();
-        after(code == Code.OK ? 0 : VirtualTime.SECOND, () -> pull(queueId, then));
+        schedule(code == Code.OK ? 0 : VirtualTime.SECOND, () -> pull(queueId, then));
     }
 }

@@ -21,9 +21,9 @@ import java.util.SplittableRandom;
 final class PushConsumer extends ReadingClient {
 
     /** Stands in place of a language for the Argosy Java client. */
-    static final String ARGOSY = "ARGOSY";
+    static final String ARGOSY_LANGUAGE = "ARGOSY";
 
-    private static final int BATCH = 32;
+    private static final int BATCH_SIZE = 32;
     private static final long POLL_MILLIS = 10_000;
     private static final int ASSIGNMENTS_IN_ORDER = 3;
     private static final long WORK_MILLIS_MAX = 1_000;
@@ -31,11 +31,11 @@ final class PushConsumer extends ReadingClient {
 
     private final String language;
     private final long workMillis;
-    private final boolean renews;
+    private final boolean renewsLeases;
     private final Map<String, LeaseRenewer> renewers = new HashMap<>();
     private boolean inOrder;
     private long attempts;
-    private int processed;
+    private int processedCount;
     private int slowMessages;
 
     /** @param workMillis on one message, about */
@@ -48,8 +48,8 @@ final class PushConsumer extends ReadingClient {
             long workMillis,
             SplittableRandom random) {
         super(simulation, name, group, expressions, random);
-        this.renews = language.equals(ARGOSY);
-        this.language = renews ? "JAVA" : language;
+        this.renewsLeases = language.equals(ARGOSY_LANGUAGE);
+        this.language = renewsLeases ? "JAVA" : language;
         this.workMillis = workMillis;
     }
 
@@ -65,18 +65,20 @@ final class PushConsumer extends ReadingClient {
 
     @Override
     String describeBehavior() {
-        return "push, " + (renews ? ARGOSY : language) + ", works for " + workMillis + " ms at first";
+        return "push, " + (renewsLeases ? ARGOSY_LANGUAGE : language) + ", works for " + workMillis + " ms at first";
     }
 
     @Override
     long leaseMillisMax(String topic) {
-        return renews && simulation.plan().hasAckTimeouts()
+        return renewsLeases && simulation.script().hasAckTimeouts()
                 ? LeaseRenewalTerms.LEASE.toMillis()
-                : simulation.plan().ackTimeoutMillis(group, topic);
+                : simulation.script().ackTimeoutMillis(group, topic);
     }
 
     private long leaseMillisMin(String topic) {
-        return renews ? LeaseRenewalTerms.LEASE.toMillis() : simulation.plan().ackTimeoutMillis(group, topic);
+        return renewsLeases
+                ? LeaseRenewalTerms.LEASE.toMillis()
+                : simulation.script().ackTimeoutMillis(group, topic);
     }
 
     private LeaseRenewer renewer(String topic) {
@@ -86,44 +88,44 @@ final class PushConsumer extends ReadingClient {
     @Override
     void start() {
         // It learns that once, from the settings of its first connection.
-        inOrder = language.equals("JAVA") && expressions.keySet().stream().anyMatch(simulation::knownToBeInOrder);
+        inOrder = language.equals("JAVA") && filtersByTopic.keySet().stream().anyMatch(simulation::knownToBeInOrder);
         super.start();
-        if (simulation.plan().hasAckTimeouts()) {
+        if (simulation.script().hasAckTimeouts()) {
             simulation.checker().mayAcknowledgeLate(name);
         }
-        for (String topic : expressions.keySet()) {
+        for (String topic : filtersByTopic.keySet()) {
             int assignments = simulation.knownToBeInOrder(topic) ? ASSIGNMENTS_IN_ORDER : 1;
             for (int i = 0; i < assignments; i++) {
                 int assignment = i;
-                after(random.nextLong(VirtualTime.SECOND), () -> poll(topic, assignment, nextAttempt()));
+                schedule(random.nextLong(VirtualTime.SECOND), () -> poll(topic, assignment, nextAttemptId()));
             }
         }
     }
 
-    private String nextAttempt() {
+    private String nextAttemptId() {
         return name + "-" + ++attempts;
     }
 
     /** Only Java clients retry a failed poll with its attempt id. The bound on redelivery must not depend on that. */
     private boolean repeatsAttemptId() {
-        return language.equals("JAVA") && !(renews && attempts % 2 == 0);
+        return language.equals("JAVA") && !(renewsLeases && attempts % 2 == 0);
     }
 
     private void poll(String topic, int assignment, String attempt) {
         ReceiveMessageRequest.Builder request = ReceiveMessageRequest.newBuilder()
-                .setBatchSize(BATCH)
+                .setBatchSize(BATCH_SIZE)
                 .setAutoRenew(true)
                 .setAttemptId(attempt);
         long polledMillis = simulation.time().millis();
         receive(
-                renews ? LeaseRenewalTerms.announce(request) : request,
+                renewsLeases ? LeaseRenewalTerms.setRenewalFlag(request) : request,
                 topic,
                 assignment,
                 POLL_MILLIS,
                 responses -> onResponse(topic, assignment, attempt, polledMillis, responses),
-                () -> after(
+                () -> schedule(
                         VirtualTime.SECOND,
-                        () -> poll(topic, assignment, repeatsAttemptId() ? attempt : nextAttempt())));
+                        () -> poll(topic, assignment, repeatsAttemptId() ? attempt : nextAttemptId())));
     }
 
     private void onResponse(
@@ -134,64 +136,64 @@ final class PushConsumer extends ReadingClient {
             List<Message> messages = messages(responses);
             // The lease began at some time after the poll was sent.
             recordDelivery(messages, polledMillis + leaseMillisMin(topic));
-            if (renews) {
+            if (renewsLeases) {
                 messages.forEach(renewer(topic)::add);
             }
-            poll(topic, assignment, nextAttempt());
+            poll(topic, assignment, nextAttemptId());
             if (inOrder) {
-                workInOrder(topic, messages, 0, 1);
+                processInOrder(topic, messages, 0, 1);
             } else {
-                messages.forEach(message -> workOn(topic, message));
+                messages.forEach(message -> process(topic, message));
             }
         } else if (code == Code.MESSAGE_NOT_FOUND) {
             poll(topic, assignment, attempt);
         } else {
-            after(VirtualTime.SECOND, () -> poll(topic, assignment, nextAttempt()));
+            schedule(VirtualTime.SECOND, () -> poll(topic, assignment, nextAttemptId()));
         }
     }
 
     /** Only the first message and a few slow ones may take long, so that a history ends. */
     private long workNanos(Message message) {
-        boolean slow = processed++ == 0
-                || (idOf(message).endsWith(BrokerSimulation.SLOW) && slowMessages++ < SLOW_MESSAGES_MAX);
+        boolean slow = processedCount++ == 0
+                || (idOf(message).endsWith(BrokerSimulation.SLOW_SUFFIX) && slowMessages++ < SLOW_MESSAGES_MAX);
         long millis = slow ? workMillis : Math.min(workMillis, WORK_MILLIS_MAX);
         return (millis / 2 + random.nextLong(millis + 1)) * VirtualTime.MILLI;
     }
 
-    private void workOn(String topic, Message message) {
+    private void process(String topic, Message message) {
         if (simulation.crashesConsumer(idOf(message))) {
-            simulation.killedBy(this, idOf(message));
+            simulation.crashOnMessage(this, idOf(message));
             return;
         }
         Runnable finished = () -> renewer(topic).remove(message);
-        after(workNanos(message), () -> {
+        schedule(workNanos(message), () -> {
             if (simulation.failsConsumer(idOf(message))) {
                 simulation.checker().onNack(name, idOf(message), handleOf(message));
-                changeInvisible(topic, message, 1_000, finished);
+                changeInvisibleDuration(topic, message, 1_000, finished);
             } else {
                 acknowledge(topic, message, finished);
             }
         });
     }
 
-    private void workInOrder(String topic, List<Message> messages, int next, int attempt) {
+    private void processInOrder(String topic, List<Message> messages, int next, int attempt) {
         if (next == messages.size()) {
             return;
         }
         Message message = messages.get(next);
-        if (renews && attempt == 1 && !renewer(topic).holds(message)) {
-            workInOrder(topic, messages, next + 1, 1);
+        if (renewsLeases && attempt == 1 && !renewer(topic).holdsLease(message)) {
+            processInOrder(topic, messages, next + 1, 1);
             return;
         }
         if (simulation.crashesConsumer(idOf(message))) {
-            simulation.killedBy(this, idOf(message));
+            simulation.crashOnMessage(this, idOf(message));
             return;
         }
         Runnable goOn = () -> {
             renewer(topic).remove(message);
-            workInOrder(topic, messages, next + 1, 1);
+            processInOrder(topic, messages, next + 1, 1);
         };
-        after(workNanos(message), () -> {
+        schedule(workNanos(message), () -> {
             if (!simulation.failsConsumer(idOf(message))) {
                 acknowledge(topic, message, goOn);
                 return;
@@ -200,15 +202,15 @@ final class PushConsumer extends ReadingClient {
             int delivered = message.getSystemProperties().getDeliveryAttempt();
             if (delivered - 1 + attempt >= simulation.attempts(group)) {
                 simulation.checker().onDeadLetterRequested(name, idOf(message));
-                forward(topic, message, goOn);
+                forwardToDlq(topic, message, goOn);
             } else {
-                after(VirtualTime.SECOND, () -> workInOrder(topic, messages, next, attempt + 1));
+                schedule(VirtualTime.SECOND, () -> processInOrder(topic, messages, next, attempt + 1));
             }
         });
     }
 
-    private void forward(String topic, Message message, Runnable then) {
-        Runnable again = () -> after(VirtualTime.SECOND, () -> forward(topic, message, then));
+    private void forwardToDlq(String topic, Message message, Runnable then) {
+        Runnable again = () -> schedule(VirtualTime.SECOND, () -> forwardToDlq(topic, message, then));
         call(
                 "ForwardMessageToDeadLetterQueue",
                 ForwardMessageToDeadLetterQueueRequest.newBuilder()

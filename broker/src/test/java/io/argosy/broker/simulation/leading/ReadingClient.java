@@ -31,40 +31,40 @@ import java.util.stream.Collectors;
 /** What push and simple consumers have in common. */
 abstract class ReadingClient extends ClientProcess {
 
-    private static final long CALL_NANOS = 3 * VirtualTime.SECOND;
+    private static final long RPC_TIMEOUT_NANOS = 3 * VirtualTime.SECOND;
     private static final long RETRY_NANOS = VirtualTime.SECOND;
     /** Within that time before a client stops to wait, an answer may come too late. */
-    private static final long LATE_MILLIS = 1_000;
+    private static final long LATE_RESPONSE_MILLIS = 1_000;
 
     private static final long TRANSIT_MILLIS = 20;
 
     /** The lease that remains after the brokers have seen a connection end. */
-    private static final long SHORTENED_MILLIS = 30_000;
+    private static final long SHORTENED_LEASE_MILLIS = 30_000;
 
     final String group;
     /** By topic, as official clients write them. */
-    final Map<String, String> expressions;
+    final Map<String, String> filtersByTopic;
 
     /** The last question of one that asks one after the other. */
-    long polledMillis;
+    long lastPollMillis;
 
     /** The answer that is being looked at came, or is heard, too late for a server to know that it was. */
-    private boolean cameLate;
+    private boolean responseIsLate;
 
     /** Whether it acknowledges each message atomically with an output message. */
     private boolean sendsAtomically;
 
-    private int outputs;
+    private int outputCount;
 
     ReadingClient(
             BrokerSimulation simulation,
             String name,
             String group,
-            Map<String, String> expressions,
+            Map<String, String> filtersByTopic,
             SplittableRandom random) {
         super(simulation, name, random);
         this.group = group;
-        this.expressions = new TreeMap<>(expressions);
+        this.filtersByTopic = new TreeMap<>(filtersByTopic);
     }
 
     abstract ClientKind type();
@@ -82,7 +82,7 @@ abstract class ReadingClient extends ClientProcess {
     @Override
     void start() {
         Map<String, Set<String>> wants = new TreeMap<>();
-        expressions.forEach((topic, expression) -> wants.put(
+        filtersByTopic.forEach((topic, expression) -> wants.put(
                 topic,
                 expression.equals("*")
                         ? Set.of()
@@ -103,7 +103,7 @@ abstract class ReadingClient extends ClientProcess {
                 .clients()
                 .onSubscriptions(
                         name,
-                        expressions.entrySet().stream()
+                        filtersByTopic.entrySet().stream()
                                 .map(entry -> new TopicSubscription(entry.getKey(), false, entry.getValue()))
                                 .toList());
     }
@@ -132,23 +132,23 @@ abstract class ReadingClient extends ClientProcess {
             Consumer<List<ReceiveMessageResponse>> heard,
             Runnable failed) {
         simulation.checker().onPollStarted(name, topic);
-        polledMillis = simulation.time().millis();
-        long timeoutNanos = pollMillis * VirtualTime.MILLI + CALL_NANOS;
-        long polledMillis = this.polledMillis;
-        long stopsMillis = this.polledMillis + timeoutNanos / VirtualTime.MILLI;
+        lastPollMillis = simulation.time().millis();
+        long timeoutNanos = pollMillis * VirtualTime.MILLI + RPC_TIMEOUT_NANOS;
+        long polledMillis = this.lastPollMillis;
+        long stopsMillis = this.lastPollMillis + timeoutNanos / VirtualTime.MILLI;
         call(
                 "ReceiveMessage",
                 request.setGroup(resource(group))
                         .setMessageQueue(MessageQueue.newBuilder()
                                 .setTopic(resource(topic))
                                 .setId(queueId))
-                        .setFilterExpression(tags(expressions.getOrDefault(topic, "*")))
+                        .setFilterExpression(tags(filtersByTopic.getOrDefault(topic, "*")))
                         .setLongPollingTimeout(duration(pollMillis))
                         .build(),
                 ReceiveMessageResponse.parser(),
                 timeoutNanos,
                 responses -> {
-                    cameLate = arrivedMillis >= stopsMillis - LATE_MILLIS
+                    responseIsLate = arrivedMillis >= stopsMillis - LATE_RESPONSE_MILLIS
                             || simulation.time().millis() >= stopsMillis - TRANSIT_MILLIS;
                     if (isServed(responses)) {
                         simulation.checker().onPolled(name, topic, polledMillis, arrivedMillis);
@@ -173,7 +173,7 @@ abstract class ReadingClient extends ClientProcess {
     }
 
     @Override
-    void responseSent(MessageLite request, List<?> responses, boolean connectionIsOpen) {
+    void onResponseSent(MessageLite request, List<?> responses, boolean connectionIsOpen) {
         if (request instanceof ReceiveMessageRequest receive) {
             long leaseMillis =
                     leaseMillisMax(receive.getMessageQueue().getTopic().getName());
@@ -182,12 +182,12 @@ abstract class ReadingClient extends ClientProcess {
                     .onResponseSent(
                             name,
                             handles(messages(responses)),
-                            connectionIsOpen ? leaseMillis : Math.min(leaseMillis, SHORTENED_MILLIS));
+                            connectionIsOpen ? leaseMillis : Math.min(leaseMillis, SHORTENED_LEASE_MILLIS));
         }
     }
 
     @Override
-    void responseDropped(List<?> responses) {
+    void onResponseDropped(List<?> responses) {
         simulation
                 .checker()
                 .onResponseDropped(name, handles(messages(responses)).keySet());
@@ -213,8 +213,9 @@ abstract class ReadingClient extends ClientProcess {
         simulation.checker().onDelivered(name, arrivedMillis, handles, untilMillis);
         messages.forEach(message -> simulation
                 .checker()
-                .isAttempt(name, idOf(message), message.getSystemProperties().getDeliveryAttempt()));
-        if (cameLate) {
+                .checkDeliveryAttempt(
+                        name, idOf(message), message.getSystemProperties().getDeliveryAttempt()));
+        if (responseIsLate) {
             handles.forEach((id, handle) -> simulation.checker().onLateResponse(name, id, handle));
         }
     }
@@ -232,7 +233,7 @@ abstract class ReadingClient extends ClientProcess {
         simulation.checker().onAckSent(name, idOf(message), handleOf(message));
         if (sendsAtomically) {
             SendTogetherRequest request = SendTogetherRequest.newBuilder()
-                    .addMessages(AtomicOutputs.of(name + "-out" + ++outputs, group, idOf(message)))
+                    .addMessages(AtomicOutputs.of(name + "-out" + ++outputCount, group, idOf(message)))
                     .addSettled(SettledMessage.newBuilder()
                             .setGroup(group)
                             .setTopic(topic)
@@ -245,19 +246,19 @@ abstract class ReadingClient extends ClientProcess {
     }
 
     private void tryToSendAtomically(SendTogetherRequest request, Message input, Runnable then) {
-        Runnable again = () -> after(RETRY_NANOS, () -> tryToSendAtomically(request, input, then));
+        Runnable again = () -> schedule(RETRY_NANOS, () -> tryToSendAtomically(request, input, then));
         call(
                 "SendTogether",
                 request,
                 SendTogetherResponse.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK) {
                         simulation.checker().onAcked(name, idOf(input), handleOf(input), true);
                         then.run();
                     } else if (code == Code.INVALID_RECEIPT_HANDLE) {
-                        simulation.checker().atomicSendRejected(name, idOf(input), handleOf(input));
+                        simulation.checker().onAtomicSendRejected(name, idOf(input), handleOf(input));
                         then.run();
                     } else {
                         again.run();
@@ -275,21 +276,21 @@ abstract class ReadingClient extends ClientProcess {
                         .addEntries(ackEntry(idOf(message), handleOf(message)))
                         .build(),
                 AckMessageResponse.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK || code == Code.INVALID_RECEIPT_HANDLE) {
                         simulation.checker().onAcked(name, idOf(message), handleOf(message), code == Code.OK);
                         then.run();
                     } else {
-                        after(RETRY_NANOS, () -> tryToAcknowledge(topic, message, then));
+                        schedule(RETRY_NANOS, () -> tryToAcknowledge(topic, message, then));
                     }
                 },
-                () -> after(RETRY_NANOS, () -> tryToAcknowledge(topic, message, then)));
+                () -> schedule(RETRY_NANOS, () -> tryToAcknowledge(topic, message, then)));
     }
 
     /** Asks for a redelivery after the given time, and runs the action once the broker has decided. */
-    void changeInvisible(String topic, Message message, long millis, Runnable then) {
+    void changeInvisibleDuration(String topic, Message message, long millis, Runnable then) {
         call(
                 "ChangeInvisibleDuration",
                 ChangeInvisibleDurationRequest.newBuilder()
@@ -300,16 +301,16 @@ abstract class ReadingClient extends ClientProcess {
                         .setInvisibleDuration(duration(millis))
                         .build(),
                 ChangeInvisibleDurationResponse.parser(),
-                CALL_NANOS,
+                RPC_TIMEOUT_NANOS,
                 responses -> {
                     Code code = responses.get(0).getStatus().getCode();
                     if (code == Code.OK || code == Code.INVALID_RECEIPT_HANDLE) {
                         then.run();
                     } else {
-                        after(RETRY_NANOS, () -> changeInvisible(topic, message, millis, then));
+                        schedule(RETRY_NANOS, () -> changeInvisibleDuration(topic, message, millis, then));
                     }
                 },
-                () -> after(RETRY_NANOS, () -> changeInvisible(topic, message, millis, then)));
+                () -> schedule(RETRY_NANOS, () -> changeInvisibleDuration(topic, message, millis, then)));
     }
 
     /** Who hears that there is no such topic yet has read nothing of it. */

@@ -35,14 +35,14 @@ final class ReplicaLog implements RaftNode {
             GROUP,
             IntStream.rangeClosed(1, BrokerSimulation.REPLICAS)
                     .mapToObj(ReplicaId::new)
-                    .map(id -> new RaftMember(id, storeOf(id)))
+                    .map(id -> new RaftMember(id, storeIdOf(id)))
                     .toList());
     private static final int RUN_ENTRIES_MAX = 32;
     private static final int CACHED_ENTRIES = 64;
     /** Entries are trimmed by whole files. */
-    private static final int FILE_ENTRIES = 16;
+    private static final int ENTRIES_PER_FILE = 16;
     /** A leader that reaches no majority gives up after so long. */
-    private static final long QUORUM_NANOS = 1_500 * VirtualTime.MILLI;
+    private static final long QUORUM_TIMEOUT_NANOS = 1_500 * VirtualTime.MILLI;
 
     /** @param alone no other replica has it */
     record Proposal(ByteBuffer payload, int crc, Consumer<ProposeResult> listener, boolean alone) {}
@@ -65,7 +65,7 @@ final class ReplicaLog implements RaftNode {
     private long silentSinceNanos = -1;
 
     private List<Proposal> uncommitted = new ArrayList<>();
-    private boolean commitDue;
+    private boolean commitScheduled;
     private final Map<Long, Proposal> unapplied = new HashMap<>();
     private final List<Read> reads = new ArrayList<>();
 
@@ -134,7 +134,7 @@ final class ReplicaLog implements RaftNode {
         long now = process.nanoTime();
         if (silentSinceNanos < 0) {
             silentSinceNanos = now;
-        } else if (now - silentSinceNanos > QUORUM_NANOS && (role == RaftRole.LEADER || leader.isPresent())) {
+        } else if (now - silentSinceNanos > QUORUM_TIMEOUT_NANOS && (role == RaftRole.LEADER || leader.isPresent())) {
             stepDown(term, Optional.empty());
         }
     }
@@ -172,7 +172,7 @@ final class ReplicaLog implements RaftNode {
      */
     void catchUpFrom(ReplicaLog source) {
         BrokerSimulation simulation = process.simulation();
-        if (!simulation.plan().hasFlood() || commitIndex + 1 >= source.firstIndex) {
+        if (!simulation.script().hasFlood() || commitIndex + 1 >= source.firstIndex) {
             return;
         }
         Path directory = Path.of("/snapshots", machine().id() + "-" + source.appliedIndex);
@@ -182,9 +182,9 @@ final class ReplicaLog implements RaftNode {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        simulation.checker().note("replica " + machine().id() + " installs a snapshot");
+        simulation.checker().recordEvent("replica " + machine().id() + " installs a snapshot");
         commitIndex = appliedIndex;
-        firstIndex = stateMachine.neededFromIndex();
+        firstIndex = stateMachine.firstNeededIndex();
         machine().firstIndex(firstIndex);
         List<Proposal> skipped = List.copyOf(unapplied.values());
         unapplied.clear();
@@ -194,11 +194,11 @@ final class ReplicaLog implements RaftNode {
     void advanceCommit(long newCommitIndex) {
         if (newCommitIndex > commitIndex) {
             commitIndex = newCommitIndex;
-            applySoon();
+            scheduleApply();
         }
     }
 
-    void committed(long index, Proposal proposal) {
+    void onCommitted(long index, Proposal proposal) {
         unapplied.put(index, proposal);
     }
 
@@ -212,7 +212,7 @@ final class ReplicaLog implements RaftNode {
         return taken;
     }
 
-    private void applySoon() {
+    private void scheduleApply() {
         if (!applying) {
             applying = true;
             process.run(process.machine().applyDelayNanos(random), this::apply);
@@ -242,7 +242,7 @@ final class ReplicaLog implements RaftNode {
         reads.removeAll(done);
         done.forEach(read -> read.response.complete(appliedIndex));
         if (appliedIndex < commitIndex) {
-            applySoon();
+            scheduleApply();
         }
     }
 
@@ -256,22 +256,22 @@ final class ReplicaLog implements RaftNode {
         process.simulation().onPropose(machine(), Command.kindOf(payload));
         if (role != RaftRole.LEADER) {
             listener.accept(new ProposeResult.NotLeader(leader));
-        } else if (machine().isFull()) {
+        } else if (machine().isLogFull()) {
             listener.accept(new ProposeResult.Busy("the disk is full"));
         } else {
             uncommitted.add(new Proposal(payload, payloadCrc, listener, !group.reachesMajority(machine())));
-            commitSoon();
+            scheduleCommit();
         }
     }
 
-    private void commitSoon() {
-        if (!commitDue) {
-            commitDue = true;
-            process.run(group.delay() + random.nextLong(3 * VirtualTime.MILLI), () -> {
-                commitDue = false;
+    private void scheduleCommit() {
+        if (!commitScheduled) {
+            commitScheduled = true;
+            process.run(group.networkDelayNanos() + random.nextLong(3 * VirtualTime.MILLI), () -> {
+                commitScheduled = false;
                 group.commit(this);
                 if (!uncommitted.isEmpty() && role == RaftRole.LEADER) {
-                    commitSoon();
+                    scheduleCommit();
                 }
             });
         }
@@ -287,17 +287,17 @@ final class ReplicaLog implements RaftNode {
         Read read = new Read(group.lastIndex(), response);
         Read confirming = new Read(Long.MAX_VALUE, response);
         reads.add(confirming);
-        process.run(2 * group.delay(), () -> confirm(confirming, read));
+        process.run(2 * group.networkDelayNanos(), () -> confirmRead(confirming, read));
         return response;
     }
 
     /** Once a majority answers that it knows no newer leader; never if this one has to give up first. */
-    private void confirm(Read confirming, Read read) {
+    private void confirmRead(Read confirming, Read read) {
         if (!reads.contains(confirming)) {
             return;
         }
         if (!group.isLeader(this) || !group.reachesMajority(machine())) {
-            process.run(10 * group.delay(), () -> confirm(confirming, read));
+            process.run(10 * group.networkDelayNanos(), () -> confirmRead(confirming, read));
             return;
         }
         reads.remove(confirming);
@@ -310,10 +310,10 @@ final class ReplicaLog implements RaftNode {
 
     @Override
     public RaftStatus status() {
-        long logBytes = group.bytesTo(appliedIndex) - group.bytesTo(firstIndex - 1);
+        long logBytes = group.bytesUpTo(appliedIndex) - group.bytesUpTo(firstIndex - 1);
         return new RaftStatus(
                 machine().id(),
-                storeOf(machine().id()),
+                storeIdOf(machine().id()),
                 Optional.of(GROUP),
                 Optional.of(MEMBERS),
                 false,
@@ -337,7 +337,7 @@ final class ReplicaLog implements RaftNode {
                 Optional.empty());
     }
 
-    private static UUID storeOf(ReplicaId id) {
+    private static UUID storeIdOf(ReplicaId id) {
         return new UUID(2, id.value());
     }
 
@@ -348,8 +348,8 @@ final class ReplicaLog implements RaftNode {
 
     @Override
     public void trim(long upToIndex) {
-        long files = Math.max(0, Math.min(upToIndex, stateMachine.durableAppliedIndex()) / FILE_ENTRIES);
-        firstIndex = Math.max(firstIndex, files * FILE_ENTRIES + 1);
+        long files = Math.max(0, Math.min(upToIndex, stateMachine.durableAppliedIndex()) / ENTRIES_PER_FILE);
+        firstIndex = Math.max(firstIndex, files * ENTRIES_PER_FILE + 1);
         machine().firstIndex(firstIndex);
     }
 
@@ -399,7 +399,7 @@ final class ReplicaLog implements RaftNode {
         @Override
         public long indexAfterBytes(long bytes) {
             long index = firstIndex;
-            while (index < appliedIndex && group.bytesTo(index) - group.bytesTo(firstIndex - 1) < bytes) {
+            while (index < appliedIndex && group.bytesUpTo(index) - group.bytesUpTo(firstIndex - 1) < bytes) {
                 index++;
             }
             return index;
@@ -411,7 +411,7 @@ final class ReplicaLog implements RaftNode {
         }
 
         @Override
-        public Optional<LogEntry> cached(long index) {
+        public Optional<LogEntry> cachedEntry(long index) {
             return index >= firstIndex && index <= commitIndex && index > commitIndex - cached
                     ? Optional.of(group.entry(index))
                     : Optional.empty();

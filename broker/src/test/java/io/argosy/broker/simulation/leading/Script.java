@@ -32,10 +32,10 @@ record Script(
     /** Seeds that differ by a multiple of this number have the same theme, first feature level and kind of producer. */
     static final long THEME_PERIOD = 512 * 25 * 7;
 
-    private static final long USUAL_MILLIS = 60_000;
-    private static final long LONG_MILLIS = 13 * 60_000;
+    private static final long DEFAULT_RUN_MILLIS = 60_000;
+    private static final long LONG_RUN_MILLIS = 13 * 60_000;
     private static final long OUTAGE_MILLIS = 5 * 60_000;
-    private static final long LEASES_MILLIS = 200_000;
+    private static final long LEASE_RUN_MILLIS = 200_000;
     private static final long FLOOD_MILLIS = 120_000;
     /** The end of a flood has no new faults, so that the history shows whether sends are accepted. */
     private static final long FLOOD_FAULTS_MILLIS = 80_000;
@@ -121,7 +121,8 @@ record Script(
     }
 
     /** @param precreated before the first client comes; else its first message makes it */
-    record TopicPlan(String name, boolean inOrder, int queues, boolean precreated, long reserveBytes, boolean rejects) {
+    record TopicPlan(
+            String name, boolean inOrder, int queues, boolean precreated, long reserveBytes, boolean rejectsWhenFull) {
         TopicPlan(String name, boolean inOrder, int queues, boolean precreated) {
             this(name, inOrder, queues, precreated, 0, false);
         }
@@ -131,16 +132,17 @@ record Script(
      * @param backsOff if everything fails
      * @param ackTimeout empty for the default
      */
-    record GroupPlan(String name, int attempts, boolean latest, boolean backsOff, Optional<Duration> ackTimeout) {}
+    record GroupPlan(
+            String name, int attempts, boolean startsAtLatest, boolean backsOff, Optional<Duration> ackTimeout) {}
 
     /** Something that a client, an operator or the world does. */
     record Step(int number, long atMillis, String description, BiConsumer<BrokerSimulation, SplittableRandom> action) {}
 
     static Script of(long seed) {
-        return new Generator(seed).draw();
+        return new Generator(seed).generate();
     }
 
-    Script with(Set<Integer> steps) {
+    Script withSteps(Set<Integer> steps) {
         return new Script(seed, Optional.of(steps), topics, groups, this.steps, lengthMillis, retention, logBytesMax);
     }
 
@@ -148,7 +150,7 @@ record Script(
      * Every seventh group begins with an older replica, so that messages wait in rows of their own; not those whose
      * theme needs the newest level.
      */
-    static int firstLevel(long seed) {
+    static int initialFeatureLevel(long seed) {
         boolean mayBeOlder = !EnumSet.of(Theme.MISTAKES, Theme.OUTAGE, Theme.BACKUP, Theme.FLOOD)
                 .contains(Theme.of(seed));
         return mayBeOlder && seed % 7 == 0 ? Feature.PENDING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
@@ -156,7 +158,7 @@ record Script(
 
     /** Returns whether the history starts at a feature level with acknowledgement timeouts and lease renewal. */
     boolean hasAckTimeouts() {
-        return firstLevel(seed) >= Feature.ACK_TIMEOUT.level();
+        return initialFeatureLevel(seed) >= Feature.ACK_TIMEOUT.level();
     }
 
     boolean hasFlood() {
@@ -185,7 +187,7 @@ record Script(
     }
 
     /** Whether a message creates its topic. The judge knows topics by name, and cannot tell two of one name apart. */
-    boolean topicsAppear() {
+    boolean autoCreatesTopics() {
         return Theme.of(seed) != Theme.MISTAKES;
     }
 
@@ -195,13 +197,13 @@ record Script(
                 .toList();
     }
 
-    SplittableRandom diceOf(Step step) {
+    SplittableRandom randomOf(Step step) {
         return new SplittableRandom(seed * 0x9E3779B97F4A7C15L + step.number * 0xD1342543DE82EF95L + 1);
     }
 
     private static final class Generator {
         private static final String[] LANGUAGES = {
-            "JAVA", "JAVA", "NODE", "GOLANG", PushConsumer.ARGOSY, PushConsumer.ARGOSY
+            "JAVA", "JAVA", "NODE", "GOLANG", PushConsumer.ARGOSY_LANGUAGE, PushConsumer.ARGOSY_LANGUAGE
         };
 
         private final long seed;
@@ -217,17 +219,17 @@ record Script(
             this.seed = seed;
             this.theme = Theme.of(seed);
             this.lengthMillis = switch (theme) {
-                case LONG -> LONG_MILLIS;
+                case LONG -> LONG_RUN_MILLIS;
                 case OUTAGE -> OUTAGE_MILLIS;
-                case LEASES -> LEASES_MILLIS;
+                case LEASES -> LEASE_RUN_MILLIS;
                 case FLOOD -> FLOOD_MILLIS;
-                case DAYS -> (DAYS - 1) * DAY_MILLIS + USUAL_MILLIS;
-                default -> USUAL_MILLIS;
+                case DAYS -> (DAYS - 1) * DAY_MILLIS + DEFAULT_RUN_MILLIS;
+                default -> DEFAULT_RUN_MILLIS;
             };
             this.random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 0x632BE59BD9B4E019L);
         }
 
-        Script draw() {
+        Script generate() {
             switch (theme) {
                 case NONE -> {
                     for (int i = 0; i <= random.nextInt(2); i++) {
@@ -238,11 +240,11 @@ record Script(
                         group("g" + (i + 1), 2 + random.nextInt(3), random.nextInt(4) == 0);
                     }
                 }
-                case FILTERS, DEADLY_MESSAGES, DAYS, MISTAKES -> only(random.nextInt(4) == 0);
-                case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER, BACKUP -> only(false);
-                case LEASES -> only(random.nextBoolean());
-                case LETTERS_GO_BACK -> only(true);
-                case FLOOD -> quietTopics();
+                case FILTERS, DEADLY_MESSAGES, DAYS, MISTAKES -> addSingleTopicAndGroup(random.nextInt(4) == 0);
+                case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER, BACKUP -> addSingleTopicAndGroup(false);
+                case LEASES -> addSingleTopicAndGroup(random.nextBoolean());
+                case LETTERS_GO_BACK -> addSingleTopicAndGroup(true);
+                case FLOOD -> addQuietTopics();
                 case OUTAGE -> {
                     topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true));
                     groups.add(new GroupPlan("g1", 10 + random.nextInt(60), false, true, Optional.empty()));
@@ -252,27 +254,27 @@ record Script(
             if (theme == Theme.FLOOD) {
                 // Added after the consumers were drawn, so that it has no consumer group.
                 topics.add(new TopicPlan("t3", false, 1 + random.nextInt(2), true));
-                flood();
+                addFlood();
             }
             messages();
             if (theme == Theme.OUTAGE) {
-                outage();
+                addOutage();
             } else if (theme == Theme.TRANSACTIONS || (theme != Theme.DEADLY_MESSAGES && random.nextInt(3) > 0)) {
-                faults();
+                addFaults();
             }
             if (theme == Theme.STALE_LEADER) {
-                staleLeader();
+                addStaleLeaderSteps();
             }
             if (theme == Theme.BACKUP) {
-                backup();
+                addBackupSteps();
             }
-            operators();
+            addOperatorSteps();
             for (int day = 1; theme == Theme.DAYS && day < DAYS; day++) {
-                long nightMillis = DAY_MILLIS * (day - 1) + LONG_MILLIS;
+                long nightMillis = DAY_MILLIS * (day - 1) + LONG_RUN_MILLIS;
                 add(
                         nightMillis,
                         "consumers end for the night",
-                        (simulation, random) -> simulation.endConsumers(random));
+                        (simulation, random) -> simulation.terminateConsumers(random));
                 add(DAY_MILLIS * day, "consumers begin again", (simulation, random) -> simulation.startConsumers());
             }
             long logBytesMax = random.nextInt(8) == 0 ? 30_000 + random.nextInt(30_000) : Long.MAX_VALUE / 4;
@@ -287,17 +289,20 @@ record Script(
             }
             if (theme != Theme.OUTAGE && random.nextInt(3) == 0) {
                 add(
-                        anyTime(),
+                        randomTime(),
                         "a clock is wrong",
-                        (simulation, random) -> simulation.breakClock(simulation.anyMachine(random), random));
+                        (simulation, random) -> simulation.skewClock(simulation.anyMachine(random), random));
             }
             // A pull consumer would get a letter that goes back once more.
             if (theme != Theme.LETTERS_GO_BACK && theme != Theme.BACKUP && random.nextInt(3) == 0) {
                 String topic = topics.get(random.nextInt(topics.size())).name;
-                add(anyTime(), "L1 pulls from " + topic, (simulation, random) -> simulation.pull("L1", topic, random));
+                add(
+                        randomTime(),
+                        "L1 pulls from " + topic,
+                        (simulation, random) -> simulation.startPullConsumer("L1", topic, random));
             }
-            if (firstLevel(seed) < Feature.LEVEL_SUPPORTED && random.nextInt(3) > 0) {
-                add(anyTime(), "the feature level rises", (simulation, random) -> simulation.raiseLevel());
+            if (initialFeatureLevel(seed) < Feature.LEVEL_SUPPORTED && random.nextInt(3) > 0) {
+                add(randomTime(), "the feature level rises", (simulation, random) -> simulation.raiseFeatureLevel());
             }
             steps.sort(Comparator.comparingLong(Step::atMillis).thenComparingInt(Step::number));
             Duration retention = theme == Theme.DAYS ? Duration.ofHours(20 + random.nextInt(20)) : Duration.ofDays(3);
@@ -305,13 +310,13 @@ record Script(
         }
 
         /** One topic and one group. */
-        private void only(boolean inOrder) {
+        private void addSingleTopicAndGroup(boolean inOrder) {
             topics.add(new TopicPlan("t1", inOrder, 1 + random.nextInt(3), true));
             group("g1", 2 + random.nextInt(2), false);
         }
 
         /** One topic that usually has default settings, and one that rejects sends at its reserve. */
-        private void quietTopics() {
+        private void addQuietTopics() {
             long reserveBytes = random.nextInt(4) == 0 ? 1_000L + random.nextInt(5_000) : 0;
             topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true, reserveBytes, false));
             topics.add(new TopicPlan("t2", false, 1 + random.nextInt(3), true, 2_000L + random.nextInt(8_000), true));
@@ -319,10 +324,10 @@ record Script(
             group("g2", 2, false);
         }
 
-        private void flood() {
+        private void addFlood() {
             add(0, "F1 floods the log", (simulation, random) -> new FloodProducer(simulation, random).start());
             long stopMillis = 4_000 + random.nextLong(FLOOD_MILLIS / 2);
-            add(stopMillis, "the consumers stop", (simulation, random) -> simulation.endConsumers(random));
+            add(stopMillis, "the consumers stop", (simulation, random) -> simulation.terminateConsumers(random));
             if (random.nextBoolean()) {
                 add(
                         stopMillis + random.nextLong(FLOOD_MILLIS - stopMillis),
@@ -353,11 +358,11 @@ record Script(
         }
 
         private long faultTime() {
-            return theme == Theme.FLOOD ? random.nextLong(FLOOD_FAULTS_MILLIS) : anyTime();
+            return theme == Theme.FLOOD ? random.nextLong(FLOOD_FAULTS_MILLIS) : randomTime();
         }
 
         private void group(String name, int attempts, boolean latest) {
-            boolean hasTimeout = firstLevel(seed) >= Feature.ACK_TIMEOUT.level() && random.nextInt(4) > 0;
+            boolean hasTimeout = initialFeatureLevel(seed) >= Feature.ACK_TIMEOUT.level() && random.nextInt(4) > 0;
             Duration timeout = Duration.ofSeconds(random.nextInt(3) == 0 ? 300 : 30L + random.nextInt(30));
             groups.add(new GroupPlan(
                     name, attempts, latest, false, Optional.of(timeout).filter(any -> hasTimeout)));
@@ -367,17 +372,17 @@ record Script(
             steps.add(new Step(steps.size() + 1, atMillis, description, action));
         }
 
-        private long anyTime() {
+        private long randomTime() {
             return theme == Theme.DAYS
-                    ? random.nextInt(DAYS) * DAY_MILLIS + random.nextLong(USUAL_MILLIS)
+                    ? random.nextInt(DAYS) * DAY_MILLIS + random.nextLong(DEFAULT_RUN_MILLIS)
                     : random.nextLong(lengthMillis);
         }
 
         /** Returns a time at which producers send. Some themes send only in their first minute. */
-        private long busyTime() {
+        private long randomSendTime() {
             return switch (theme) {
-                case LONG, OUTAGE, LEASES -> random.nextLong(USUAL_MILLIS);
-                default -> anyTime();
+                case LONG, OUTAGE, LEASES -> random.nextLong(DEFAULT_RUN_MILLIS);
+                default -> randomTime();
             };
         }
 
@@ -394,7 +399,7 @@ record Script(
                     long work = workMillis();
                     boolean atomic = random.nextInt(theme == Theme.LEASES ? 3 : 8) == 0;
                     int batch = 1 + random.nextInt(16);
-                    long begins = random.nextInt(3) == 0 ? anyTime() : random.nextInt(3_000);
+                    long begins = random.nextInt(3) == 0 ? randomTime() : random.nextInt(3_000);
                     add(
                             begins,
                             name + " begins",
@@ -419,9 +424,9 @@ record Script(
                                                             more))
                                             .sendingAtomically(atomic),
                                     random));
-                    for (int drops = drops(); drops > 0; drops--) {
+                    for (int drops = dropPeriodCount(); drops > 0; drops--) {
                         add(
-                                busyTime(),
+                                randomSendTime(),
                                 "responses to " + name + " are dropped",
                                 (simulation, random) ->
                                         simulation.client(name).ifPresent(client -> client.dropResponses(random)));
@@ -429,7 +434,9 @@ record Script(
                     while (theme != Theme.DEADLY_MESSAGES && random.nextInt(theme == Theme.LEASES ? 3 : 2) == 0) {
                         addClientFaults(
                                 name,
-                                theme == Theme.DAYS ? anyTime() : begins + random.nextLong(lengthMillis - begins + 1));
+                                theme == Theme.DAYS
+                                        ? randomTime()
+                                        : begins + random.nextLong(lengthMillis - begins + 1));
                     }
                 }
             }
@@ -444,7 +451,7 @@ record Script(
         }
 
         /** Returns the number of periods in which responses to a client are dropped. */
-        private int drops() {
+        private int dropPeriodCount() {
             return switch (theme) {
                 case LEASES -> random.nextInt(4);
                 case OUTAGE, DEADLY_MESSAGES -> 0;
@@ -452,25 +459,34 @@ record Script(
             };
         }
 
-        private void staleLeader() {
+        private void addStaleLeaderSteps() {
             for (int i = 0; i < 4; i++) {
                 add(
-                        anyTime(),
+                        randomTime(),
                         "the leader is slow",
                         (simulation, random) -> simulation
                                 .leaderMachine()
                                 .ifPresent(machine -> machine.slowDown(random.nextLong(10 * VirtualTime.SECOND))));
             }
-            add(anyTime(), "the leader proposes an unchecked trim", (simulation, random) -> simulation.trimUnchecked());
+            add(
+                    randomTime(),
+                    "the leader proposes an unchecked trim",
+                    (simulation, random) -> simulation.trimUnchecked());
         }
 
         private void addClientFaults(String name, long atMillis) {
             // What a consumer hears late would look like too many trials.
             switch (random.nextInt(theme == Theme.OUTAGE ? 2 : 5)) {
                 case 0 ->
-                    add(atMillis, name + " dies", (simulation, random) -> simulation.restart(name, false, random));
+                    add(
+                            atMillis,
+                            name + " dies",
+                            (simulation, random) -> simulation.restartClient(name, false, random));
                 case 1 ->
-                    add(atMillis, name + " leaves", (simulation, random) -> simulation.restart(name, true, random));
+                    add(
+                            atMillis,
+                            name + " leaves",
+                            (simulation, random) -> simulation.restartClient(name, true, random));
                 case 2 ->
                     add(
                             atMillis,
@@ -501,16 +517,16 @@ record Script(
         private void messages() {
             int count = (theme == Theme.FLOOD ? 40 : 5) + random.nextInt(60);
             String harmful = theme == Theme.LEASES
-                    ? BrokerSimulation.SLOW
-                    : theme == Theme.FLOOD ? BrokerSimulation.FAILS : BrokerSimulation.KILLS;
+                    ? BrokerSimulation.SLOW_SUFFIX
+                    : theme == Theme.FLOOD ? BrokerSimulation.FAILURE_SUFFIX : BrokerSimulation.CRASH_SUFFIX;
             boolean ends = theme == Theme.TRANSACTIONS
                     || theme == Theme.LONG
                     || theme == Theme.SMALL_LOG
                     || theme == Theme.STALE_LEADER;
             boolean backsOff = ends || theme == Theme.DAYS || theme == Theme.MISTAKES || random.nextInt(3) == 0;
-            for (int drops = drops(); drops > 0; drops--) {
+            for (int drops = dropPeriodCount(); drops > 0; drops--) {
                 add(
-                        busyTime(),
+                        randomSendTime(),
                         "responses to P1 are dropped",
                         (simulation, random) -> simulation.producer("P1").dropResponses(random));
             }
@@ -519,7 +535,7 @@ record Script(
                 String producer = "P" + (1 + random.nextInt(2));
                 String messageGroup = topic.inOrder ? "k" + random.nextInt(3) : "";
                 String tag = List.of("", "a", "b", "c").get(random.nextInt(4));
-                long at = busyTime();
+                long at = randomSendTime();
                 long due =
                         backsOff && !topic.inOrder && random.nextInt(3) == 0 ? at + 1_000 + random.nextInt(40_000) : 0;
                 if (due > 0 && theme == Theme.DAYS && due < (DAYS - 1) * DAY_MILLIS && random.nextBoolean()) {
@@ -535,7 +551,8 @@ record Script(
                         of > 0;
                         of--) {
                     int fate = random.nextInt(theme.poisonOneIn);
-                    String id = "m" + ++messages + (fate == 0 ? BrokerSimulation.FAILS : fate == 1 ? harmful : "");
+                    String id =
+                            "m" + ++messages + (fate == 0 ? BrokerSimulation.FAILURE_SUFFIX : fate == 1 ? harmful : "");
                     long itsDue = due == 0 ? 0 : due + (of - 1) * 300L; // One entry, several times.
                     together.add(new SentMessage(
                             inBatch
@@ -548,7 +565,7 @@ record Script(
                             itsDue,
                             half));
                 }
-                Producer.FollowUp then = then(due > 0, half);
+                Producer.FollowUp then = randomFollowUp(due > 0, half);
                 if (due > 0 && random.nextInt(4) == 0) {
                     add(
                             due - 500,
@@ -565,7 +582,7 @@ record Script(
             }
         }
 
-        private Producer.FollowUp then(boolean delayed, boolean half) {
+        private Producer.FollowUp randomFollowUp(boolean delayed, boolean half) {
             if (theme == Theme.STALE_LEADER && (delayed || half) && random.nextBoolean()) {
                 return delayed ? Producer.FollowUp.RECALL_WHEN_DUE : Producer.FollowUp.END_BOTH_WAYS;
             }
@@ -583,46 +600,46 @@ record Script(
                                     .get(random.nextInt(3));
         }
 
-        private void backup() {
+        private void addBackupSteps() {
             add(
                     random.nextInt(5_000),
                     "an operator enables backup",
                     (simulation, random) -> simulation.backup().enable(random));
-            faults();
+            addFaults();
             for (int i = random.nextInt(3); i > 0; i--) {
                 add(
-                        anyTime(),
+                        randomTime(),
                         "the backup store is down",
                         (simulation, random) ->
                                 simulation.backup().takeStoreDown(random.nextLong(30 * VirtualTime.SECOND)));
             }
             if (random.nextInt(4) == 0) {
                 add(
-                        anyTime(),
+                        randomTime(),
                         "an operator resets the backup",
                         (simulation, random) -> simulation.backup().reset());
             }
         }
 
-        private void outage() {
+        private void addOutage() {
             add(
-                    random.nextLong(USUAL_MILLIS / 2),
+                    random.nextLong(DEFAULT_RUN_MILLIS / 2),
                     "the database is away",
-                    (simulation, random) -> simulation.databaseIsAway(true));
+                    (simulation, random) -> simulation.simulateDatabaseOutage(true));
             add(
-                    lengthMillis - random.nextLong(USUAL_MILLIS),
+                    lengthMillis - random.nextLong(DEFAULT_RUN_MILLIS),
                     "the database is back",
-                    (simulation, random) -> simulation.databaseIsAway(false));
+                    (simulation, random) -> simulation.simulateDatabaseOutage(false));
             if (random.nextBoolean()) {
                 add(
-                        anyTime(),
+                        randomTime(),
                         "the leader dies",
                         (simulation, random) ->
                                 simulation.leaderMachine().ifPresent(machine -> simulation.kill(machine, random)));
             }
         }
 
-        private void faults() {
+        private void addFaults() {
             for (int i = 0; theme == Theme.TRANSACTIONS ? i < 6 : i <= random.nextInt(5); i++) {
                 long at = faultTime();
                 switch (random.nextInt(8)) {
@@ -652,7 +669,7 @@ record Script(
                                 (simulation, random) -> simulation
                                         .leaderMachine()
                                         .ifPresent(machine -> simulation.pause(machine, random)));
-                    case 5 -> add(at, "the leader hands over", (simulation, random) -> simulation.transfer());
+                    case 5 -> add(at, "the leader hands over", (simulation, random) -> simulation.transferLeadership());
                     case 6 ->
                         add(
                                 at,
@@ -672,21 +689,21 @@ record Script(
             }
         }
 
-        private void operators() {
+        private void addOperatorSteps() {
             if (theme == Theme.MISTAKES) {
                 add(
-                        anyTime(),
+                        randomTime(),
                         "an operator deletes t1 for a while",
                         (simulation, random) -> simulation.deleteForAWhile("t1", random));
                 add(
-                        anyTime(),
+                        randomTime(),
                         "an operator shortens the retention of t1",
                         (simulation, random) -> simulation.shortenRetention("t1"));
             }
             if (theme == Theme.LETTERS_GO_BACK) {
                 for (int i = 0; i < 5; i++) {
                     add(
-                            anyTime(),
+                            randomTime(),
                             "an operator sends dead letters back",
                             (simulation, random) -> simulation.redrive("g1"));
                 }
@@ -695,7 +712,7 @@ record Script(
             if (random.nextInt(3) == 0) {
                 TopicPlan topic = topics.get(random.nextInt(topics.size()));
                 add(
-                        anyTime(),
+                        randomTime(),
                         "an operator adds queues to " + topic.name,
                         (simulation, random) -> simulation.addQueues(topic.name));
             }
@@ -703,14 +720,14 @@ record Script(
                 TopicPlan topic = topics.get(random.nextInt(topics.size()));
                 GroupPlan group = groups.get(random.nextInt(groups.size()));
                 add(
-                        anyTime(),
+                        randomTime(),
                         "an operator moves " + group.name,
                         (simulation, random) -> simulation.seek(group.name, topic.name, random));
             }
             if (random.nextInt(6) == 0) {
                 GroupPlan group = groups.get(random.nextInt(groups.size()));
                 add(
-                        anyTime(),
+                        randomTime(),
                         "an operator pauses " + group.name,
                         (simulation, random) -> simulation.pauseGroup(group.name, 1_000 + random.nextLong(10_000)));
             }

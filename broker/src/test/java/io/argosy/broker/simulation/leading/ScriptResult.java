@@ -25,8 +25,8 @@ record ScriptResult(Script script, Optional<Rule> violatedRule, String trace, lo
         return new ScriptResult(
                 script,
                 violatedRule.map(RuleViolation::rule),
-                violatedRule.map(simulation.checker()::story).orElse(""),
-                simulation.time().executed(),
+                violatedRule.map(simulation.checker()::formatHistory).orElse(""),
+                simulation.time().executedCount(),
                 simulation.group().checksum());
     }
 

@@ -55,11 +55,11 @@ final class SimpleConsumer extends ReadingClient {
     @Override
     void start() {
         super.start();
-        after(random.nextLong(VirtualTime.SECOND), this::receiveNext);
+        schedule(random.nextLong(VirtualTime.SECOND), this::receiveNext);
     }
 
     private void receiveNext() {
-        List<String> topics = List.copyOf(expressions.keySet());
+        List<String> topics = List.copyOf(filtersByTopic.keySet());
         String topic = topics.get(random.nextInt(topics.size()));
         receive(
                 ReceiveMessageRequest.newBuilder().setBatchSize(batch).setInvisibleDuration(duration(INVISIBLE_MILLIS)),
@@ -67,7 +67,7 @@ final class SimpleConsumer extends ReadingClient {
                 0,
                 POLL_MILLIS,
                 responses -> onResponse(topic, responses),
-                () -> after(VirtualTime.SECOND, this::receiveNext));
+                () -> schedule(VirtualTime.SECOND, this::receiveNext));
     }
 
     private void onResponse(String topic, List<ReceiveMessageResponse> responses) {
@@ -75,29 +75,29 @@ final class SimpleConsumer extends ReadingClient {
         Code code = responses.get(0).getStatus().getCode();
         List<Message> messages = messages(responses);
         if (messages.isEmpty()) {
-            after(code == Code.MESSAGE_NOT_FOUND ? 0 : VirtualTime.SECOND, this::receiveNext);
+            schedule(code == Code.MESSAGE_NOT_FOUND ? 0 : VirtualTime.SECOND, this::receiveNext);
             return;
         }
         // They may have been handed out as soon as it asked, and the answer long on its way.
-        recordDelivery(messages, polledMillis + INVISIBLE_MILLIS);
-        workOn(topic, messages, 0);
+        recordDelivery(messages, lastPollMillis + INVISIBLE_MILLIS);
+        process(topic, messages, 0);
     }
 
-    private void workOn(String topic, List<Message> messages, int next) {
+    private void process(String topic, List<Message> messages, int next) {
         if (next == messages.size()) {
             receiveNext();
             return;
         }
         Message message = messages.get(next);
         if (simulation.crashesConsumer(idOf(message))) {
-            simulation.killedBy(this, idOf(message));
+            simulation.crashOnMessage(this, idOf(message));
             return;
         }
-        after((workMillis / 2 + random.nextLong(workMillis + 1)) * VirtualTime.MILLI, () -> {
+        schedule((workMillis / 2 + random.nextLong(workMillis + 1)) * VirtualTime.MILLI, () -> {
             if (!simulation.failsConsumer(idOf(message)) && random.nextInt(FORGETS_ONE_IN) > 0) {
                 acknowledge(topic, message, () -> {});
             }
-            workOn(topic, messages, next + 1);
+            process(topic, messages, next + 1);
         });
     }
 }

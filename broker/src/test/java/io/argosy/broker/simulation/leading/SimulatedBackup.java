@@ -56,14 +56,14 @@ final class SimulatedBackup implements AutoCloseable {
 
     private static final long CHECK_NANOS = 500 * VirtualTime.MILLI;
     private static final long STEP_NANOS = 100 * VirtualTime.MILLI;
-    private static final double HARD_SHARE = 0.85;
+    private static final double HARD_LIMIT_FRACTION = 0.85;
     private static final List<Fault> FAULTS =
             List.of(Fault.DROP_REQUEST, Fault.DROP_RESPONSE, Fault.DELAY, Fault.REPEAT);
 
     private final BrokerSimulation simulation;
     private final SplittableRandom random;
     private final InMemoryStore store = new InMemoryStore();
-    private final Archive observed = new Archive(store, ArchiveKeys.NONE, "g1");
+    private final Archive observedArchive = new Archive(store, ArchiveKeys.NONE, "g1");
     private final Path directory =
             Path.of(System.getProperty("java.io.tmpdir"), "argosy-simulated-backup-" + UUID.randomUUID());
 
@@ -112,7 +112,7 @@ final class SimulatedBackup implements AutoCloseable {
                 ? FAULTS.get(random.nextInt(FAULTS.size()))
                 : Fault.NONE;
         if (fault == Fault.DELAY) {
-            simulation.time().after(random.nextLong(10 * VirtualTime.SECOND), store::deliverDelayed);
+            simulation.time().schedule(random.nextLong(10 * VirtualTime.SECOND), store::deliverDelayed);
         }
         return fault;
     }
@@ -137,19 +137,19 @@ final class SimulatedBackup implements AutoCloseable {
     }
 
     private void configure(Action action) {
-        simulation.checker().note("an operator changes the backup: " + action);
+        simulation.checker().recordEvent("an operator changes the backup: " + action);
         simulation.commitWithRetry(now -> new ConfigureBackup(now, action, WINDOW), index -> {});
     }
 
     void takeStoreDown(long nanos) {
-        simulation.checker().note("the backup store is down for " + nanos / VirtualTime.MILLI + " ms");
+        simulation.checker().recordEvent("the backup store is down for " + nanos / VirtualTime.MILLI + " ms");
         downUntilNanos = simulation.time().nanos() + nanos;
     }
 
     /** Called before a replica checks its retention. */
-    void retentionSees(double share) {
-        if (share >= HARD_SHARE) {
-            checker().gapIsAllowed(simulation.time().millis());
+    void onRetentionCheck(double share) {
+        if (share >= HARD_LIMIT_FRACTION) {
+            checker().allowGap(simulation.time().millis());
         }
     }
 
@@ -157,15 +157,15 @@ final class SimulatedBackup implements AutoCloseable {
 
     private void checkArchive() {
         try {
-            for (Timeline timeline : observed.timelines()) {
+            for (Timeline timeline : observedArchive.timelines()) {
                 checkEntries(timeline);
                 checkWindow(timeline.head());
             }
         } catch (IOException e) {
-            checker().journalIsUnreadable(e.toString());
+            checker().onJournalUnreadable(e.toString());
         }
         simulation.leader().ifPresent(this::checkGaps);
-        simulation.time().after(CHECK_NANOS, this::checkArchive);
+        simulation.time().schedule(CHECK_NANOS, this::checkArchive);
     }
 
     private void checkEntries(Timeline timeline) throws IOException {
@@ -190,12 +190,12 @@ final class SimulatedBackup implements AutoCloseable {
             if (previous > 0
                     && simulation.group().entry(previous).term()
                             != chunk.previous().term()) {
-                checker().isInJournal(previous, false);
+                checker().onJournaled(previous, false);
             }
-            chunk.entries().forEach(entry -> checker().isInJournal(entry.index(), isCommitted(entry)));
+            chunk.entries().forEach(entry -> checker().onJournaled(entry.index(), isCommitted(entry)));
         }
         if (!(result instanceof EntryReader.Finished)) {
-            checker().journalIsUnreadable(result + " between " + fromIndex + " and " + toIndex);
+            checker().onJournalUnreadable(result + " between " + fromIndex + " and " + toIndex);
         }
     }
 
@@ -211,12 +211,12 @@ final class SimulatedBackup implements AutoCloseable {
 
     private void checkWindow(JournalHead head) {
         long windowStartMillis = simulation.timeOfDayMillis() - WINDOW.toMillis() + CLOCK_TOLERANCE_MILLIS;
-        List<RestorablePeriod> now = head.periods();
+        List<RestorablePeriod> now = head.restorablePeriods();
         for (RestorablePeriod before : periods.getOrDefault(head.timeline(), List.of())) {
             long millis = Math.max(windowStartMillis, before.from().timeMillis());
             if (millis <= before.to().timeMillis()) {
                 checker()
-                        .wasRestorable(
+                        .checkStillRestorable(
                                 millis,
                                 now.stream()
                                         .anyMatch(period -> period.from().timeMillis() <= millis
@@ -233,24 +233,24 @@ final class SimulatedBackup implements AutoCloseable {
             appliedIndexAtStart = appliedIndexAtStart < 0 ? leader.log().appliedIndex() : appliedIndexAtStart;
             state.gaps()
                     .forEach(gap -> checker()
-                            .gapIsReported(
+                            .onGapReported(
                                     gap.firstIndex(),
                                     gap.lastIndex(),
                                     simulation.time().millis()));
-            checker().areDeleted(appliedIndexAtStart + 1, trimIndex);
+            checker().onEntriesDeleted(appliedIndexAtStart + 1, trimIndex);
         }
     }
 
     // The end of a history, after the delivery guarantees were checked.
 
     /** Checks that the backup has caught up, survives a long outage, and can be handed over or taken over. */
-    void finish() {
+    void checkFinalState() {
         if (!enabled) {
             return;
         }
         simulation.stopClients(random);
         awaitRestorable();
-        if (simulation.plan().logBytesMax() < Integer.MAX_VALUE) {
+        if (simulation.script().logBytesMax() < Integer.MAX_VALUE) {
             fillLogDuringOutage();
             awaitRestorable();
         }
@@ -264,11 +264,11 @@ final class SimulatedBackup implements AutoCloseable {
     private void awaitRestorable() {
         faultOdds = 0;
         downUntilNanos = 0;
-        write();
+        proposeWrite();
         runFor(VirtualTime.SECOND, () -> false);
         long index = simulation.group().lastIndex();
         // Reports of the backup's own progress at the end of the log are uploaded like all other entries.
-        checker().shouldBeRestorable(index, awaitReaction(() -> restorableIndex() >= index));
+        checker().checkRestorable(index, awaitReaction(() -> restorableIndex() >= index));
     }
 
     private void fillLogDuringOutage() {
@@ -280,9 +280,9 @@ final class SimulatedBackup implements AutoCloseable {
                     .flatMap(process -> process.leader().retention().gate().closed())
                     .isEmpty()) {
                 acceptedMillis[0] = simulation.time().millis();
-                write();
+                proposeWrite();
             }
-            checker().rejectsSends(simulation.time().millis() - acceptedMillis[0]);
+            checker().onSendsRejected(simulation.time().millis() - acceptedMillis[0]);
             return false;
         });
     }
@@ -290,19 +290,19 @@ final class SimulatedBackup implements AutoCloseable {
     private void handOver() {
         faultOdds = 20;
         runFor(VirtualTime.SECOND, () -> {
-            write();
+            proposeWrite();
             return false;
         });
         configure(Action.HAND_OVER);
         if (random.nextBoolean()) {
             simulation
                     .time()
-                    .after(
+                    .schedule(
                             random.nextLong(200 * VirtualTime.MILLI),
                             () -> simulation.leaderMachine().ifPresent(machine -> simulation.kill(machine, random)));
         }
         BooleanSupplier handedOver = () -> {
-            write();
+            proposeWrite();
             return simulation
                     .leader()
                     .filter(process -> process.leader().archiver().status().getState() == BackupInfo.State.HANDED_OVER)
@@ -310,22 +310,22 @@ final class SimulatedBackup implements AutoCloseable {
         };
         if (!runFor(10 * VirtualTime.SECOND, handedOver)) {
             faultOdds = 0;
-            checker().shouldBeRestorable(simulation.group().lastIndex(), awaitReaction(handedOver));
+            checker().checkRestorable(simulation.group().lastIndex(), awaitReaction(handedOver));
         }
         long restorableIndex = restorableIndex();
         runFor(2 * VirtualTime.SECOND, () -> {
-            write();
+            proposeWrite();
             return false;
         });
-        checker().handedOverAt(restorableIndex);
+        checker().onHandOver(restorableIndex);
     }
 
     private void takeOver() {
         // Let the broker group become idle, so that no write of its own finds the seal.
         runFor(2 * VirtualTime.SECOND, () -> false);
-        simulation.checker().note("a standby takes over");
+        simulation.checker().recordEvent("a standby takes over");
         try {
-            observed.seal(
+            observedArchive.seal(
                     timeline().orElseThrow(),
                     new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), simulation.timeOfDayMillis()));
         } catch (IOException e) {
@@ -338,15 +338,15 @@ final class SimulatedBackup implements AutoCloseable {
                 .orElseThrow()
                 .leader()
                 .proposer()
-                .propose(filler(), outcome -> rejected[0] = outcome.isBusy());
+                .propose(fillerCommand(), outcome -> rejected[0] = outcome.isBusy());
         runFor(VirtualTime.SECOND, () -> false);
-        checker().shouldBeFenced(rejected[0]);
+        checker().checkFenced(rejected[0]);
     }
 
     /** Proposes a command as a client request would. */
-    private void write() {
+    private void proposeWrite() {
         simulation.leader().ifPresent(process -> {
-            Command command = filler();
+            Command command = fillerCommand();
             int crc = LogEntry.crcOf(command.encode());
             process.leader().proposer().propose(command, outcome -> {
                 if (outcome.isDone()) {
@@ -354,13 +354,13 @@ final class SimulatedBackup implements AutoCloseable {
                     while (simulation.group().entry(index).payloadCrc() != crc) {
                         index--;
                     }
-                    checker().acknowledged(index);
+                    checker().onWriteAcked(index);
                 }
             });
         });
     }
 
-    private Command filler() {
+    private Command fillerCommand() {
         return new UpdateConsumerMetadata(
                 simulation.timeOfDayMillis(),
                 List.of(new UpdateConsumerMetadata.Change(
@@ -378,7 +378,7 @@ final class SimulatedBackup implements AutoCloseable {
     private long restorableIndex() {
         try {
             Optional<UUID> id = timeline();
-            Optional<Timeline> found = id.isPresent() ? observed.timeline(id.get()) : Optional.empty();
+            Optional<Timeline> found = id.isPresent() ? observedArchive.timeline(id.get()) : Optional.empty();
             return found.map(Timeline::head)
                     .filter(head -> head.isRestorable(head.last().index()))
                     .map(head -> head.last().index())
@@ -407,7 +407,7 @@ final class SimulatedBackup implements AutoCloseable {
     @Override
     public void close() {
         if (enabled) {
-            anyEnvironment.ifPresent(Archiver::deleteLeftovers);
+            anyEnvironment.ifPresent(Archiver::deleteStaleSnapshots);
         }
     }
 }

@@ -17,8 +17,8 @@ public final class VirtualTime {
 
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private long nowNanos;
-    private long scheduled;
-    private long executed;
+    private long scheduledCount;
+    private long executedCount;
 
     public long nanos() {
         return nowNanos;
@@ -28,12 +28,12 @@ public final class VirtualTime {
         return nowNanos / MILLI;
     }
 
-    long executed() {
-        return executed;
+    long executedCount() {
+        return executedCount;
     }
 
-    public void after(long delayNanos, Runnable action) {
-        events.add(new Event(nowNanos + Math.max(0, delayNanos), scheduled++, action));
+    public void schedule(long delayNanos, Runnable action) {
+        events.add(new Event(nowNanos + Math.max(0, delayNanos), scheduledCount++, action));
     }
 
     /** Runs everything that is due until then. */
@@ -41,7 +41,7 @@ public final class VirtualTime {
         while (!events.isEmpty() && events.peek().atNanos <= untilNanos) {
             Event next = events.remove();
             nowNanos = next.atNanos;
-            executed++;
+            executedCount++;
             next.action.run();
         }
         nowNanos = Math.max(nowNanos, untilNanos);

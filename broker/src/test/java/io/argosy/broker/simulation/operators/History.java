@@ -21,7 +21,7 @@ final class History {
     /** Whether another broker group was promoted with a hand-over mark of this one. */
     boolean handedOver;
 
-    void acknowledged(Message message) {
+    void onAcknowledged(Message message) {
         Rule.ONE_PRIMARY.require(!hasReadSeal, () -> "acknowledged after the seal was read: " + message);
         Rule.ONE_PRIMARY.require(!handedOver, () -> "acknowledged after a planned hand-over: " + message);
         messages.add(message);

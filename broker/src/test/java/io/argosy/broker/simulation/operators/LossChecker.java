@@ -34,27 +34,28 @@ final class LossChecker {
             Optional<Primary.Mark> mark) {
         this.simulation = simulation;
         this.settings = settings;
-        this.store = settings.from();
+        this.store = settings.sourceStore();
         this.request = request;
         this.mark = mark;
         this.startMillis = simulation.millis();
-        this.toMillis = settings.to().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
+        this.toMillis = settings.targetTime().map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
         // If the sites have disagreed about the time, a time does not identify a broker group.
         this.expected = mark.map(Primary.Mark::author)
-                .or(() ->
-                        settings.to().isPresent() && simulation.misdated ? Optional.empty() : store.writerAt(toMillis));
+                .or(() -> settings.targetTime().isPresent() && simulation.hadMajorityClockSkew
+                        ? Optional.empty()
+                        : store.writerAt(toMillis));
         this.uploadedAtStart = expected.map(store::uploadedIndex).orElse(0L);
     }
 
     /** Compares the promoted broker group with the acknowledged messages, and starts its history with those it has. */
     void check(PromotionReport printed, Promotion promotion, Primary promoted) {
         History replayed = store.writerOf(promotion.getTimeline());
-        replayed.messages.stream().filter(promoted::stores).forEach(promoted.history.messages::add);
+        replayed.messages.stream().filter(promoted::hasMessage).forEach(promoted.history.messages::add);
         promoted.history.tookOverMillis = request.getTakeOver() ? startMillis : 0;
         History original = wasSuccessorAtRestoreTime(replayed) ? replayed : expected.orElse(replayed);
         for (Message message : original.messages) {
             if (!promoted.history.messages.contains(message)) {
-                Optional<Outcome> reason = whyMissing(message, original, printed);
+                Optional<Outcome> reason = lossReason(message, original, printed);
                 Rule.NO_SILENT_LOSS.require(
                         reason.isPresent(),
                         () -> message + " is missing"
@@ -74,10 +75,10 @@ final class LossChecker {
         return mark.isEmpty()
                 && replayed.tookOverMillis > 0
                 && replayed.tookOverMillis <= toMillis
-                && store.beganAfter(replayed, toMillis);
+                && store.startedWritingAfter(replayed, toMillis);
     }
 
-    private Optional<Outcome> whyMissing(Message message, History original, PromotionReport printed) {
+    private Optional<Outcome> lossReason(Message message, History original, PromotionReport printed) {
         History announced = store.writerOf(printed.getTimeline());
         boolean inAnnounced = announced.messages.contains(message);
         if (message.index() <= original.trimIndex || (inAnnounced && message.index() <= announced.trimIndex)) {
@@ -104,13 +105,13 @@ final class LossChecker {
     }
 
     private static boolean listsOffset(PromotionReport printed, long offset) {
-        return OFFSETS.matcher(PromotionReports.announcements(printed).toString())
+        return OFFSETS.matcher(PromotionReports.operatorNotices(printed).toString())
                 .results()
                 .anyMatch(range -> Long.parseLong(range.group(1)) <= offset
                         && offset <= Long.parseLong(range.group(range.group(2) == null ? 1 : 2)));
     }
 
     private static boolean isAnnounced(PromotionReport printed, PromotionLoss loss) {
-        return PromotionReports.announcements(printed).stream().anyMatch(line -> line.contains(loss.label()));
+        return PromotionReports.operatorNotices(printed).stream().anyMatch(line -> line.contains(loss.label()));
     }
 }

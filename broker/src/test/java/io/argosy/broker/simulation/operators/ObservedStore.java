@@ -36,7 +36,7 @@ final class ObservedStore {
     private final Map<History, Long> uploadedIndexes = new HashMap<>();
     private final List<Commit> commits = new ArrayList<>();
     private final Set<String> sealKeys = new HashSet<>();
-    private final Set<String> damagedKeys = new HashSet<>();
+    private final Set<String> corruptKeys = new HashSet<>();
 
     ObservedStore(Simulation simulation) {
         this.simulation = simulation;
@@ -56,7 +56,7 @@ final class ObservedStore {
         return Optional.ofNullable(writerSinceMillis.floorEntry(millis)).map(Map.Entry::getValue);
     }
 
-    boolean beganAfter(History writer, long millis) {
+    boolean startedWritingAfter(History writer, long millis) {
         return !writerSinceMillis.headMap(millis, true).containsValue(writer);
     }
 
@@ -65,16 +65,16 @@ final class ObservedStore {
         return uploadedIndexes.getOrDefault(writer, 0L);
     }
 
-    int seals() {
+    int sealCount() {
         return sealKeys.size();
     }
 
     boolean isIntact() {
-        return damagedKeys.isEmpty();
+        return corruptKeys.isEmpty();
     }
 
     /** Deletes an object or changes one of its bytes. */
-    void damage() {
+    void corruptObject() {
         String kind = simulation.pick(List.of("/log/", "/log/", JOURNAL, "/users/", "/state/", "/manifest/", "/head/"));
         List<String> keys =
                 objects.keys().stream().filter(key -> key.contains(kind)).toList();
@@ -82,7 +82,7 @@ final class ObservedStore {
             return;
         }
         String key = simulation.oneIn(3) ? keys.get(keys.size() - 1) : simulation.pick(keys);
-        damagedKeys.add(key);
+        corruptKeys.add(key);
         try {
             if (simulation.oneIn(2)) {
                 simulation.log(url + " loses " + key);
@@ -129,13 +129,13 @@ final class ObservedStore {
     private final class Client implements ObjectStore {
         private final StoreNetwork network;
         private final Optional<History> primary;
-        private final Runnable sealRead;
+        private final Runnable onSealRead;
         private int commitsAtLastListing;
 
-        Client(StoreNetwork network, Optional<History> primary, Runnable sealRead) {
+        Client(StoreNetwork network, Optional<History> primary, Runnable onSealRead) {
             this.network = network;
             this.primary = primary;
-            this.sealRead = sealRead;
+            this.onSealRead = onSealRead;
         }
 
         @Override
@@ -181,9 +181,9 @@ final class ObservedStore {
             if (bytes.isPresent()
                     && bytes.get().length < length
                     && sealKeys.contains(key)
-                    && !damagedKeys.contains(key)
+                    && !corruptKeys.contains(key)
                     && primary.equals(Optional.of(writerOf(timelineOf(key))))) {
-                sealRead.run();
+                onSealRead.run();
             }
             return bytes;
         }

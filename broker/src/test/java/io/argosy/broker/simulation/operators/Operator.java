@@ -21,7 +21,7 @@ final class Operator {
     private final List<Instant> pastTimes = new ArrayList<>();
 
     /** The mark that the last hand-over has printed, which may be outdated. */
-    private Optional<Primary.Mark> lastMark = Optional.empty();
+    private Optional<Primary.Mark> lastHandOverMark = Optional.empty();
 
     Operator(Simulation simulation) {
         this.simulation = simulation;
@@ -33,14 +33,14 @@ final class Operator {
         Primary primary = first.run(Primary.bootstrap(first));
         try {
             primary.send();
-            primary.change(Action.ENABLE);
+            primary.changeBackup(Action.ENABLE);
             simulation.await(Duration.ofSeconds(3), () -> primary.hasState(BackupInfo.State.ARCHIVING));
             sites.stream()
                     .filter(site -> site.skewMillis.length > 1 && simulation.oneIn(2))
                     .forEach(this::changeClocks);
             for (int step = 0; step < STEPS; step++) {
                 runClientsAndStandbys();
-                step();
+                runRandomStep();
             }
             runClientsAndStandbys();
         } finally {
@@ -53,7 +53,7 @@ final class Operator {
         return sites.stream().flatMap(site -> site.primary().stream()).toList();
     }
 
-    private Site otherThan(Site site) {
+    private Site otherSite(Site site) {
         return sites.get(1 - sites.indexOf(site));
     }
 
@@ -62,7 +62,7 @@ final class Operator {
         simulation.advanceTime(simulation.random.nextInt(simulation.oneIn(3) ? 100 : 3000));
         for (Primary primary : primaries()) {
             primary.send();
-            pastTimes.add(Instant.ofEpochMilli(primary.site.majorityMillis()));
+            pastTimes.add(Instant.ofEpochMilli(primary.site.medianClockMillis()));
             if (!stores.contains(primary.store)) {
                 stores.add(primary.store);
             }
@@ -76,31 +76,31 @@ final class Operator {
         }
     }
 
-    private void step() {
+    private void runRandomStep() {
         List<Primary> serving = primaries().stream()
                 .filter(primary -> !primary.hasState(BackupInfo.State.TAKEN_OVER))
                 .toList();
         Site site = serving.isEmpty() || simulation.oneIn(6) ? simulation.pick(sites) : simulation.pick(serving).site;
-        Site other = otherThan(site);
+        Site other = otherSite(site);
         if (site.primary().isEmpty()) {
             promoteUnplanned(simulation.oneIn(2) ? restore(site) : standbyAt(site));
             return;
         }
         Primary primary = site.primary().get();
         switch (simulation.random.nextInt(24)) {
-            case 0 -> primary.change(Action.ENABLE);
-            case 1 -> primary.change(primary.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.DISABLE);
-            case 2 -> primary.change(Action.RESET);
-            case 3 -> primary.change(Action.CANCEL_HAND_OVER);
-            case 4 -> primary.change(Action.HAND_OVER);
+            case 0 -> primary.changeBackup(Action.ENABLE);
+            case 1 -> primary.changeBackup(primary.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.DISABLE);
+            case 2 -> primary.changeBackup(Action.RESET);
+            case 3 -> primary.changeBackup(Action.CANCEL_HAND_OVER);
+            case 4 -> primary.changeBackup(Action.HAND_OVER);
             case 5 -> moveBackup(primary);
             case 6, 7 -> restore(other);
             case 8, 9, 10 -> handOver(primary, standbyAt(other));
             case 11, 12 -> promoteUnplanned(standbyAt(other));
             case 13 -> promoteUnplanned(restore(site));
-            case 14 -> primary.store.damage();
+            case 14 -> primary.store.corruptObject();
             case 15 -> {
-                primary.store.damage();
+                primary.store.corruptObject();
                 promoteUnplanned(restore(other));
             }
             case 16 -> disconnect(simulation.pick(sites));
@@ -112,8 +112,8 @@ final class Operator {
                 other.standby().ifPresent(Standby::restartReplica);
             }
             default -> {
-                if (!simulation.misdated) {
-                    Procedures.runOne(primary, other);
+                if (!simulation.hadMajorityClockSkew) {
+                    Procedures.runProcedure(primary, other);
                 }
             }
         }
@@ -126,12 +126,12 @@ final class Operator {
 
     /** Corrects a site whose time is wrong. Otherwise, sets one more of its clocks to a wrong time. */
     private void changeClocks(Site site) {
-        if (site.majorityMillis() != simulation.millis()) {
+        if (site.medianClockMillis() != simulation.millis()) {
             Arrays.fill(site.skewMillis, 0);
         } else {
             site.skewMillis[simulation.random.nextInt(site.skewMillis.length)] = simulation.pick(SKEWS_MILLIS);
         }
-        simulation.misdated |=
+        simulation.hadMajorityClockSkew |=
                 2 * Arrays.stream(site.skewMillis).filter(skew -> skew != 0).count() > site.skewMillis.length;
         site.log("has clocks that are ahead by " + Arrays.toString(site.skewMillis) + " ms");
     }
@@ -143,7 +143,7 @@ final class Operator {
     private void moveBackup(Primary primary) {
         Primary restarted = primary.restart(anyStore());
         if (!simulation.oneIn(4)) {
-            restarted.change(restarted.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
+            restarted.changeBackup(restarted.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
         }
     }
 
@@ -165,18 +165,19 @@ final class Operator {
 
     /** Hands over without checking the standby. A second operator may try to undo the hand-over at the same time. */
     private void handOver(Primary primary, Standby standby) {
-        if (!primary.change(Action.HAND_OVER)
-                || !simulation.await(Duration.ofSeconds(3), () -> primary.mark().isPresent())) {
+        if (!primary.changeBackup(Action.HAND_OVER)
+                || !simulation.await(
+                        Duration.ofSeconds(3), () -> primary.handOverMark().isPresent())) {
             return;
         }
-        lastMark = primary.mark();
+        lastHandOverMark = primary.handOverMark();
         standby.replay();
         Action undo = simulation.oneIn(4) ? Action.RESET : Action.CANCEL_HAND_OVER;
-        PromotionAttempt attempt = new PromotionAttempt(standby, true, lastMark, List.of());
+        PromotionAttempt attempt = new PromotionAttempt(standby, true, lastHandOverMark, List.of());
         switch (simulation.random.nextInt(4)) {
             case 0 -> {
                 interruptPromotion(standby.site, () -> {
-                    simulation.reachedIf(primary.change(undo), Outcome.CANCEL_WINS_AGAINST_PROMOTION);
+                    simulation.recordOutcomeIf(primary.changeBackup(undo), Outcome.CANCEL_WINS_AGAINST_PROMOTION);
                     primary.send();
                 });
                 attempt.run();
@@ -184,34 +185,34 @@ final class Operator {
             case 1 -> {
                 primary.site.network.interruptAfter(
                         0, simulation.random.nextInt(24), () -> simulation.recordFailureOf(attempt::run));
-                primary.change(undo);
+                primary.changeBackup(undo);
                 primary.site.network.cancelInterruption();
-                simulation.reachedIf(primary.history.handedOver, Outcome.PROMOTION_WINS_AGAINST_CANCEL);
+                simulation.recordOutcomeIf(primary.history.handedOver, Outcome.PROMOTION_WINS_AGAINST_CANCEL);
             }
             case 2 -> {
                 disconnect(primary.site);
                 attempt.run();
-                primary.change(undo);
+                primary.changeBackup(undo);
             }
-            default -> promote(standby, true, lastMark);
+            default -> promote(standby, true, lastHandOverMark);
         }
     }
 
     private void promoteUnplanned(Standby standby) {
         boolean takeOver = !simulation.oneIn(3);
-        promote(standby, takeOver, lastMark.filter(mark -> takeOver && simulation.oneIn(3)));
+        promote(standby, takeOver, lastHandOverMark.filter(mark -> takeOver && simulation.oneIn(3)));
     }
 
     /** Promotes during one other event, and then may accept the losses that a rejection names. */
     private void promote(Standby standby, boolean takeOver, Optional<Primary.Mark> mark) {
         standby.replay();
-        Optional<Primary> primary = otherThan(standby.site).primary();
+        Optional<Primary> primary = otherSite(standby.site).primary();
         interruptPromotion(standby.site, () -> {
             primary.ifPresent(Primary::sendAndUpload);
             switch (simulation.random.nextInt(8)) {
                 case 0 -> disconnect(standby.site);
-                case 1, 2 -> standby.settings.from().damage();
-                case 3 -> primary.ifPresent(running -> running.change(Action.RESET));
+                case 1, 2 -> standby.settings.sourceStore().corruptObject();
+                case 3 -> primary.ifPresent(running -> running.changeBackup(Action.RESET));
                 default -> {}
             }
         });

@@ -64,7 +64,7 @@ class OperatorSeedsTest {
     }
 
     @Test
-    void salvageThatFindsNothingIsNotPromoted() {
+    void standbyWithNoSalvagedDataIsNotPromoted() {
         assertThat(runWithoutViolation(36_983_680).describe())
                 .contains("as a salvage", "the replay has stopped")
                 .doesNotContain("is promoted at entry 0 ");
@@ -82,21 +82,21 @@ class OperatorSeedsTest {
     }
 
     @Test
-    void findsAHandOverToAStandbyThatReadsAnotherStore() {
-        assertFound(PlantedBug.MARK_IS_IGNORED, "the hand-over went to another store");
+    void detectsHandOverToAStandbyThatReadsAnotherStore() {
+        assertBugDetected(PlantedBug.MARK_IS_IGNORED, "the hand-over went to another store");
     }
 
     @Test
-    void findsAPromotionThatOneWrongClockHasDated() {
-        assertFound(PlantedBug.LOCAL_CLOCK_DATES_PROMOTION, "a wrong clock has misdated the entries");
+    void detectsPromotionTimestampFromOneSkewedClock() {
+        assertBugDetected(PlantedBug.LOCAL_CLOCK_DATES_PROMOTION, "a wrong clock has misdated the entries");
     }
 
     @Test
-    void findsACancelThatLeavesTwoPrimaries() {
-        assertFound(PlantedBug.FENCE_LIFTS_WITHOUT_A_WRITE, "acknowledged after a planned hand-over");
+    void detectsCancelledHandOverThatLeavesTwoPrimaries() {
+        assertBugDetected(PlantedBug.FENCE_LIFTS_WITHOUT_A_WRITE, "acknowledged after a planned hand-over");
     }
 
-    private void assertFound(PlantedBug bug, String violation) {
+    private void assertBugDetected(PlantedBug bug, String violation) {
         OptionalLong found = LongStream.rangeClosed(1, SEARCHED_SEEDS)
                 .filter(seed -> Simulation.run(seed, bug, directory)
                         .failure()

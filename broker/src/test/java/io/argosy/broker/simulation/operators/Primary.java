@@ -77,7 +77,7 @@ final class Primary implements ScheduledTaskThread {
         stateStore.flush();
         state = ReplicatedState.of(stateStore);
         raft = new SingleNodeRaft(state.machine(), log);
-        raft.belongTo(membership);
+        raft.setMembers(membership);
         raft.leadInTerm(log.isEmpty() ? 1 : log.get(log.size() - 1).term() + 1);
         BackupFence fence =
                 new BackupFence(Simulation.GROUP, () -> state.backup().current().mode());
@@ -90,7 +90,7 @@ final class Primary implements ScheduledTaskThread {
                         CHECKPOINT_INTERVAL,
                         0,
                         BackupConfig.S3.DEFAULT),
-                () -> store.openForPrimary(site.network, history, this::sealRead),
+                () -> store.openForPrimary(site.network, history, this::onSealRead),
                 state.machine()::snapshot,
                 simulation.directory,
                 task -> schedule(simulation.random.nextInt(simulation.oneIn(20) ? 400 : 10), task),
@@ -120,15 +120,15 @@ final class Primary implements ScheduledTaskThread {
                         fence,
                         () -> false,
                         environment,
-                        () -> Instant.ofEpochMilli(site.majorityMillis()),
+                        () -> Instant.ofEpochMilli(site.medianClockMillis()),
                         () -> true,
                         simulation::nanos),
                 this);
         // A new leader begins with an entry of its own.
-        propose(new RaiseFeatureLevel(site.majorityMillis(), StateLayoutVersion.SUPPORTED));
+        propose(new RaiseFeatureLevel(site.medianClockMillis(), StateLayoutVersion.SUPPORTED));
         // A salvage can end before the topic was created.
         if (state.topics().topic(TOPIC).isEmpty()) {
-            propose(new CreateTopic(site.majorityMillis(), TOPIC, 1, Duration.ofDays(3)));
+            propose(new CreateTopic(site.medianClockMillis(), TOPIC, 1, Duration.ofDays(3)));
         }
     }
 
@@ -143,18 +143,18 @@ final class Primary implements ScheduledTaskThread {
         return primary;
     }
 
-    static Primary promoted(Site site, ObservedStore store, ReplicaData data) {
+    static Primary fromPromotion(Site site, ObservedStore store, ReplicaData data) {
         return new Primary(site, store, new History(), data.membership, data.store, data.logWithBase());
     }
 
     Primary restart(ObservedStore backup) {
         site.log("restarts with backup.url " + backup.url());
-        raft.release();
+        raft.resumeCommits();
         return site.run(new Primary(site, backup, history, membership, stateStore, raft.entries()));
     }
 
     /** Puts one send in flight, and starts another before the leader can have replicated what it has read. */
-    private void sealRead() {
+    private void onSealRead() {
         if (!history.hasReadSeal) {
             site.log("has read the seal");
             history.hasReadSeal = true;
@@ -165,8 +165,8 @@ final class Primary implements ScheduledTaskThread {
     }
 
     private void delayCommits() {
-        raft.hold();
-        schedule(simulation.random.nextInt(20), raft::release);
+        raft.pauseCommits();
+        schedule(simulation.random.nextInt(20), raft::resumeCommits);
     }
 
     private void propose(Command command) {
@@ -183,7 +183,7 @@ final class Primary implements ScheduledTaskThread {
 
     void send() {
         int id = simulation.nextNumber();
-        long millis = site.majorityMillis();
+        long millis = site.medianClockMillis();
         long sentMillis = Math.max(millis, simulation.millis());
 
         PublishBatch batch = new PublishBatch.Builder(
@@ -191,12 +191,12 @@ final class Primary implements ScheduledTaskThread {
                 .add(ByteBuffer.allocate(Integer.BYTES).putInt(0, id), 0, Integer.BYTES, 0)
                 .build();
         proposer.propose(batch, outcome -> {
-            simulation.reachedIf(history.hasReadSeal, Outcome.SEND_REJECTED_AFTER_SEAL);
+            simulation.recordOutcomeIf(history.hasReadSeal, Outcome.SEND_REJECTED_AFTER_SEAL);
             if (outcome.isDone()) {
                 site.log("acknowledges message " + id + " in entry " + lastIndex());
                 long offset = state.queues().maxOffset(topicId(), 0) - 1;
                 simulation.recordFailureOf(
-                        () -> history.acknowledged(new Message(id, lastIndex(), offset, sentMillis)));
+                        () -> history.onAcknowledged(new Message(id, lastIndex(), offset, sentMillis)));
             }
         });
     }
@@ -208,7 +208,7 @@ final class Primary implements ScheduledTaskThread {
     }
 
     /** Returns whether a consumer would find the message at its offset. */
-    boolean stores(Message message) {
+    boolean hasMessage(Message message) {
         return state.queues().locate(topicId(), 0, message.offset(), 1).stream()
                 .map(range -> raft.log().readBlocking(range.logIndex(), 1).get(0))
                 .anyMatch(entry -> entry.type() == EntryType.COMMAND
@@ -219,12 +219,12 @@ final class Primary implements ScheduledTaskThread {
     /** Deletes the oldest entries as retention does when the log is full, even if they are not uploaded yet. */
     void trim() {
         long index = simulation.oneIn(2) ? lastIndex() : simulation.random.nextLong(lastIndex());
-        proposer.propose(new TrimLog(site.majorityMillis(), index), outcome -> {
+        proposer.propose(new TrimLog(site.medianClockMillis(), index), outcome -> {
             if (outcome.isDone()) {
                 site.log("trims its log up to entry " + index);
                 history.trimIndex = Math.max(history.trimIndex, index);
                 raft.trim(index - 1); // The term of the last deleted entry stays readable.
-                simulation.reachedIf(status().getGapsCount() > 0, Outcome.BACKUP_GAP);
+                simulation.recordOutcomeIf(status().getGapsCount() > 0, Outcome.BACKUP_GAP);
             }
         });
     }
@@ -233,11 +233,11 @@ final class Primary implements ScheduledTaskThread {
         site.log("changes its users");
         var version = new SettingsVersion(new UUID(1, 1), 1, Simulation.GROUP, simulation.nextNumber());
         propose(new ReplaceClusterSettings(
-                site.majorityMillis(), ReplaceClusterSettings.COPY, version, ByteBuffer.allocate(0)));
+                site.medianClockMillis(), ReplaceClusterSettings.NO_BASE_VERSION, version, ByteBuffer.allocate(0)));
     }
 
     /** Runs an operator's command while sends are in flight, and returns whether it has succeeded. */
-    boolean change(Action action) {
+    boolean changeBackup(Action action) {
         if (simulation.oneIn(2)) {
             delayCommits();
             schedule(simulation.random.nextInt(10), this::send);
@@ -255,7 +255,7 @@ final class Primary implements ScheduledTaskThread {
         return error.isEmpty();
     }
 
-    Optional<Mark> mark() {
+    Optional<Mark> handOverMark() {
         return Optional.of(status().getHandOverMark())
                 .filter(text -> !text.isEmpty())
                 .map(text -> new Mark(text, history, store));
@@ -274,7 +274,7 @@ final class Primary implements ScheduledTaskThread {
     }
 
     void deleteCheckpointFiles() {
-        Archiver.deleteLeftovers(environment);
+        Archiver.deleteStaleSnapshots(environment);
     }
 
     @Override
@@ -290,7 +290,7 @@ final class Primary implements ScheduledTaskThread {
 
     private Runnable schedule(long millis, Runnable task) {
         AtomicBoolean cancelled = new AtomicBoolean();
-        simulation.after(millis, () -> {
+        simulation.schedule(millis, () -> {
             if (!stopped && !cancelled.get()) {
                 task.run();
             }

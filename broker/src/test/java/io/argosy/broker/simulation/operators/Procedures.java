@@ -18,24 +18,24 @@ final class Procedures {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final Simulation simulation;
-    private final Site other;
+    private final Site otherSite;
     private final Primary primary;
 
-    private Procedures(Primary primary, Site other) {
-        this.simulation = other.simulation;
+    private Procedures(Primary primary, Site otherSite) {
+        this.simulation = otherSite.simulation;
         this.primary = primary;
-        this.other = other;
+        this.otherSite = otherSite;
     }
 
     /** Makes sure that the primary has a working backup, and then runs one procedure. */
-    static void runOne(Primary primary, Site other) {
+    static void runProcedure(Primary primary, Site other) {
         Simulation simulation = other.simulation;
         simulation.log("the stores are reachable, and the operator follows the manual");
         primary.site.network.down = false;
         other.network.down = false;
         simulation.advanceTime(2 * Primary.BACKUP_INTERVAL.toMillis());
         if (primary.hasState(BackupInfo.State.HANDING_OVER) || primary.hasState(BackupInfo.State.HANDED_OVER)) {
-            primary.change(Action.CANCEL_HAND_OVER);
+            primary.changeBackup(Action.CANCEL_HAND_OVER);
         }
         if (primary.isFenced()) {
             return;
@@ -60,7 +60,7 @@ final class Procedures {
 
     static Primary backUpToNewStore(Primary primary) {
         Primary restarted = primary.restart(new ObservedStore(primary.site.simulation));
-        change(restarted, restarted.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
+        changeBackup(restarted, restarted.hasState(BackupInfo.State.OFF) ? Action.ENABLE : Action.RESET);
         awaitState(restarted, BackupInfo.State.ARCHIVING);
         return restarted;
     }
@@ -68,16 +68,16 @@ final class Procedures {
     private void handOver() {
         Standby standby = awaitStandby(Optional.empty());
         primary.send();
-        change(primary, Action.HAND_OVER);
+        changeBackup(primary, Action.HAND_OVER);
         awaitState(primary, BackupInfo.State.HANDED_OVER);
-        promote(standby, true, Optional.of(primary.mark().orElseThrow()));
+        promote(standby, true, Optional.of(primary.handOverMark().orElseThrow()));
     }
 
     private void cancelHandOver() {
-        change(primary, Action.HAND_OVER);
+        changeBackup(primary, Action.HAND_OVER);
         simulation.advanceTime(simulation.random.nextInt(500));
-        change(primary, Action.CANCEL_HAND_OVER);
-        requireServes(primary);
+        changeBackup(primary, Action.CANCEL_HAND_OVER);
+        requireAcceptsSends(primary);
     }
 
     private void takeOver() {
@@ -91,10 +91,10 @@ final class Procedures {
     }
 
     private void restoreToATime() {
-        requireServes(primary);
+        requireAcceptsSends(primary);
         Instant time = Instant.ofEpochMilli(simulation.millis());
         simulation.advanceTime(simulation.random.nextInt(1, 1000));
-        requireServes(primary);
+        requireAcceptsSends(primary);
         long index = primary.lastIndex();
         require(
                 simulation.await(TIMEOUT, () -> primary.store.uploadedIndex(primary.history) >= index),
@@ -105,10 +105,11 @@ final class Procedures {
 
     /** Keeps a standby that has the right settings, regardless of what it has replayed so far. */
     private Standby awaitStandby(Optional<Instant> to) {
-        Standby.Settings settings = Standby.Settings.correct(primary.store, to);
-        Standby standby = other.standby()
+        Standby.Settings settings = Standby.Settings.validSettings(primary.store, to);
+        Standby standby = otherSite
+                .standby()
                 .filter(running -> running.settings.equals(settings))
-                .orElseGet(() -> other.run(new Standby(other, settings)));
+                .orElseGet(() -> otherSite.run(new Standby(otherSite, settings)));
         RestoreState wanted = to.isPresent() ? RestoreState.RESTORE_STATE_READY : RestoreState.RESTORE_STATE_FOLLOWING;
         boolean ready = simulation.await(TIMEOUT, () -> {
             primary.send();
@@ -122,25 +123,26 @@ final class Procedures {
     /** Promotes while uploads arrive or the store fails. After a failure of the store, the command is repeated. */
     private void promote(Standby standby, boolean takeOver, Optional<Primary.Mark> mark) {
         Operator.interruptPromotion(
-                other, takeOver && simulation.oneIn(2) ? () -> other.network.down = true : primary::sendAndUpload);
-        int sealsBefore = primary.store.seals();
+                otherSite,
+                takeOver && simulation.oneIn(2) ? () -> otherSite.network.down = true : primary::sendAndUpload);
+        int sealsBefore = primary.store.sealCount();
         PromotionAttempt attempt = new PromotionAttempt(standby, takeOver, mark, List.of());
         Optional<Primary> promoted = attempt.run();
-        boolean storeFailed = other.network.down;
-        other.network.down = false;
+        boolean storeFailed = otherSite.network.down;
+        otherSite.network.down = false;
         if (promoted.isEmpty() && storeFailed) {
-            simulation.reachedIf(primary.store.seals() > sealsBefore, Outcome.RESUMED_AFTER_SEAL);
+            simulation.recordOutcomeIf(primary.store.sealCount() > sealsBefore, Outcome.RESUMED_AFTER_SEAL);
             promoted = attempt.run();
         }
         require(promoted.isPresent(), attempt::error);
-        requireServes(promoted.orElseThrow());
+        requireAcceptsSends(promoted.orElseThrow());
         if (takeOver) {
             awaitState(promoted.orElseThrow(), BackupInfo.State.ARCHIVING);
             primary.site.primary().ifPresent(old -> awaitState(old, BackupInfo.State.TAKEN_OVER));
         }
     }
 
-    private void requireServes(Primary group) {
+    private void requireAcceptsSends(Primary group) {
         int before = group.history.messages.size();
         group.send();
         require(
@@ -148,8 +150,8 @@ final class Procedures {
                 () -> "a send fails: " + group.status());
     }
 
-    private static void change(Primary group, Action action) {
-        require(group.change(action), () -> action + " is rejected");
+    private static void changeBackup(Primary group, Action action) {
+        require(group.changeBackup(action), () -> action + " is rejected");
     }
 
     private static void awaitState(Primary group, BackupInfo.State state) {

@@ -18,7 +18,7 @@ final class PromotionAttempt {
     private final Standby standby;
     private final Optional<Primary.Mark> mark;
     private final PromoteStandbyRequest request;
-    private PromotionReport printed = PromotionReport.getDefaultInstance();
+    private PromotionReport printedReport = PromotionReport.getDefaultInstance();
     private String error = "";
 
     PromotionAttempt(Standby standby, boolean takeOver, Optional<Primary.Mark> mark, List<String> acceptedLosses) {
@@ -41,7 +41,7 @@ final class PromotionAttempt {
 
     /** Returns the values of {@code --accept-loss} that the command has suggested. */
     List<String> suggestedLosses() {
-        return printed.getChecksList().stream()
+        return printedReport.getChecksList().stream()
                 .map(PromotionCheck::getLoss)
                 .filter(loss -> !loss.isEmpty())
                 .toList();
@@ -50,22 +50,23 @@ final class PromotionAttempt {
     /** Returns the promoted broker group, or empty if the command has failed. */
     Optional<Primary> run() {
         Site site = standby.site;
-        ObservedStore store = standby.settings.from();
+        ObservedStore store = standby.settings.sourceStore();
         int position = simulation.random.nextInt(site.skewMillis.length);
         site.log("promotes at replica " + (position + 1) + (request.getTakeOver() ? " --take-over" : " --copy")
                 + mark.map(expected -> " --expect-mark " + expected.text()).orElse("") + " accepting "
                 + request.getAcceptedLossesList());
         LossChecker checker = new LossChecker(simulation, standby.settings, request, mark);
-        int sealsBefore = store.seals();
+        int sealsBefore = store.sealCount();
         Promotion promotion;
         try {
-            printed = standby.replica(position).check(request);
-            Optional<String> failures = PromotionReports.failures(printed);
+            printedReport = standby.replica(position).check(request);
+            Optional<String> failures = PromotionReports.failures(printedReport);
             if (failures.isPresent()) {
                 return failed(
-                        failures.get() + (printed.getFenced() ? "; " + PromotionReports.FENCED : ""), sealsBefore);
+                        failures.get() + (printedReport.getFenced() ? "; " + PromotionReports.FENCED_NOTICE : ""),
+                        sealsBefore);
             }
-            site.log("prints " + PromotionReports.announcements(printed));
+            site.log("prints " + PromotionReports.operatorNotices(printedReport));
             promotion = standby.replica(position).promote(request, PassedOnBy.getDefaultInstance());
         } catch (PromotionRejectedException | IOException e) {
             return failed(String.valueOf(e.getMessage()), sealsBefore);
@@ -73,30 +74,32 @@ final class PromotionAttempt {
             site.network.cancelInterruption();
         }
         site.log("is promoted at entry " + promotion.getEndIndex() + " of timeline " + promotion.getTimeline());
-        Primary promoted = site.run(Primary.promoted(site, standby.settings.backup(), standby.finish(promotion)));
-        checker.check(printed, promotion, promoted);
+        Primary promoted =
+                site.run(Primary.fromPromotion(site, standby.settings.backup(), standby.finishPromotion(promotion)));
+        checker.check(printedReport, promotion, promoted);
         mark.ifPresent(expected -> expected.author().handedOver = true);
         simulation.recordOutcome(
                 mark.isPresent()
                         ? Outcome.PLANNED_HAND_OVER
                         : request.getTakeOver() ? Outcome.UNPLANNED_TAKE_OVER : Outcome.COPY);
-        simulation.reachedIf(site.skewMillis[position] != 0, Outcome.PROMOTION_AT_A_WRONG_CLOCK);
-        simulation.reachedIf(promotion.getEndIndex() > printed.getEndIndex(), Outcome.UPLOAD_DURING_PROMOTION);
+        simulation.recordOutcomeIf(site.skewMillis[position] != 0, Outcome.PROMOTION_AT_A_WRONG_CLOCK);
+        simulation.recordOutcomeIf(
+                promotion.getEndIndex() > printedReport.getEndIndex(), Outcome.UPLOAD_DURING_PROMOTION);
         return Optional.of(promoted);
     }
 
     private Optional<Primary> failed(String message, int sealsBefore) {
         error = message;
         standby.site.log("is not promoted: " + message);
-        ObservedStore store = standby.settings.from();
-        boolean sealedNow = store.seals() > sealsBefore;
+        ObservedStore store = standby.settings.sourceStore();
+        boolean sealedNow = store.sealCount() > sealsBefore;
         // If the response to an earlier seal was lost, only the store can tell that it was written.
         boolean mustSaySo = sealedNow || (standby.hasSealed && store.isIntact() && !standby.site.network.down);
         standby.hasSealed |= sealedNow;
         Rule.NO_SILENT_FENCE.require(
                 !mustSaySo || message.contains("primary is fenced") || message.contains("primary may be fenced"),
                 () -> message);
-        for (PromotionCheck check : PromotionReports.checksWith(printed, CheckResult.CHECK_RESULT_FAILED)) {
+        for (PromotionCheck check : PromotionReports.checksWith(printedReport, CheckResult.CHECK_RESULT_FAILED)) {
             Outcome.rejectionBy(check.getName()).ifPresent(simulation::recordOutcome);
         }
         return Optional.empty();

@@ -41,7 +41,7 @@ final class ReplicaData implements ReplayTarget {
     /** Creates the data of a replica that is being restored. */
     static final class Storage implements ReplayStorage {
         private final Path directory;
-        private Optional<InMemoryStateStore> downloaded = Optional.empty();
+        private Optional<InMemoryStateStore> downloadedState = Optional.empty();
         private Optional<ReplicaData> data = Optional.empty();
 
         Storage(Path directory) {
@@ -58,20 +58,20 @@ final class ReplicaData implements ReplayTarget {
             // All replicas share the directory, and an earlier download must not stand in for a corrupt object.
             Files.deleteIfExists(directory.resolve("state"));
             timeline.downloadCheckpoint(checkpoint, directory, doneBytes);
-            downloaded = Optional.of(new InMemoryStateStore());
-            downloaded.get().restore(directory);
+            downloadedState = Optional.of(new InMemoryStateStore());
+            downloadedState.get().restore(directory);
         }
 
         @Override
         public ReplayTarget create(Membership membership, LogPosition base, boolean fromDownload) {
-            InMemoryStateStore store = fromDownload ? downloaded.orElseThrow() : new InMemoryStateStore();
+            InMemoryStateStore store = fromDownload ? downloadedState.orElseThrow() : new InMemoryStateStore();
             data = Optional.of(new ReplicaData(membership, store, base));
             return open();
         }
 
         @Override
         public void deleteDownload() {
-            downloaded = Optional.empty();
+            downloadedState = Optional.empty();
         }
     }
 
@@ -91,7 +91,7 @@ final class ReplicaData implements ReplayTarget {
                         == other.log.get(other.log.size() - back).payloadCrc());
     }
 
-    private LogEntry last() {
+    private LogEntry lastEntry() {
         return log.get(log.size() - 1);
     }
 
@@ -112,7 +112,7 @@ final class ReplicaData implements ReplayTarget {
 
     @Override
     public long lastTerm() {
-        return log.isEmpty() ? base.term() : last().term();
+        return log.isEmpty() ? base.term() : lastEntry().term();
     }
 
     @Override
@@ -121,7 +121,7 @@ final class ReplicaData implements ReplayTarget {
     }
 
     @Override
-    public long spareBytes() {
+    public long reclaimableBytes() {
         return 0;
     }
 
@@ -140,8 +140,8 @@ final class ReplicaData implements ReplayTarget {
         return position.index() == lastIndex()
                 && position.term() == lastTerm()
                 && (log.isEmpty()
-                        || last().type() != EntryType.COMMAND
-                        || position.matches(lastTerm(), last().payloadCrc()));
+                        || lastEntry().type() != EntryType.COMMAND
+                        || position.matches(lastTerm(), lastEntry().payloadCrc()));
     }
 
     @Override

@@ -32,7 +32,7 @@ final class Simulation {
     final Path directory;
 
     /** Whether a majority of some site's clocks has been wrong, so that the times in a backup can be wrong too. */
-    boolean misdated;
+    boolean hadMajorityClockSkew;
 
     private final VirtualTime time = new VirtualTime();
     private final List<String> events = new ArrayList<>();
@@ -70,8 +70,8 @@ final class Simulation {
         return time.nanos();
     }
 
-    void after(long millis, Runnable action) {
-        time.after(TimeUnit.MILLISECONDS.toNanos(millis), action);
+    void schedule(long millis, Runnable action) {
+        time.schedule(TimeUnit.MILLISECONDS.toNanos(millis), action);
     }
 
     void advanceTime(long millis) {
@@ -116,7 +116,7 @@ final class Simulation {
         outcomes.add(outcome);
     }
 
-    void reachedIf(boolean condition, Outcome outcome) {
+    void recordOutcomeIf(boolean condition, Outcome outcome) {
         if (condition) {
             recordOutcome(outcome);
         }

@@ -48,7 +48,7 @@ final class Site {
     }
 
     /** Returns the median of the replicas' clocks, which a running broker group uses. */
-    long majorityMillis() {
+    long medianClockMillis() {
         long[] sorted = skewMillis.clone();
         Arrays.sort(sorted);
         return simulation.millis() + sorted[sorted.length / 2];

@@ -28,16 +28,20 @@ import java.util.stream.IntStream;
 /** The replicas of a site that replay a backup, either continuously or up to a time. */
 final class Standby {
     private static final ClusterSecret SECRET = ClusterSecret.of(new byte[ClusterSecret.BYTES_MIN]);
-    private static final InetSocketAddress UNUSED = InetSocketAddress.createUnresolved("unused", 1);
+    private static final InetSocketAddress UNUSED_ADDRESS = InetSocketAddress.createUnresolved("unused", 1);
 
     /**
-     * @param from the store in {@code restore.from}
+     * @param sourceStore the store in {@code restore.from}
      * @param backup the store in {@code backup.url}
      * @param smallDisk whether the restored log fills the disk of the last replica
      */
     record Settings(
-            ObservedStore from, ObservedStore backup, Optional<Instant> to, boolean salvage, boolean smallDisk) {
-        static Settings correct(ObservedStore store, Optional<Instant> to) {
+            ObservedStore sourceStore,
+            ObservedStore backup,
+            Optional<Instant> targetTime,
+            boolean salvage,
+            boolean smallDisk) {
+        static Settings validSettings(ObservedStore store, Optional<Instant> to) {
             return new Settings(store, store, to, false, false);
         }
     }
@@ -55,8 +59,9 @@ final class Standby {
         this.site = site;
         this.settings = settings;
         this.simulation = site.simulation;
-        site.log("restores " + settings.from.url()
-                + settings.to.map(time -> " to " + time).orElse("") + " with backup.url " + settings.backup.url()
+        site.log("restores " + settings.sourceStore.url()
+                + settings.targetTime.map(time -> " to " + time).orElse("") + " with backup.url "
+                + settings.backup.url()
                 + (settings.salvage ? " as a salvage" : ""));
         for (int id = 1; id <= site.skewMillis.length; id++) {
             replicas.add(new Replica(id));
@@ -91,7 +96,7 @@ final class Standby {
     }
 
     /** Lets the replicas finish an accepted promotion, and returns the data of one that Raft could elect. */
-    ReplicaData finish(Promotion promotion) {
+    ReplicaData finishPromotion(Promotion promotion) {
         replicas.forEach(Replica::poll);
         replay();
         List<ReplicaData> complete = replicas.stream()
@@ -118,20 +123,22 @@ final class Standby {
 
         private RestoringReplica start() {
             Map<ReplicaId, InetSocketAddress> peers = new TreeMap<>();
-            IntStream.rangeClosed(1, site.skewMillis.length).forEach(peer -> peers.put(new ReplicaId(peer), UNUSED));
+            IntStream.rangeClosed(1, site.skewMillis.length)
+                    .forEach(peer -> peers.put(new ReplicaId(peer), UNUSED_ADDRESS));
             RaftConfig raft = new RaftConfig(
                     Simulation.GROUP,
                     new ReplicaId(id),
                     peers,
-                    UNUSED,
+                    UNUSED_ADDRESS,
                     Path.of("/data"),
                     RaftConfig.ElectionTiming.DEFAULT,
                     RaftConfig.ReplicationLimits.DEFAULT,
                     new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 0));
             try {
                 return new RestoringReplica(new RestoringReplica.Dependencies(
-                        new RestoreConfig(settings.from.url(), settings.to, Optional.empty(), settings.salvage),
-                        () -> settings.from.openForStandby(site.network),
+                        new RestoreConfig(
+                                settings.sourceStore.url(), settings.targetTime, Optional.empty(), settings.salvage),
+                        () -> settings.sourceStore.openForStandby(site.network),
                         Optional.of(() -> settings.backup.openForStandby(site.network)),
                         Primary.BACKUP_INTERVAL,
                         raft,

@@ -27,7 +27,11 @@ class AuditLogTest {
 
     private long recordEvent(String room, int kept, String text) {
         ByteBuffer payload = new RecordAuditEvent(
-                        1, RecordAuditEvent.NEW, room, kept, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)))
+                        1,
+                        RecordAuditEvent.NEW_EVENT,
+                        room,
+                        kept,
+                        ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)))
                 .encode();
         return (Long) changes.sequence(LogEntry.of(++index, 1, EntryType.COMMAND, payload), payload, 1);
     }
@@ -51,43 +55,43 @@ class AuditLogTest {
     }
 
     @Test
-    void changesComeNewestFirstWithTheirOutcomes() {
-        long first = propose(RecordAuditEvent.NEW, "a", 10);
-        long second = propose(RecordAuditEvent.NEW, "b", 20);
+    void eventsAreListedNewestFirstWithTheirOutcomes() {
+        long first = propose(RecordAuditEvent.NEW_EVENT, "a", 10);
+        long second = propose(RecordAuditEvent.NEW_EVENT, "b", 20);
         propose(first, "done", 30);
         write();
-        propose(RecordAuditEvent.NEW, "c", 40);
+        propose(RecordAuditEvent.NEW_EVENT, "c", 40);
         propose(second, "refused", 50);
         write();
 
-        assertThat(texts(changes.newest(0, 0, 10))).containsExactly("3 c", "2 b refused", "1 a done");
-        assertThat(texts(changes.newest(0, 20, 10))).containsExactly("3 c", "2 b refused");
-        assertThat(texts(changes.newest(3, 0, 1))).containsExactly("2 b refused");
-        assertThat(changes.newest(0, 0, 1).get(0).millis()).isEqualTo(40);
+        assertThat(texts(changes.newestEvents(0, 0, 10))).containsExactly("3 c", "2 b refused", "1 a done");
+        assertThat(texts(changes.newestEvents(0, 20, 10))).containsExactly("3 c", "2 b refused");
+        assertThat(texts(changes.newestEvents(3, 0, 1))).containsExactly("2 b refused");
+        assertThat(changes.newestEvents(0, 0, 1).get(0).millis()).isEqualTo(40);
     }
 
     @Test
     void sequenceNumbersContinueAfterARestart() {
-        propose(RecordAuditEvent.NEW, "a", 10);
+        propose(RecordAuditEvent.NEW_EVENT, "a", 10);
         propose(1, "done", 11);
         write();
 
         changes = new AuditLog(store);
 
-        assertThat(propose(RecordAuditEvent.NEW, "b", 20)).isEqualTo(2);
+        assertThat(propose(RecordAuditEvent.NEW_EVENT, "b", 20)).isEqualTo(2);
     }
 
     @Test
-    void newestAreKeptAndLateOutcomesLeaveNothing() {
+    void oldestEventsAreEvictedAndTheirLateOutcomesIgnored() {
         for (int i = 1; i <= AuditLog.EVENTS_MAX + 2; i++) {
-            propose(RecordAuditEvent.NEW, "x", i);
+            propose(RecordAuditEvent.NEW_EVENT, "x", i);
         }
         write();
         propose(2, "done", 1);
         propose(3, "done", 1);
         write();
 
-        List<AuditEvent> kept = changes.newest(0, 0, 2 * AuditLog.EVENTS_MAX);
+        List<AuditEvent> kept = changes.newestEvents(0, 0, 2 * AuditLog.EVENTS_MAX);
         assertThat(kept).hasSize(AuditLog.EVENTS_MAX);
         assertThat(texts(kept.subList(AuditLog.EVENTS_MAX - 1, AuditLog.EVENTS_MAX)))
                 .containsExactly("3 x done");
@@ -98,7 +102,7 @@ class AuditLogTest {
 
     @Test
     void auditCategoryEvictsOnlyItsOwnEvents() {
-        propose(RecordAuditEvent.NEW, "before rooms", 1);
+        propose(RecordAuditEvent.NEW_EVENT, "before rooms", 1);
         recordEvent("rights", 10, "create user");
         long first = recordEvent("change:shop", 3, "a");
         for (int i = 0; i < AuditLog.EVENTS_MAX + 10; i++) {
@@ -111,8 +115,10 @@ class AuditLogTest {
         propose(first + 1, "an outcome of noise that is forgotten", 1);
         write();
 
-        assertThat(texts(changes.newest(0, 0, 100))).hasSize(6).endsWith("3 a done", "2 create user", "1 before rooms");
-        assertThat(texts(changes.newest(0, 0, 2, note -> !text(note).equals("noise"))))
+        assertThat(texts(changes.newestEvents(0, 0, 100)))
+                .hasSize(6)
+                .endsWith("3 a done", "2 create user", "1 before rooms");
+        assertThat(texts(changes.newestEvents(0, 0, 2, note -> !text(note).equals("noise"))))
                 .containsExactly("3 a done", "2 create user");
         int[] rows = {0};
         store.scan(StateStore.Family.META, new byte[] {'c'}, new byte[] {'d'}, (key, value) -> ++rows[0] > 0);
@@ -133,6 +139,6 @@ class AuditLogTest {
         propose(4, "done", 1);
         propose(3, "late", 1);
         write();
-        assertThat(texts(changes.newest(0, 0, 10))).containsExactly("6 r5", "5 r4", "4 r3 done");
+        assertThat(texts(changes.newestEvents(0, 0, 10))).containsExactly("6 r5", "5 r4", "4 r3 done");
     }
 }

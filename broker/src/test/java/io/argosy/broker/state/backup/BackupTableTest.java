@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 final class BackupTableTest {
 
     private static final UUID GROUP = new UUID(9, 9);
-    private static final BackupTimeline FIRST = new BackupTimeline(new UUID(1, 1), GROUP, 0);
-    private static final BackupTimeline SECOND = new BackupTimeline(new UUID(2, 2), GROUP, 0);
+    private static final BackupTimeline FIRST_TIMELINE = new BackupTimeline(new UUID(1, 1), GROUP, 0);
+    private static final BackupTimeline SECOND_TIMELINE = new BackupTimeline(new UUID(2, 2), GROUP, 0);
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private final ReplicatedState state = ReplicatedState.of(store);
@@ -51,7 +51,7 @@ final class BackupTableTest {
     /** Enables backup, and fills the log up to index 100. */
     private void enable() {
         configure(Action.ENABLE);
-        apply(new BeginBackupTimeline(1, FIRST, 0));
+        apply(new BeginBackupTimeline(1, FIRST_TIMELINE, 0));
         while (index < 100) {
             apply(new TrimLog(1, 0));
         }
@@ -60,11 +60,11 @@ final class BackupTableTest {
     private BackupState progress(long nowMillis, long record, long archivedIndex, long checkpointIndex) {
         BackupProgress progress = new BackupProgress(
                 record, archivedIndex, archivedIndex * 10, checkpointIndex, checkpointIndex * 10, 1, 1, 0, "");
-        return apply(new RecordBackupProgress(nowMillis, FIRST.id(), false, progress));
+        return apply(new RecordBackupProgress(nowMillis, FIRST_TIMELINE.id(), false, progress));
     }
 
     @Test
-    void trimOfArchivedEntriesIsNoGap() {
+    void trimmingArchivedEntriesRecordsNoBackupGap() {
         enable();
         progress(1, 1, 50, 0);
 
@@ -72,7 +72,7 @@ final class BackupTableTest {
     }
 
     @Test
-    void trimOfEntriesFromBeforeTheBackupWasEnabledIsNoGap() {
+    void trimmingEntriesOlderThanTheBackupRecordsNoGap() {
         while (index < 29) {
             apply(new TrimLog(1, 0));
         }
@@ -83,11 +83,11 @@ final class BackupTableTest {
     }
 
     @Test
-    void afterAResetOnlyEntriesThatNoTimelineHasAreAGap() {
+    void gapAfterAResetCoversOnlyEntriesMissingFromAllTimelines() {
         enable();
         progress(1, 1, 50, 40);
         configure(Action.RESET);
-        apply(new BeginBackupTimeline(1, SECOND, 0));
+        apply(new BeginBackupTimeline(1, SECOND_TIMELINE, 0));
         configure(Action.RESET);
 
         assertThat(apply(new TrimLog(2, 50)).gapsTotal()).isZero();
@@ -104,7 +104,7 @@ final class BackupTableTest {
     }
 
     @Test
-    void trimsPastTheBackupAreOneGapUntilALaterCheckpointIsRestorable() {
+    void trimsOfUnarchivedEntriesExtendOneGapUntilTheNextRestorableCheckpoint() {
         enable();
         progress(1, 1, 50, 40);
 
@@ -117,7 +117,7 @@ final class BackupTableTest {
     }
 
     @Test
-    void closedGapIsForgottenWhenItLeavesTheWindow() {
+    void closedGapIsRemovedOnceOutsideTheRestoreWindow() {
         enable();
         apply(new TrimLog(2, 60));
         progress(2, 1, 80, 75);
@@ -153,16 +153,16 @@ final class BackupTableTest {
         BackupState current = progress(1, 5, 50, 0);
 
         assertThat(progress(1, 4, 40, 0)).isEqualTo(current);
-        assertThat(apply(new BeginBackupTimeline(1, SECOND, 0))).isEqualTo(current);
-        assertThat(apply(new RecordBackupProgress(1, SECOND.id(), true, BackupProgress.NONE)))
+        assertThat(apply(new BeginBackupTimeline(1, SECOND_TIMELINE, 0))).isEqualTo(current);
+        assertThat(apply(new RecordBackupProgress(1, SECOND_TIMELINE.id(), true, BackupProgress.NONE)))
                 .isEqualTo(current);
     }
 
     @Test
-    void onlyAResetLiftsTheFenceOfATakeOver() {
+    void groupFencedByATakeOverStaysFencedUntilReset() {
         enable();
         progress(1, 5, 50, 0);
-        apply(new RecordBackupProgress(1, FIRST.id(), true, BackupProgress.NONE));
+        apply(new RecordBackupProgress(1, FIRST_TIMELINE.id(), true, BackupProgress.NONE));
 
         for (Action action : List.of(Action.ENABLE, Action.DISABLE, Action.HAND_OVER, Action.CANCEL_HAND_OVER)) {
             assertThat(configure(action).mode()).isEqualTo(Mode.TAKEN_OVER);
@@ -171,16 +171,18 @@ final class BackupTableTest {
 
         assertThat(reset.mode()).isEqualTo(Mode.ON);
         assertThat(reset.timeline()).isEmpty();
-        assertThat(reset.parent()).contains(new Fork(FIRST.id(), 50, false));
-        assertThat(apply(new BeginBackupTimeline(1, SECOND, 50)).timeline()).isEmpty();
-        assertThat(apply(new BeginBackupTimeline(1, SECOND, 0)).timeline()).contains(SECOND);
+        assertThat(reset.parent()).contains(new Fork(FIRST_TIMELINE.id(), 50, false));
+        assertThat(apply(new BeginBackupTimeline(1, SECOND_TIMELINE, 50)).timeline())
+                .isEmpty();
+        assertThat(apply(new BeginBackupTimeline(1, SECOND_TIMELINE, 0)).timeline())
+                .contains(SECOND_TIMELINE);
     }
 
     @Test
     void restoredGroupIsNotFencedByTheHandOverThatItReplayed() {
         enable();
         configure(Action.HAND_OVER);
-        Optional<Fork> end = Optional.of(new Fork(FIRST.id(), index, true));
+        Optional<Fork> end = Optional.of(new Fork(FIRST_TIMELINE.id(), index, true));
 
         state.backup().onRestored(end, 1);
         BackupState takenOver = apply(new TrimLog(1, 0));

@@ -36,14 +36,14 @@ class CommandsTest {
     }
 
     @Test
-    void publishHasItsLayout() {
+    void publishEncodingIsStable() {
         assertThat(hex(batch().encode()))
                 .isEqualTo("0101" + "0102030405060708" + "00000007" + "00000003" + "0000000000000001"
                         + "0000000000000002" + "0002" + "0000000300000055" + "0000000300000000" + "6f6e65" + "74776f");
     }
 
     @Test
-    void publishIsReadBack() {
+    void publishRoundTrips() {
         PublishBatch read = PublishBatch.of(batch().encode());
 
         assertThat(read.topicId()).isEqualTo(7);
@@ -59,7 +59,7 @@ class CommandsTest {
     }
 
     @Test
-    void deleteTopicProgressHasItsLayout() {
+    void deleteTopicProgressEncodingIsStable() {
         ExpirePendingOutcomes forget = new ExpirePendingOutcomes(1, List.of(2L, 3L));
 
         assertThat(hex(forget.encode()))
@@ -68,7 +68,7 @@ class CommandsTest {
     }
 
     @Test
-    void filtersOfAGroupHaveTheirLayout() {
+    void groupFilterEncodingIsStable() {
         StoreConsumerFilters keep = new StoreConsumerFilters(
                 1, "g", 7, List.of(new RetainedFilter(false, "a", 258), new RetainedFilter(true, "b = 'é'", 0)));
 
@@ -79,39 +79,39 @@ class CommandsTest {
     }
 
     @Test
-    void backupCommandsHaveTheirLayout() {
+    void backupCommandEncodingIsStable() {
         ConfigureBackup configure = new ConfigureBackup(1, ConfigureBackup.Action.RESET, Duration.ofMillis(258));
         BeginBackupTimeline begin =
                 new BeginBackupTimeline(1, new BackupTimeline(new UUID(2, 3), new UUID(4, 5), 6), 7);
         RecordBackupProgress progress =
                 new RecordBackupProgress(1, new UUID(2, 3), true, new BackupProgress(1, 2, 3, 4, 5, 6, 7, 8, "ab"));
 
-        assertThat(hex(configure.encode())).isEqualTo("1c01" + longs(1) + "04" + longs(258));
-        assertThat(hex(begin.encode())).isEqualTo("1e01" + longs(1, 2, 3, 4, 5, 6, 7));
+        assertThat(hex(configure.encode())).isEqualTo("1c01" + hexOfLongs(1) + "04" + hexOfLongs(258));
+        assertThat(hex(begin.encode())).isEqualTo("1e01" + hexOfLongs(1, 2, 3, 4, 5, 6, 7));
         assertThat(hex(progress.encode()))
-                .isEqualTo("1d01" + longs(1, 2, 3) + "01" + longs(1, 2, 3, 4, 5, 6, 7, 8) + "00026162");
+                .isEqualTo("1d01" + hexOfLongs(1, 2, 3) + "01" + hexOfLongs(1, 2, 3, 4, 5, 6, 7, 8) + "00026162");
         assertThat(ConfigureBackup.decode(configure.encode())).isEqualTo(configure);
         assertThat(BeginBackupTimeline.decode(begin.encode())).isEqualTo(begin);
         assertThat(RecordBackupProgress.decode(progress.encode())).isEqualTo(progress);
     }
 
     @Test
-    void restoredHasItsLayout() {
+    void restoredCommandEncodingIsStable() {
         MarkRestored copy = new MarkRestored(1, 2, Optional.empty());
         MarkRestored takeOver = new MarkRestored(1, 2, Optional.of(new UUID(3, 4)));
 
-        assertThat(hex(copy.encode())).isEqualTo("1f01" + longs(1, 2));
-        assertThat(hex(takeOver.encode())).isEqualTo("1f01" + longs(1, 2, 3, 4));
+        assertThat(hex(copy.encode())).isEqualTo("1f01" + hexOfLongs(1, 2));
+        assertThat(hex(takeOver.encode())).isEqualTo("1f01" + hexOfLongs(1, 2, 3, 4));
         assertThat(MarkRestored.decode(copy.encode())).isEqualTo(copy);
         assertThat(MarkRestored.decode(takeOver.encode())).isEqualTo(takeOver);
     }
 
-    private static String longs(long... values) {
+    private static String hexOfLongs(long... values) {
         return LongStream.of(values).mapToObj("%016x"::formatted).collect(Collectors.joining());
     }
 
     @Test
-    void auditEventsHaveTheirLayout() {
+    void auditEventEncodingIsStable() {
         RecordAuditEvent note = new RecordAuditEvent(1, 258, ByteBuffer.wrap(new byte[] {7, 8}));
 
         assertThat(hex(note.encode()))
@@ -119,7 +119,7 @@ class CommandsTest {
         assertThat(RecordAuditEvent.decode(note.encode())).isEqualTo(note);
 
         RecordAuditEvent inRoom =
-                new RecordAuditEvent(1, RecordAuditEvent.NEW, "ab", 5, ByteBuffer.wrap(new byte[] {7, 8}));
+                new RecordAuditEvent(1, RecordAuditEvent.NEW_EVENT, "ab", 5, ByteBuffer.wrap(new byte[] {7, 8}));
         assertThat(hex(inRoom.encode()))
                 .isEqualTo("1202" + "0000000000000001" + "0000000000000000" + "0002" + "6162" + "00000005" + "00000002"
                         + "0708");
@@ -127,7 +127,7 @@ class CommandsTest {
     }
 
     @Test
-    void topicCommandsHaveTheirLayout() {
+    void topicCommandEncodingIsStable() {
         CreateTopic create = new CreateTopic(1, "ab", 8, Duration.ofMillis(258));
         DeleteTopic delete = new DeleteTopic(1, "ab");
         TrimLog trim = new TrimLog(1, 9);
@@ -142,7 +142,7 @@ class CommandsTest {
     }
 
     @Test
-    void pendingMessagesHaveTheirLayoutAndHalfMessagesNoTime() {
+    void pendingMessageEncodingIsStableAndHalfMessagesHaveNoDueTime() {
         StorePendingMessages command = new StorePendingMessages(
                 1, List.of(new PendingReleaseCondition.Time(258), new PendingReleaseCondition.Commit()), batch(), "");
 
@@ -160,7 +160,7 @@ class CommandsTest {
     }
 
     @Test
-    void copyPendingHasItsLayout() {
+    void copyPendingEncodingIsStable() {
         CopyPendingToStore keep = new CopyPendingToStore(
                 1, List.of(new CopyPendingToStore.Message(0x30002, 7, ByteBuffer.wrap(new byte[] {9, 8}))), List.of());
         ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of()
@@ -173,7 +173,7 @@ class CommandsTest {
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
-    private static ConditionalEnqueue release() {
+    private static ConditionalEnqueue conditionalEnqueue() {
         return new ConditionalEnqueue(1, new ConditionalEnqueue.LeasedMessage("g", 2, 3, 4, 5), batch());
     }
 
@@ -187,21 +187,21 @@ class CommandsTest {
     }
 
     @Test
-    void releaseEmbedsMessagesInTheirStandaloneLayout() {
-        ByteBuffer payload = release().encode();
+    void conditionalEnqueueEmbedsMessagesInTheirStandaloneEncoding() {
+        ByteBuffer payload = conditionalEnqueue().encode();
 
         assertThat(hex(payload.duplicate()))
                 .startsWith("0a01" + "0000000000000001" + "0001" + "04" + "0000001b" + "0001" + "67" + "00000002"
                         + "00000003" + "0000000000000004" + "0000000000000005");
         assertThat(ConditionalEnqueue.decode(payload).cause())
-                .isEqualTo(release().cause());
+                .isEqualTo(conditionalEnqueue().cause());
         assertThat(ConditionalEnqueue.targetGroupOf(payload)).isEmpty();
         assertThat(ConditionalEnqueue.publishPayload(payload)).isEqualTo(batch().encode());
         assertThat(ConditionalEnqueue.publishPayload(batch().encode())).isEqualTo(batch().encode());
     }
 
     @Test
-    void messagesOfSeveralQueuesAreReadBackWithTheirPlaces() {
+    void multiQueueMessagesRoundTripWithTheirPositions() {
         int count = batch().count();
         ConditionalEnqueue.AtomicSend cause = new ConditionalEnqueue.AtomicSend(
                 List.of(new ConditionalEnqueue.QueueTarget(7, 8, count)),
@@ -212,11 +212,11 @@ class CommandsTest {
 
         assertThat(hex(payload.duplicate())).startsWith("0a01" + "0000000000000001" + "0001" + "05");
         assertThat(ConditionalEnqueue.decode(payload).cause()).isEqualTo(cause);
-        assertThat(batch().part(1, count - 1).message(0)).isEqualTo(batch().message(1));
+        assertThat(batch().slice(1, count - 1).message(0)).isEqualTo(batch().message(1));
     }
 
     @Test
-    void settingsOfAGroupAreReadBackAndChangeWhatTheySay() {
+    void groupSettingsRoundTripAndUpdateOnlySpecifiedFields() {
         ConfigureConsumerGroup command = new ConfigureConsumerGroup(1, "g", groupSettings());
         ConsumerGroupSettings back = new ConsumerGroupSettings(
                 Optional.of(0),
@@ -256,11 +256,11 @@ class CommandsTest {
                 new ConfigureTopic(1, "ab", settings),
                 new RaiseFeatureLevel(1, 2),
                 new DeleteTopic(1, "ab"),
-                release(),
+                conditionalEnqueue(),
                 new ConfigureConsumerGroup(1, "g", groupSettings()),
                 new TrimLog(1, 9),
-                new RecordAuditEvent(1, RecordAuditEvent.NEW, ByteBuffer.wrap(new byte[3])),
-                new RecordAuditEvent(1, RecordAuditEvent.NEW, "room", 5, ByteBuffer.wrap(new byte[3])));
+                new RecordAuditEvent(1, RecordAuditEvent.NEW_EVENT, ByteBuffer.wrap(new byte[3])),
+                new RecordAuditEvent(1, RecordAuditEvent.NEW_EVENT, "room", 5, ByteBuffer.wrap(new byte[3])));
         for (int i = 0; i < commands.size(); i++) {
             ByteBuffer whole = commands.get(i).encode();
             Function<ByteBuffer, Command> decode = decoders.get(i);
@@ -282,7 +282,7 @@ class CommandsTest {
     }
 
     @Test
-    void kindsKeepTheirCodes() {
+    void commandKindCodesAreStable() {
         assertThat(Command.Kind.values())
                 .extracting(kind -> (int) kind.code())
                 .containsExactly(

@@ -40,7 +40,7 @@ final class FeatureLevelTest {
     }
 
     @Test
-    void levelThatThisProgramDoesNotKnowStopsTheReplica() {
+    void unsupportedLevelStopsTheReplica() {
         assertThatThrownBy(() -> leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED + 1)))
                 .hasRootCauseMessage("the broker group is at feature level " + (Feature.LEVEL_SUPPORTED + 1)
                         + ", but this version supports only level " + Feature.LEVEL_SUPPORTED
@@ -48,7 +48,7 @@ final class FeatureLevelTest {
     }
 
     @Test
-    void newestFeatureMakesTheHighestLevel() {
+    void highestLevelIsThatOfTheNewestFeature() {
         assertThat(Arrays.stream(Feature.values()).mapToInt(Feature::level).max())
                 .hasValue(Feature.LEVEL_SUPPORTED);
     }

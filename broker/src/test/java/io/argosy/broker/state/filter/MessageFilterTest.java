@@ -37,12 +37,12 @@ class MessageFilterTest {
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "*", " * "})
     void emptyOrWildcardFilterMatchesEverything(String expression) {
-        assertThat(MessageFilter.ofTags(expression).isAll()).isTrue();
+        assertThat(MessageFilter.ofTags(expression).matchesAll()).isTrue();
         assertThat(MessageFilter.ofTags(expression).matches(message(""))).isTrue();
     }
 
     @Test
-    void conditionFindsTheMessageIdAsUniqKey() {
+    void sqlFilterExposesTheMessageIdAsUniqKey() {
         assertThat(MessageFilter.ofSql("UNIQ_KEY is not null").matches(message("")))
                 .isTrue();
         assertThat(MessageFilter.ofSql("UNIQ_KEY = '0A1B'").matches(message("")))
@@ -85,7 +85,7 @@ class MessageFilterTest {
     void starAmongOtherTagsIsLiteral() {
         MessageFilter filter = MessageFilter.ofTags("created || *");
 
-        assertThat(filter.isAll()).isFalse();
+        assertThat(filter.matchesAll()).isFalse();
         assertThat(filter.matches(message("*"))).isTrue();
         assertThat(filter.matches(message("created"))).isTrue();
         assertThat(filter.matches(message("paid"))).isFalse();
@@ -93,7 +93,7 @@ class MessageFilterTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"*", "a", " a", "a b ", "'", "\u4ed8\u6b3e"})
-    void everyTagThatMayBeSentCanBeAskedFor(String tag) {
+    void everySendableTagIsValidInAFilter(String tag) {
         assertThat(MessageAttributeRules.tag(tag)).isEmpty();
         MessageFilter filter = MessageFilter.ofTags(tag.equals("*") ? "*||" : tag);
 
@@ -106,7 +106,7 @@ class MessageFilterTest {
     }
 
     @Test
-    void longestTagCanBeAskedFor() {
+    void maximumLengthTagIsValidInAFilter() {
         String tag = "x".repeat(MessageAttributeRules.BYTES_MAX);
 
         assertThat(MessageFilter.ofTags(tag).matches(message(tag))).isTrue();
@@ -166,7 +166,7 @@ class MessageFilterTest {
                 "amount BETWEEN 100 AND 200",
                 "region IN ('us', 'eu')"
             })
-    void conditionsSeePropertiesTagAndKeys(String condition) {
+    void sqlFiltersCanReferencePropertiesTagAndKeys(String condition) {
         assertThat(MessageFilter.ofSql(condition).matches(message("paid"))).isTrue();
         assertThat(MessageFilter.ofSql("NOT (" + condition.replaceAll("--.*", "") + ")")
                         .matches(message("paid")))

@@ -26,8 +26,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class SqlOracleTest {
 
-    private static final int CONDITIONS = 10_000;
-    private static final List<String> NAMES = List.of("a", "b", "_c", "TAGS");
+    private static final int CONDITION_COUNT = 10_000;
+    private static final List<String> PROPERTY_NAMES = List.of("a", "b", "_c", "TAGS");
     private static final List<String> VALUES =
             List.of("x", "it's", "", "5", "7.5", "-3", "99999999999", "true", "TRUE", "1e3");
 
@@ -39,14 +39,14 @@ class SqlOracleTest {
         random = new Random(seed);
         int compared = 0;
         int held = 0;
-        for (int i = 0; i < CONDITIONS; i++) {
-            String condition = or(3);
+        for (int i = 0; i < CONDITION_COUNT; i++) {
+            String condition = randomOr(3);
             Map<String, String> message = message();
 
-            Optional<SqlNode> ours = parsed(condition);
-            Optional<BooleanExpression> theirs = officiallyParsed(condition);
+            Optional<SqlNode> ours = tryParse(condition);
+            Optional<BooleanExpression> theirs = tryParseWithRocketMq(condition);
 
-            if (ours.isPresent() && isOneSided(ours.get(), name -> Optional.ofNullable(message.get(name)))) {
+            if (ours.isPresent() && dependsOnOperandOrder(ours.get(), name -> Optional.ofNullable(message.get(name)))) {
                 continue;
             }
             assertThat(ours.isPresent()).as(condition).isEqualTo(theirs.isPresent());
@@ -61,7 +61,7 @@ class SqlOracleTest {
                 held += holds ? 1 : 0;
             }
         }
-        assertThat(compared).isGreaterThan(CONDITIONS / 4);
+        assertThat(compared).isGreaterThan(CONDITION_COUNT / 4);
         assertThat(held).isBetween(compared / 20, compared * 19 / 20);
     }
 
@@ -69,7 +69,8 @@ class SqlOracleTest {
      * Whether the official server goes by the left side of one of its equations: a value there and none on the right,
      * or a truth and another constant.
      */
-    private static boolean isOneSided(SqlNode node, MessagePropertyLookup message) throws ReflectiveOperationException {
+    private static boolean dependsOnOperandOrder(SqlNode node, MessagePropertyLookup message)
+            throws ReflectiveOperationException {
         if (node instanceof SqlNode.Equal equal) {
             Object left = equal.left().evaluate(message);
             Object right = equal.right().evaluate(message);
@@ -79,7 +80,7 @@ class SqlOracleTest {
             }
         }
         for (RecordComponent part : node.getClass().getRecordComponents()) {
-            if (part.getAccessor().invoke(node) instanceof SqlNode inner && isOneSided(inner, message)) {
+            if (part.getAccessor().invoke(node) instanceof SqlNode inner && dependsOnOperandOrder(inner, message)) {
                 return true;
             }
         }
@@ -88,23 +89,23 @@ class SqlOracleTest {
 
     @ParameterizedTest
     @CsvSource({"=,=", "<>,<>", "<,>", "<=,>="})
-    void sidesOfAComparisonCanChangePlaces(String word, String mirrored) {
+    void swappingComparisonOperandsPreservesTheResult(String word, String mirrored) {
         random = new Random(5);
         int held = 0;
-        for (int i = 0; i < CONDITIONS; i++) {
-            String first = "(" + unary(1) + ")";
-            String second = "(" + unary(1) + ")";
+        for (int i = 0; i < CONDITION_COUNT; i++) {
+            String first = "(" + randomUnary(1) + ")";
+            String second = "(" + randomUnary(1) + ")";
             Map<String, String> message = message();
             MessagePropertyLookup properties = name -> Optional.ofNullable(message.get(name));
 
-            Optional<Object> value = parsed(first + word + second).map(node -> node.evaluate(properties));
+            Optional<Object> value = tryParse(first + word + second).map(node -> node.evaluate(properties));
 
-            assertThat(parsed(second + mirrored + first).map(node -> node.evaluate(properties)))
+            assertThat(tryParse(second + mirrored + first).map(node -> node.evaluate(properties)))
                     .as(first + word + second + " of " + message)
                     .isEqualTo(value);
             held += value.equals(Optional.of(true)) ? 1 : 0;
         }
-        assertThat(held).isGreaterThan(CONDITIONS / 100);
+        assertThat(held).isGreaterThan(CONDITION_COUNT / 100);
     }
 
     @Test
@@ -122,11 +123,11 @@ class SqlOracleTest {
     void andAndOrAreCommutative() {
         random = new Random(4);
         int held = 0;
-        for (int i = 0; i < CONDITIONS; i++) {
-            String first = "(" + or(2) + ")";
-            String second = "(" + or(2) + ")";
+        for (int i = 0; i < CONDITION_COUNT; i++) {
+            String first = "(" + randomOr(2) + ")";
+            String second = "(" + randomOr(2) + ")";
             String word = random.nextBoolean() ? " OR " : " AND ";
-            Optional<SqlNode> condition = parsed(first + word + second);
+            Optional<SqlNode> condition = tryParse(first + word + second);
             if (condition.isPresent()) {
                 SqlNode turned = SqlParser.parse(second + word + first);
                 Map<String, String> message = message();
@@ -138,14 +139,14 @@ class SqlOracleTest {
                 held += holds ? 1 : 0;
             }
         }
-        assertThat(held).isGreaterThan(CONDITIONS / 100);
+        assertThat(held).isGreaterThan(CONDITION_COUNT / 100);
     }
 
     private static boolean evaluate(SqlNode condition, Map<String, String> message) {
         return MessageFilter.isTrueFor(condition, name -> Optional.ofNullable(message.get(name)));
     }
 
-    private static Optional<SqlNode> parsed(String condition) {
+    private static Optional<SqlNode> tryParse(String condition) {
         try {
             return Optional.of(SqlParser.parse(condition));
         } catch (IllegalFilterException illegal) {
@@ -153,7 +154,7 @@ class SqlOracleTest {
         }
     }
 
-    private static Optional<BooleanExpression> officiallyParsed(String condition) {
+    private static Optional<BooleanExpression> tryParseWithRocketMq(String condition) {
         try {
             return Optional.of(SelectorParser.parse(condition));
         } catch (MQFilterException illegal) {
@@ -182,7 +183,7 @@ class SqlOracleTest {
 
     private Map<String, String> message() {
         Map<String, String> message = new HashMap<>();
-        for (String name : NAMES) {
+        for (String name : PROPERTY_NAMES) {
             if (random.nextInt(4) > 0) {
                 message.put(name, pick(VALUES));
             }
@@ -190,11 +191,11 @@ class SqlOracleTest {
         return message;
     }
 
-    private String or(int depth) {
-        return joined(depth, " OR ", () -> joined(depth, " and ", () -> equality(depth)));
+    private String randomOr(int depth) {
+        return joinRandomParts(depth, " OR ", () -> joinRandomParts(depth, " and ", () -> randomEquality(depth)));
     }
 
-    private String joined(int depth, String word, Supplier<String> part) {
+    private String joinRandomParts(int depth, String word, Supplier<String> part) {
         StringBuilder text = new StringBuilder(part.get());
         while (depth > 0 && random.nextInt(4) == 0) {
             text.append(word).append(part.get());
@@ -202,45 +203,46 @@ class SqlOracleTest {
         return text.toString();
     }
 
-    private String equality(int depth) {
+    private String randomEquality(int depth) {
         return switch (random.nextInt(8)) {
-            case 0, 1 -> comparison(depth) + " = " + comparison(depth);
-            case 2 -> comparison(depth) + "<>" + comparison(depth);
-            case 3 -> comparison(depth) + " is null";
-            case 4 -> comparison(depth) + " IS NOT NULL";
-            default -> comparison(depth);
+            case 0, 1 -> randomComparison(depth) + " = " + randomComparison(depth);
+            case 2 -> randomComparison(depth) + "<>" + randomComparison(depth);
+            case 3 -> randomComparison(depth) + " is null";
+            case 4 -> randomComparison(depth) + " IS NOT NULL";
+            default -> randomComparison(depth);
         };
     }
 
-    private String comparison(int depth) {
+    private String randomComparison(int depth) {
         return switch (random.nextInt(16)) {
-            case 0 -> unary(depth) + " > " + unary(depth);
-            case 1 -> unary(depth) + ">=" + unary(depth);
-            case 2 -> unary(depth) + " < " + unary(depth);
-            case 3 -> unary(depth) + " <= " + unary(depth);
-            case 4 -> unary(depth) + not() + " BETWEEN " + unary(depth) + " AND " + unary(depth);
-            case 5 -> unary(depth) + not() + " IN (" + text() + ", " + text() + ")";
-            case 6 -> unary(depth) + not() + " contains " + text();
-            case 7 -> unary(depth) + not() + " STARTSWITH " + text();
-            case 8 -> unary(depth) + not() + " ENDSWITH " + text();
-            default -> unary(depth);
+            case 0 -> randomUnary(depth) + " > " + randomUnary(depth);
+            case 1 -> randomUnary(depth) + ">=" + randomUnary(depth);
+            case 2 -> randomUnary(depth) + " < " + randomUnary(depth);
+            case 3 -> randomUnary(depth) + " <= " + randomUnary(depth);
+            case 4 ->
+                randomUnary(depth) + optionalNot() + " BETWEEN " + randomUnary(depth) + " AND " + randomUnary(depth);
+            case 5 -> randomUnary(depth) + optionalNot() + " IN (" + text() + ", " + text() + ")";
+            case 6 -> randomUnary(depth) + optionalNot() + " contains " + text();
+            case 7 -> randomUnary(depth) + optionalNot() + " STARTSWITH " + text();
+            case 8 -> randomUnary(depth) + optionalNot() + " ENDSWITH " + text();
+            default -> randomUnary(depth);
         };
     }
 
-    private String unary(int depth) {
+    private String randomUnary(int depth) {
         return switch (random.nextInt(10)) {
-            case 0 -> "NOT " + unary(depth);
-            case 1 -> "- " + unary(depth);
-            case 2 -> "+" + unary(depth);
-            case 3 -> depth > 0 ? "(" + or(depth - 1) + ")" : pick(NAMES);
+            case 0 -> "NOT " + randomUnary(depth);
+            case 1 -> "- " + randomUnary(depth);
+            case 2 -> "+" + randomUnary(depth);
+            case 3 -> depth > 0 ? "(" + randomOr(depth - 1) + ")" : pick(PROPERTY_NAMES);
             case 4 -> text();
             case 5 -> pick(List.of("5", "7", "0", "99999999999", "12L", "7.5", "1e3", ".5"));
             case 6 -> pick(List.of("TRUE", "false", "NULL"));
-            default -> pick(NAMES);
+            default -> pick(PROPERTY_NAMES);
         };
     }
 
-    private String not() {
+    private String optionalNot() {
         return random.nextInt(3) == 0 ? " not" : "";
     }
 

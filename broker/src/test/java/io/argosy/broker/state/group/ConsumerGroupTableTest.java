@@ -48,9 +48,9 @@ class ConsumerGroupTableTest {
     }
 
     @Test
-    void failuresAreInTheStoreAmongOtherLeases() {
+    void failedDeliveriesArePersistedWithOtherLeases() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 100));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 100));
         Lease nacked = new Lease(1, 5, 6, "", 0, Lease.Kind.TIMED, "NoRoute");
         Lease inWork = new Lease(1, 5, 6, "me", 0, true);
         List<QueueChange> changes = List.of(
@@ -60,20 +60,20 @@ class ConsumerGroupTableTest {
 
         apply(groupTable, store, new UpdateConsumerProgress(1, List.of("group"), changes));
 
-        ConsumerGroupTable reopened = progressOf(store, topicId -> true, readable(0, 100));
+        ConsumerGroupTable reopened = progressOf(store, topicId -> true, readableRanges(0, 100));
         assertThat(reopened.copyOf(QUEUE).orElseThrow().leases().values()).containsExactly(inWork, nacked, inWork);
     }
 
     @Test
-    void bytesOfAnotherKindAreRejected() {
+    void payloadOfAnotherCommandKindIsRejected() {
         assertThatThrownBy(() -> UpdateConsumerProgress.decode(ByteBuffer.wrap(new byte[20])))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void groupsAreCreatedByTheEntryThatNamesThemFirst() {
+    void groupIsCreatedByTheFirstEntryThatReferencesIt() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 0));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 0));
 
         apply(groupTable, store, new UpdateConsumerProgress(1000, List.of("b", "a"), List.of()));
         apply(groupTable, store, new UpdateConsumerProgress(2000, List.of("a", "c"), List.of()));
@@ -82,7 +82,7 @@ class ConsumerGroupTableTest {
         assertThat(groupTable.group("b").orElseThrow().groupId()).isEqualTo(1);
         assertThat(groupTable.group("a").orElseThrow().groupId()).isEqualTo(2);
         assertThat(groupTable.group("a").orElseThrow().createdMillis()).isEqualTo(1000);
-        assertThat(progressOf(store, topicId -> true, readable(0, 0))
+        assertThat(progressOf(store, topicId -> true, readableRanges(0, 0))
                         .group("c")
                         .orElseThrow()
                         .groupId())
@@ -92,7 +92,7 @@ class ConsumerGroupTableTest {
     @Test
     void groupViewShowsOffsets() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 100));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 100));
         apply(
                 groupTable,
                 store,
@@ -116,7 +116,7 @@ class ConsumerGroupTableTest {
         MapStore store = new MapStore();
         Lease inHand = new Lease(1, 1000, 6, "me", 0, false);
         apply(
-                progressOf(store, topicId -> true, readable(0, 100)),
+                progressOf(store, topicId -> true, readableRanges(0, 100)),
                 store,
                 new UpdateConsumerProgress(
                         1,
@@ -125,7 +125,7 @@ class ConsumerGroupTableTest {
                                 new QueueChange(QUEUE, new Opened(10)),
                                 new QueueChange(QUEUE, new Leased(10, 5, inHand)),
                                 new QueueChange(QUEUE, new Acked(45, 10)))));
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(50, 100));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(50, 100));
 
         assertThat(singleQueue(groupTable.group("group"))).satisfies(queue -> {
             assertThat(queue.base()).isEqualTo(10);
@@ -148,7 +148,7 @@ class ConsumerGroupTableTest {
     @Test
     void millionsOfAcksAfterAGapStayInTheStoreUntilTheGapIsAcknowledged() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 3_000_000));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 3_000_000));
         for (int first = 1; first < 3_000_000; first += 100_000) {
             int count = Math.min(100_000, 3_000_000 - first);
             apply(
@@ -157,7 +157,7 @@ class ConsumerGroupTableTest {
                     new UpdateConsumerProgress(
                             1, List.of("group"), List.of(new QueueChange(QUEUE, new Acked(first, count)))));
         }
-        ConsumerGroupTable restarted = progressOf(store, topicId -> true, readable(0, 3_000_000));
+        ConsumerGroupTable restarted = progressOf(store, topicId -> true, readableRanges(0, 3_000_000));
         assertThat(restarted.copyOf(QUEUE)).isEqualTo(groupTable.copyOf(QUEUE));
         assertThat(singleQueue(restarted.group("group")).lag()).isEqualTo(1);
 
@@ -167,7 +167,7 @@ class ConsumerGroupTableTest {
                 new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(0, 1)))));
 
         assertThat(store.map(StateStore.Family.PROGRESS)).hasSize(1);
-        assertThat(singleQueue(progressOf(store, topicId -> true, readable(0, 3_000_000))
+        assertThat(singleQueue(progressOf(store, topicId -> true, readableRanges(0, 3_000_000))
                                 .group("group"))
                         .base())
                 .isEqualTo(3_000_000);
@@ -177,7 +177,7 @@ class ConsumerGroupTableTest {
     @Test
     void unfinishedMessagesCountAsUnreadOnceTheGroupSkipsThem() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(20, 20));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(20, 20));
         apply(
                 groupTable,
                 store,
@@ -193,20 +193,20 @@ class ConsumerGroupTableTest {
     }
 
     @Test
-    void groupThatPullsHasReadWhatItCommitted() {
+    void pullGroupCountsCommittedMessagesAsConsumed() {
         MapStore store = new MapStore();
         apply(
-                progressOf(store, topicId -> true, readable(0, 100)),
+                progressOf(store, topicId -> true, readableRanges(0, 100)),
                 store,
                 new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new PullCommitted(30)))));
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(50, 100));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(50, 100));
 
         assertThat(singleQueue(groupTable.group("group"))).satisfies(queue -> {
             assertThat(queue.base()).isEqualTo(30);
             assertThat(queue.lag()).isEqualTo(50);
             assertThat(queue.deletedUnread()).isEqualTo(20);
         });
-        assertThat(groupTable.unread(QUEUE.topicId()))
+        assertThat(groupTable.firstUnreadOffsets(QUEUE.topicId()))
                 .containsExactly(new ConsumerGroupViews.FirstUnreadOffset("group", 5, 30));
 
         apply(
@@ -224,16 +224,16 @@ class ConsumerGroupTableTest {
     }
 
     @Test
-    void deletedTopicTakesItsProgressAlong() {
+    void deletingATopicDeletesItsConsumerProgress() {
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 0));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 0));
         apply(
                 groupTable,
                 store,
                 new UpdateConsumerProgress(1, List.of(), List.of(new QueueChange(QUEUE, new Acked(3, 2)))));
 
         StateStore.Batch batch = store.newBatch();
-        groupTable.topicDeleted(QUEUE.topicId());
+        groupTable.onTopicDeleted(QUEUE.topicId());
         groupTable.index(batch);
         store.write(batch, 2);
 
@@ -243,11 +243,11 @@ class ConsumerGroupTableTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-    void restartAtAnyPointAndReplayLandOnEqualBytes(long seed) {
+    void replayAfterARestartAtAnyPointProducesIdenticalState(long seed) {
         Random random = new Random(seed);
         List<UpdateConsumerProgress> log = new ArrayList<>();
         MapStore store = new MapStore();
-        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readable(0, 0));
+        ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(0, 0));
         Map<GroupQueueKey, QueueProgress> ahead =
                 new java.util.TreeMap<>(java.util.Comparator.comparing(GroupQueueKey::toString));
 
@@ -256,12 +256,12 @@ class ConsumerGroupTableTest {
             log.add(command);
             apply(groupTable, store, command);
             if (random.nextInt(20) == 0) {
-                groupTable = progressOf(store, topicId -> true, readable(0, 0));
+                groupTable = progressOf(store, topicId -> true, readableRanges(0, 0));
             }
         }
 
         MapStore replayed = new MapStore();
-        ConsumerGroupTable follower = progressOf(replayed, topicId -> true, readable(0, 0));
+        ConsumerGroupTable follower = progressOf(replayed, topicId -> true, readableRanges(0, 0));
         log.forEach(command -> apply(follower, replayed, command));
         assertThat(store.dump()).isEqualTo(replayed.dump());
         for (Map.Entry<GroupQueueKey, QueueProgress> queue : ahead.entrySet()) {
@@ -270,7 +270,7 @@ class ConsumerGroupTableTest {
     }
 
     /** Ends of all queues. */
-    private static QueueOffsetRanges readable(long minOffset, long maxOffset) {
+    private static QueueOffsetRanges readableRanges(long minOffset, long maxOffset) {
         return new QueueOffsetRanges() {
             @Override
             public long minOffset(int topicId, int queueId) {

@@ -61,7 +61,7 @@ final class DeleteConsumerGroupTest {
     }
 
     @Test
-    void groupThatForgetsATopicKeepsItsOtherOnesAndOtherGroupsKeepTheirs() {
+    void deletingTopicProgressAffectsNoOtherTopicOrGroup() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
         leader.commit(new CreateTopic(1, "u", 1, Duration.ofHours(1)));
         read(leader, "readers");
@@ -80,14 +80,16 @@ final class DeleteConsumerGroupTest {
             assertThat(progress.copyOf(forgotten)).isEmpty();
             assertThat(progress.retainedFilters("readers", 1)).isEmpty();
             assertThat(progress.copyOf(kept).orElseThrow().base()).isEqualTo(7);
-            assertThat(progress.unread(1)).extracting(FirstUnreadOffset::group).containsExactly("others");
+            assertThat(progress.firstUnreadOffsets(1))
+                    .extracting(FirstUnreadOffset::group)
+                    .containsExactly("others");
         }
         read(leader, "readers");
         assertThat(new LeaderFixture(store).progress.copyOf(forgotten)).isPresent();
     }
 
     @Test
-    void filtersOutliveRestartsAndGoWithTheirGroupOrTopic() {
+    void filtersSurviveRestartsAndAreDeletedWithTheirGroupOrTopic() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
         leader.commit(new CreateTopic(1, "u", 1, Duration.ofHours(1)));
         read(leader, "readers");
@@ -115,7 +117,7 @@ final class DeleteConsumerGroupTest {
     }
 
     @Test
-    void filtersAreBoundedAndThoseThatWereUsedLastStay() {
+    void leastRecentlyUsedFiltersAreEvictedAtTheLimit() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
         read(leader, "readers");
         for (int i = 1; i <= RetainedFilterMerger.FILTERS_MAX + 3; i++) {
@@ -124,14 +126,14 @@ final class DeleteConsumerGroupTest {
 
         assertThat(leader.progress.retainedFilters("readers", 1))
                 .hasSize(RetainedFilterMerger.FILTERS_MAX)
-                .allMatch(filter -> filter.usedMillis() > 3);
+                .allMatch(filter -> filter.lastUsedMillis() > 3);
         String longest = "x".repeat(RetainedFilterMerger.CHARACTERS_MAX - 10);
         leader.commit(new StoreConsumerFilters(999, "readers", 1, List.of(new RetainedFilter(false, longest, 999))));
         assertThat(leader.progress.retainedFilters("readers", 1)).hasSize(2);
     }
 
     @Test
-    void groupsHaveTheBytesOfTheFirstFormatUntilOneIsDeleted() {
+    void originalStorageFormatIsKeptUntilAGroupIsDeleted() {
         leader.commit(new CreateTopic(1, "t", 1, Duration.ofHours(1)));
         read(leader, "readers");
 

@@ -69,7 +69,7 @@ class DeletionCountsTest {
         leader.commit(new TrimLog(now, Long.MAX_VALUE));
     }
 
-    private void change(String group, int queueId, ProgressChange... changes) {
+    private void updateProgress(String group, int queueId, ProgressChange... changes) {
         GroupQueueKey queue = new GroupQueueKey(group, TOPIC, queueId);
         leader.commit(new UpdateConsumerProgress(
                 now,
@@ -109,7 +109,7 @@ class DeletionCountsTest {
         return keys;
     }
 
-    static List<ProgressChange> moves() {
+    static List<ProgressChange> offsetChanges() {
         // A filter skips messages by acknowledging them without a delivery.
         return List.of(
                 new Advanced(10),
@@ -121,58 +121,59 @@ class DeletionCountsTest {
     }
 
     @ParameterizedTest
-    @MethodSource("moves")
-    void countStaysWhenTheConsumerGroupMoves(ProgressChange move) {
+    @MethodSource("offsetChanges")
+    void deletedUnreadCountSurvivesConsumerOffsetChanges(ProgressChange move) {
         create("orders", 1);
         publish(0, 10);
-        change("billing", 0, new Opened(0), new Acked(0, 3), new Acked(5, 1));
+        updateProgress("billing", 0, new Opened(0), new Acked(0, 3), new Acked(5, 1));
         trim();
         publish(0, 2);
         assertCounts(0, "billing", 6L);
 
-        change("billing", 0, move);
+        updateProgress("billing", 0, move);
 
         assertCounts(0, "billing", 6L);
     }
 
     @Test
-    void expiredMessagesInFlightCountUnlessTheyAreStillAcknowledged() {
+    void expiredInFlightMessagesCountAsUnreadUnlessAcknowledgedLater() {
         create("orders", 1);
         publish(0, 5);
-        change("billing", 0, new Opened(0), new Leased(0, 2, new Lease(1, Long.MAX_VALUE, 1, "client", 0, false)));
+        updateProgress(
+                "billing", 0, new Opened(0), new Leased(0, 2, new Lease(1, Long.MAX_VALUE, 1, "client", 0, false)));
         leader.commit(new TrimLog(now + RETENTION.toMillis() + 1, 0));
         assertCounts(0, "billing", 5L);
 
-        change("billing", 0, new Acked(0, 1), new Advanced(5));
+        updateProgress("billing", 0, new Acked(0, 1), new Advanced(5));
 
         assertCounts(0, "billing", 4L);
     }
 
     @Test
-    void queueWithoutProgressIsUnreadFromWhenTheConsumerGroupBeganTheTopic() {
+    void queueWithoutProgressCountsAsUnreadSinceTheGroupSubscribed() {
         create("orders", 2);
         publishAndTrim(1, 4);
-        change("billing", 0, new PullCommitted(0));
+        updateProgress("billing", 0, new PullCommitted(0));
         publish(1, 3);
         assertThat(queues(leader.state, "billing")).extracting(QueueView::lag).containsExactly(0L, 3L);
         trim();
         assertCounts(4, "billing", 0L, 3L);
 
-        change("billing", 1, new PullCommitted(7));
+        updateProgress("billing", 1, new PullCommitted(7));
 
         assertCounts(4, "billing", 0L, 3L);
     }
 
     @Test
-    void topicCountsWhileItsLastConsumerGroupIsDeleted() {
+    void deletionsAreCountedOnTheTopicWhileItsLastGroupIsDeleted() {
         create("orders", 1);
-        change("billing", 0, new Opened(0));
+        updateProgress("billing", 0, new Opened(0));
         publishAndTrim(0, 1);
         leader.commit(new DeleteConsumerGroup(now, "billing", 1, now + 1));
         publishAndTrim(0, 2);
         leader.commit(RestoreOrPurgeDeleted.ofGroup(now, 1, UndoWindow.Action.BACK, now + 1, 2, "billing"));
         publishAndTrim(0, 4);
-        change("billing", 0, new Advanced(7));
+        updateProgress("billing", 0, new Advanced(7));
         assertCounts(2, "billing", 7L);
 
         leader.commit(new DeleteTopic(now, "orders"));
@@ -183,7 +184,7 @@ class DeletionCountsTest {
     void deadLettersThatAMonitorHasReadAreSavedAndTheirDeletionIsCounted() {
         create("%DLQ%billing", 1);
         publish(0, 5);
-        change("alerts", 0, new Opened(0), new Acked(0, 5));
+        updateProgress("alerts", 0, new Opened(0), new Acked(0, 5));
 
         TrimFixture.saveAndTrimAll(leader);
         assertThat(leader.messages(TOPIC, 0)).hasSize(5);
@@ -196,23 +197,23 @@ class DeletionCountsTest {
     }
 
     @Test
-    void redriveGroupTakesOverTheCountOfADeadLetterQueue() {
+    void redriveGroupInheritsTheDeletionCountOfTheDeadLetterQueue() {
         create("%DLQ%billing", 1);
         publishAndTrim(0, 5);
         publish(0, 3);
-        change("%REDRIVE%billing", 0, new Opened(5), new Acked(6, 1));
+        updateProgress("%REDRIVE%billing", 0, new Opened(5), new Acked(6, 1));
         trim();
 
         assertCounts(5, "%REDRIVE%billing", 2L);
     }
 
     @Test
-    void nothingIsStoredBelowLevel17AndAllReplicasStartItWithTheSameCounts() {
+    void countsArePersistedOnlyFromLevel17AndStartEqualOnAllReplicas() {
         leader.commit(new CreateTopic(now, "orders", 1, RETENTION));
         publishAndTrim(0, 1);
-        change("billing", 0, new Opened(1));
+        updateProgress("billing", 0, new Opened(1));
         publishAndTrim(0, 2);
-        change("billing", 0, new Advanced(3));
+        updateProgress("billing", 0, new Advanced(3));
         publishAndTrim(0, 4);
         assertThat(queues(leader.state, "billing"))
                 .extracting(QueueView::deletedUnread)
@@ -227,15 +228,15 @@ class DeletionCountsTest {
     @Test
     void trimVisitsOnlyAFewOf50000Queues() {
         create("orders", 50_000);
-        change("billing", 0, new Opened(0));
+        updateProgress("billing", 0, new Opened(0));
         for (int queueId = 0; queueId < 50_000; queueId += 100) {
             publish(queueId, 1);
         }
-        long visited = store.visited();
+        long visited = store.visitedRows();
 
         trim();
 
-        assertThat(store.visited() - visited).isLessThan(50);
+        assertThat(store.visitedRows() - visited).isLessThan(50);
         assertThat(storedCounts()).isEmpty();
         assertThat(queues(leader.state, "billing")).hasSize(500).allMatch(queue -> queue.deletedUnread() == 1);
     }

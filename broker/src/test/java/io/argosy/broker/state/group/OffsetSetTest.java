@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OffsetSetTest {
 
     @Test
-    void longRunsAndLongGapsCostNextToNothing() {
+    void longRangesAndGapsUseLittleMemory() {
         OffsetSet set = new OffsetSet();
 
         for (long offset = 1; offset < 3_000_000; offset++) {
@@ -28,7 +28,7 @@ class OffsetSetTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
-    void agreesWithAnOrdinarySet(int seed) {
+    void matchesAReferenceSet(int seed) {
         Random random = new Random(seed);
         OffsetSet set = new OffsetSet();
         BitSet expected = new BitSet();

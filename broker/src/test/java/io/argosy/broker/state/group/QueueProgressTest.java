@@ -16,7 +16,7 @@ class QueueProgressTest {
     private static final Lease LEASE = new Lease(1, 1000, 7, "client", 0, false);
 
     @Test
-    void acknowledgingInOrderMovesTheBaseAndKeepsNothing() {
+    void inOrderAcksAdvanceTheBaseOffsetWithoutPerMessageState() {
         QueueProgress progress = new QueueProgress();
         progress.open(0);
 
@@ -26,13 +26,13 @@ class QueueProgressTest {
         }
 
         assertThat(progress.base()).isEqualTo(10_000);
-        assertThat(progress.next()).isEqualTo(10_000);
+        assertThat(progress.nextOffset()).isEqualTo(10_000);
         assertThat(progress.leases()).isEmpty();
         assertThat(progress.acked().chunkNumbers()).hasSizeLessThanOrEqualTo(1);
     }
 
     @Test
-    void oneMissingAcknowledgementHoldsTheBase() {
+    void missingAckStopsTheBaseOffsetFromAdvancing() {
         QueueProgress progress = new QueueProgress();
         progress.open(0);
         progress.lease(0, 100, LEASE);
@@ -41,11 +41,11 @@ class QueueProgressTest {
 
         assertThat(progress.base()).isZero();
         assertThat(progress.acked().count(0, Long.MAX_VALUE)).isEqualTo(99);
-        assertThat(progress.next()).isEqualTo(100);
+        assertThat(progress.nextOffset()).isEqualTo(100);
     }
 
     @Test
-    void openingTwiceKeepsTheFirstStart() {
+    void openingTwiceKeepsTheFirstStartOffset() {
         QueueProgress progress = new QueueProgress();
 
         progress.open(40);
@@ -70,11 +70,11 @@ class QueueProgressTest {
     void agreesWithTheNaiveModelAfterEveryRandomChange(long seed) {
         Random random = new Random(seed);
         QueueProgress progress = new QueueProgress();
-        Naive naive = new Naive();
+        ReferenceModel naive = new ReferenceModel();
         int range = seed % 2 == 0 ? 300 : 20_000;
 
         for (int step = 0; step < 2_000; step++) {
-            long first = naive.base + random.nextInt(range);
+            long first = naive.baseOffset + random.nextInt(range);
             int count = 1 + random.nextInt(range / 10);
             switch (random.nextInt(12)) {
                 case 0 -> {
@@ -86,36 +86,36 @@ class QueueProgressTest {
                     naive.lease(first, first + count);
                 }
                 case 5, 6 -> {
-                    progress.ack(naive.base, naive.base + count);
-                    naive.ack(naive.base, naive.base + count);
+                    progress.ack(naive.baseOffset, naive.baseOffset + count);
+                    naive.ack(naive.baseOffset, naive.baseOffset + count);
                 }
                 default -> {
                     progress.ack(first, first + count);
                     naive.ack(first, first + count);
                 }
             }
-            assertThat(progress.base()).isEqualTo(naive.base);
-            assertThat(progress.next()).isEqualTo(naive.next());
-            long probe = Math.max(0, naive.base - 50) + random.nextInt(2 * range);
+            assertThat(progress.base()).isEqualTo(naive.baseOffset);
+            assertThat(progress.nextOffset()).isEqualTo(naive.nextDeliverableOffset());
+            long probe = Math.max(0, naive.baseOffset - 50) + random.nextInt(2 * range);
             assertThat(progress.isAcked(probe)).isEqualTo(naive.isAcked(probe));
             assertThat(progress.lease(probe).isPresent()).isEqualTo(naive.leases.containsKey(probe));
         }
-        assertThat(progress.acked().count(0, Long.MAX_VALUE)).isEqualTo(naive.acked.size());
+        assertThat(progress.acked().count(0, Long.MAX_VALUE)).isEqualTo(naive.ackedOffsets.size());
         assertThat(progress.leases().keySet()).isEqualTo(naive.leases.keySet());
         assertThat(new QueueProgress(progress)).isEqualTo(progress);
     }
 
-    private static final class Naive {
+    private static final class ReferenceModel {
 
-        private final Set<Long> acked = new TreeSet<>();
+        private final Set<Long> ackedOffsets = new TreeSet<>();
         private final Map<Long, Lease> leases = new HashMap<>();
-        private long base;
+        private long baseOffset;
 
         void advance(long offset) {
-            if (offset > base) {
-                base = offset;
+            if (offset > baseOffset) {
+                baseOffset = offset;
                 leases.keySet().removeIf(leased -> leased < offset);
-                settle();
+                advancePastAcked();
             }
         }
 
@@ -129,31 +129,31 @@ class QueueProgressTest {
 
         void ack(long first, long end) {
             for (long offset = first; offset < end; offset++) {
-                if (offset >= base) {
-                    acked.add(offset);
+                if (offset >= baseOffset) {
+                    ackedOffsets.add(offset);
                 }
                 leases.remove(offset);
             }
-            settle();
+            advancePastAcked();
         }
 
         boolean isAcked(long offset) {
-            return offset < base || acked.contains(offset);
+            return offset < baseOffset || ackedOffsets.contains(offset);
         }
 
-        long next() {
-            long next = base;
+        long nextDeliverableOffset() {
+            long next = baseOffset;
             while (isAcked(next) || leases.containsKey(next)) {
                 next++;
             }
             return next;
         }
 
-        private void settle() {
-            while (acked.contains(base)) {
-                base++;
+        private void advancePastAcked() {
+            while (ackedOffsets.contains(baseOffset)) {
+                baseOffset++;
             }
-            acked.removeIf(offset -> offset < base);
+            ackedOffsets.removeIf(offset -> offset < baseOffset);
         }
     }
 }

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 
 final class TopicProgressTest {
 
-    private static final int ORDERS = 1;
-    private static final int BILLS = 2;
+    private static final int ORDERS_ID = 1;
+    private static final int BILLS_ID = 2;
 
     private static QueueView queue(int topicId, int queueId, long base, long lag, long end) {
         return new QueueView(topicId, queueId, base, end - base - lag, 1, lag, OptionalLong.empty(), 2, end);
@@ -22,35 +22,39 @@ final class TopicProgressTest {
     }
 
     @Test
-    void queuesOfATopicAddUpAndTheOldestUnreadMessageCounts() {
+    void topicProgressSumsItsQueuesAndReportsTheOldestUnreadMessage() {
         List<TopicProgress> progress = TopicProgress.of(
-                List.of(queue(BILLS, 0, 5, 5, 10), queue(ORDERS, 0, 40, 50, 100), queue(ORDERS, 1, 70, 20, 100)),
+                List.of(
+                        queue(BILLS_ID, 0, 5, 5, 10),
+                        queue(ORDERS_ID, 0, 40, 50, 100),
+                        queue(ORDERS_ID, 1, 70, 20, 100)),
                 TopicProgressTest::storedMillis);
 
         assertThat(progress)
                 .containsExactly(
-                        new TopicProgress(ORDERS, 70, storedMillis(ORDERS, 1, 70), 2, 130, 4),
-                        new TopicProgress(BILLS, 5, storedMillis(BILLS, 0, 5), 1, 5, 2));
+                        new TopicProgress(ORDERS_ID, 70, storedMillis(ORDERS_ID, 1, 70), 2, 130, 4),
+                        new TopicProgress(BILLS_ID, 5, storedMillis(BILLS_ID, 0, 5), 1, 5, 2));
     }
 
     @Test
-    void queueWithoutUnreadMessagesHasNoOldestOne() {
-        List<TopicProgress> progress = TopicProgress.of(List.of(queue(ORDERS, 0, 100, 0, 100)), (topic, queue, at) -> {
-            throw new AssertionError("not asked");
-        });
+    void fullyConsumedQueueHasNoOldestUnreadTime() {
+        List<TopicProgress> progress =
+                TopicProgress.of(List.of(queue(ORDERS_ID, 0, 100, 0, 100)), (topic, queue, at) -> {
+                    throw new AssertionError("not asked");
+                });
 
-        assertThat(progress).containsExactly(new TopicProgress(ORDERS, 0, OptionalLong.empty(), 1, 100, 2));
+        assertThat(progress).containsExactly(new TopicProgress(ORDERS_ID, 0, OptionalLong.empty(), 1, 100, 2));
     }
 
     /** So that two looks tell how many messages arrived between them. */
     @Test
     void consumedPlusLagEqualsWritten() {
         // The first 30 were deleted, 10 of them unread.
-        QueueView passing = new QueueView(ORDERS, 0, 20, 5, 0, 65, OptionalLong.empty(), 10, 100);
+        QueueView passing = new QueueView(ORDERS_ID, 0, 20, 5, 0, 65, OptionalLong.empty(), 10, 100);
 
         TopicProgress progress = TopicProgress.of(List.of(passing), TopicProgressTest::storedMillis)
                 .get(0);
 
-        assertThat(progress.done() + progress.lag()).isEqualTo(100);
+        assertThat(progress.completedCount() + progress.lag()).isEqualTo(100);
     }
 }

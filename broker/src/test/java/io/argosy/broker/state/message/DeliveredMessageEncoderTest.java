@@ -56,7 +56,7 @@ class DeliveredMessageEncoderTest {
     @Test
     void responseHoldsTheMessageForReceiveAndForPull() throws InvalidProtocolBufferException {
         Message stored = MessageScanFuzzTest.randomMessage(new Random(9));
-        DeliveryMetadata metadata = DeliveryMetadata.pulled("", 3, 77, 1_700_000_000_123L);
+        DeliveryMetadata metadata = DeliveryMetadata.forPull("", 3, 77, 1_700_000_000_123L);
         ByteString message = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 
         ByteString response = encoder.response(stored.toByteString().asReadOnlyByteBuffer(), metadata);
@@ -66,10 +66,10 @@ class DeliveredMessageEncoderTest {
     }
 
     @Test
-    void messageWithoutSystemPropertiesGetsThem() throws Exception {
+    void missingSystemPropertiesAreAdded() throws Exception {
         Message stored =
                 Message.newBuilder().setBody(ByteString.copyFromUtf8("x")).build();
-        DeliveryMetadata metadata = DeliveryMetadata.pulled("", 0, 0, 5);
+        DeliveryMetadata metadata = DeliveryMetadata.forPull("", 0, 0, 5);
 
         ByteString delivered = encoder.message(stored.toByteString().asReadOnlyByteBuffer(), metadata);
 

@@ -29,7 +29,7 @@ class MessageScanFuzzTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void scanFindsWhatTheParserFinds(long seed) {
+    void scannerMatchesTheProtobufParser(long seed) {
         Random random = new Random(seed);
         ProtoMessageValidator scan = new ProtoMessageValidator();
         for (int i = 0; i < 4000; i++) {
@@ -43,7 +43,7 @@ class MessageScanFuzzTest {
                     .as(scan.problem())
                     .isTrue();
 
-            assertFound(scan, message);
+            assertScanMatches(scan, message);
         }
     }
 
@@ -57,7 +57,7 @@ class MessageScanFuzzTest {
             byte[] bytes = mutate(randomMessage(random).toByteArray(), random);
             if (scan.scan(ByteBuffer.wrap(bytes))) {
                 accepted++;
-                assertFound(scan, Message.parseFrom(bytes));
+                assertScanMatches(scan, Message.parseFrom(bytes));
             } else {
                 assertThat(scan.problem()).isNotEmpty();
             }
@@ -66,7 +66,7 @@ class MessageScanFuzzTest {
     }
 
     @Test
-    void scanRejectsNoiseWithoutFailing() {
+    void scannerRejectsRandomBytesWithoutCrashing() {
         Random random = new Random(7);
         ProtoMessageValidator scan = new ProtoMessageValidator();
         for (int i = 0; i < 50_000; i++) {
@@ -79,7 +79,7 @@ class MessageScanFuzzTest {
         }
     }
 
-    private static void assertFound(ProtoMessageValidator scan, Message message) {
+    private static void assertScanMatches(ProtoMessageValidator scan, Message message) {
         SystemProperties system = message.getSystemProperties();
         assertThat(scan.topic()).isEqualTo(message.getTopic().getName());
         assertThat(scan.namespace()).isEqualTo(message.getTopic().getResourceNamespace());

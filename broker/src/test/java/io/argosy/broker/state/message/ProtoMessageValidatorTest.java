@@ -18,15 +18,15 @@ class ProtoMessageValidatorTest {
     private static final Message MESSAGE =
             textMessage("orders", propertiesWithId("id").setTag("t"), "hello").build();
 
-    private final ProtoMessageValidator scan = new ProtoMessageValidator();
+    private final ProtoMessageValidator validator = new ProtoMessageValidator();
 
     @Test
-    void secondTopicIsRejected() {
+    void duplicateTopicFieldIsRejected() {
         ByteString twice = MESSAGE.toByteString()
                 .concat(Message.newBuilder().setTopic(resource("other")).build().toByteString());
 
-        assertThat(scan.scan(twice.asReadOnlyByteBuffer())).isFalse();
-        assertThat(scan.problem()).contains("second field topic");
+        assertThat(validator.scan(twice.asReadOnlyByteBuffer())).isFalse();
+        assertThat(validator.problem()).contains("second field topic");
     }
 
     @Test
@@ -37,33 +37,33 @@ class ProtoMessageValidatorTest {
                         .build()
                         .toByteString());
 
-        assertThat(scan.scan(twice.asReadOnlyByteBuffer())).isFalse();
-        assertThat(scan.problem()).contains("second field system_properties");
+        assertThat(validator.scan(twice.asReadOnlyByteBuffer())).isFalse();
+        assertThat(validator.problem()).contains("second field system_properties");
     }
 
     @Test
     void textThatIsNotUtf8IsRejected() {
         byte[] bytes = {0x1a, 3, 0x0a, 1, (byte) 0xff};
 
-        assertThat(scan.scan(ByteBuffer.wrap(bytes))).isFalse();
-        assertThat(scan.problem()).contains("not UTF-8");
+        assertThat(validator.scan(ByteBuffer.wrap(bytes))).isFalse();
+        assertThat(validator.problem()).contains("not UTF-8");
     }
 
     @Test
     void knownFieldOfAnotherWireTypeIsRejected() {
         byte[] bodyAsNumber = {0x20, 1};
 
-        assertThat(scan.scan(ByteBuffer.wrap(bodyAsNumber))).isFalse();
-        assertThat(scan.problem()).contains("wire type 0 for body");
+        assertThat(validator.scan(ByteBuffer.wrap(bodyAsNumber))).isFalse();
+        assertThat(validator.problem()).contains("wire type 0 for body");
     }
 
     @Test
-    void unknownFieldsAreSteppedOver() {
+    void unknownFieldsAreSkipped() {
         byte[] unknown = {(byte) 0xa2, 6, 2, 1, 2};
         ByteString bytes = ByteString.copyFrom(unknown).concat(MESSAGE.toByteString());
 
-        assertThat(scan.scan(bytes.asReadOnlyByteBuffer())).isTrue();
-        assertThat(scan.topic()).isEqualTo("orders");
+        assertThat(validator.scan(bytes.asReadOnlyByteBuffer())).isTrue();
+        assertThat(validator.topic()).isEqualTo("orders");
     }
 
     @Test
@@ -71,8 +71,8 @@ class ProtoMessageValidatorTest {
         byte[] bytes = MESSAGE.toByteArray();
         for (int length = 0; length < bytes.length; length++) {
             ByteBuffer start = ByteBuffer.wrap(bytes, 0, length);
-            if (scan.scan(start)) {
-                assertThat(scan.bodyLength() > 0 && scan.messageIdLength() > 0)
+            if (validator.scan(start)) {
+                assertThat(validator.bodyLength() > 0 && validator.messageIdLength() > 0)
                         .as("cut at %d", length)
                         .isFalse();
             }
@@ -80,7 +80,7 @@ class ProtoMessageValidatorTest {
     }
 
     @Test
-    void bothWaysOfHashingATagAgree() {
+    void tagHashIsEqualForBytesAndString() {
         byte[] tag = "Größe".getBytes(StandardCharsets.UTF_8);
 
         assertThat(BytesHash.ofTag(ByteBuffer.wrap(tag), 0, tag.length)).isEqualTo(BytesHash.ofTag("Größe"));
@@ -88,7 +88,7 @@ class ProtoMessageValidatorTest {
     }
 
     @Test
-    void hashesAreTheOnesOfStoredLogs() {
+    void hashesStayCompatibleWithStoredLogs() {
         assertThat(BytesHash.hash("", BytesHash.SEED_HIGH)).isEqualTo(HASH_OF_NOTHING);
         assertThat(BytesHash.hash("0123456789abcdef!", BytesHash.SEED_LOW)).isEqualTo(HASH_OF_TEXT);
     }

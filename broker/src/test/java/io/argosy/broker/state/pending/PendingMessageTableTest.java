@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PendingMessageTableTest {
 
     private static final long NOW = 1_700_000_000_000L;
-    private static final long HALF = 0;
+    private static final long HALF_DUE_MILLIS = 0;
     private static final int IN_LOG = Feature.PENDING_IN_LOG.level();
 
     private final LeaderFixture leader = leader(IN_LOG);
@@ -82,7 +82,7 @@ class PendingMessageTableTest {
         return at.pendingTable.find(ticket).flatMap(at.pendingReader::withBytes).orElseThrow();
     }
 
-    private static void release(LeaderFixture at, long nowMillis, PendingMessage message) {
+    private static void releasePending(LeaderFixture at, long nowMillis, PendingMessage message) {
         PendingEnqueueBatcher releases =
                 new PendingEnqueueBatcher(nowMillis, (release, messages) -> at.commit(release));
         releases.add(message);
@@ -96,7 +96,7 @@ class PendingMessageTableTest {
                 List.of());
     }
 
-    private static List<String> delivered(LeaderFixture at) {
+    private static List<String> deliveredBodies(LeaderFixture at) {
         return at.messages(1, 0).stream()
                 .map(stored -> UTF_8.decode(stored.bytes().duplicate()).toString())
                 .toList();
@@ -117,9 +117,9 @@ class PendingMessageTableTest {
 
     @Test
     void rowOfAnEntryHasTheDocumentedBytes() {
-        long halves = storePending("a", HALF, HALF, HALF);
+        long halves = storePending("a", HALF_DUE_MILLIS, HALF_DUE_MILLIS, HALF_DUE_MILLIS);
         storePending("b", 0x1005, 0x1002);
-        release(leader, NOW, loadPending(leader, halves + 1));
+        releasePending(leader, NOW, loadPending(leader, halves + 1));
 
         String ofHalves = "01010000000100000000" + "0000018bcfe56800" + "0000018bcfee8fc0" + "00000006" + "00030002"
                 + "0003" + "000200" + "616e6e";
@@ -136,22 +136,22 @@ class PendingMessageTableTest {
     }
 
     @Test
-    void entryOfAsManyMessagesAsThereCanBeHasOneRow() {
+    void entryWithTheMaximumMessageCountUsesOneRow() {
         long last = storePending("a", new long[PublishBatch.MESSAGES_MAX]) + PublishBatch.MESSAGES_MAX - 1;
 
-        release(leader, NOW, loadPending(leader, last));
+        releasePending(leader, NOW, loadPending(leader, last));
 
         assertThat(rows(leader.store)).hasSize(3);
-        assertThat(delivered(leader)).containsExactly("a4");
+        assertThat(deliveredBodies(leader)).containsExactly("a4");
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(PublishBatch.MESSAGES_MAX - 1);
         assertThat(leader.pendingTable.find(last + 1)).isEmpty();
     }
 
     @Test
-    void messagesWhoseTimesLieFarApartHaveRowsOfTheirOwn() {
-        long near = storePending("a", NOW + 1, NOW + PendingEntryRow.SPREAD_MILLIS);
-        long far = storePending("b", NOW + 1, NOW + 1 + PendingEntryRow.SPREAD_MILLIS);
-        long mixed = storePending("c", NOW + 1, HALF);
+    void messagesWithDistantDueTimesUseSeparateRows() {
+        long near = storePending("a", NOW + 1, NOW + PendingEntryRow.DUE_SPAN_MILLIS);
+        long far = storePending("b", NOW + 1, NOW + 1 + PendingEntryRow.DUE_SPAN_MILLIS);
+        long mixed = storePending("c", NOW + 1, HALF_DUE_MILLIS);
 
         assertThat(List.of(near, far, mixed))
                 .map(ticket -> leader.pendingTable.find(ticket).orElseThrow().isInLog())
@@ -159,15 +159,16 @@ class PendingMessageTableTest {
     }
 
     @Test
-    void messageWithoutItsBytesCannotBeReleased() {
-        PendingMessage inLog = leader.pendingTable.find(storePending("a", HALF)).orElseThrow();
+    void pendingMessageCannotBeEnqueuedWithoutItsPayload() {
+        PendingMessage inLog =
+                leader.pendingTable.find(storePending("a", HALF_DUE_MILLIS)).orElseThrow();
 
-        assertThatThrownBy(() -> release(leader, NOW, inLog)).hasMessageContaining("were not fetched");
+        assertThatThrownBy(() -> releasePending(leader, NOW, inLog)).hasMessageContaining("were not fetched");
     }
 
     @Test
     void trimStopsBeforePendingMessagesUntilTheyAreCopied() {
-        long ticket = storePending("a", HALF, HALF);
+        long ticket = storePending("a", HALF_DUE_MILLIS, HALF_DUE_MILLIS);
         long index = PendingMessage.logIndexOf(ticket);
         PendingMessage second = loadPending(leader, ticket + 1);
         leader.commit(copyCommand(NOW, loadPending(leader, ticket)));
@@ -182,20 +183,20 @@ class PendingMessageTableTest {
     }
 
     @Test
-    void trimReadsNoRowsOfEntriesWhoseMessagesHaveEnded() {
+    void trimSkipsRowsOfEntriesWithNoPendingMessages() {
         for (int i = 0; i < 50; i++) {
-            release(leader, NOW, loadPending(leader, storePending("a", HALF)));
+            releasePending(leader, NOW, loadPending(leader, storePending("a", HALF_DUE_MILLIS)));
         }
-        long index = PendingMessage.logIndexOf(storePending("b", HALF));
-        long before = ((InMemoryStateStore) leader.store).visited();
+        long index = PendingMessage.logIndexOf(storePending("b", HALF_DUE_MILLIS));
+        long before = ((InMemoryStateStore) leader.store).visitedRows();
 
-        assertThat(leader.pendingTable.trimmable(0, index)).isEqualTo(index - 1);
-        assertThat(((InMemoryStateStore) leader.store).visited() - before).isEqualTo(1);
+        assertThat(leader.pendingTable.maxTrimIndex(0, index)).isEqualTo(index - 1);
+        assertThat(((InMemoryStateStore) leader.store).visitedRows() - before).isEqualTo(1);
     }
 
     @Test
-    void bytesAreReadFromTheStateWhileTheirEntryIsTrimmed() {
-        long ticket = storePending("a", HALF);
+    void payloadIsReadFromTheStateStoreWhileItsEntryIsTrimmed() {
+        long ticket = storePending("a", HALF_DUE_MILLIS);
         PendingMessage inLog = leader.pendingTable.find(ticket).orElseThrow();
         PendingMessage whole = loadPending(leader, ticket);
         leader.raft.trim(inLog.logIndex());
@@ -209,39 +210,39 @@ class PendingMessageTableTest {
 
     @Test
     void lateCopyDoesNotReviveFinishedMessages() {
-        long half = storePending("a", HALF, HALF);
+        long half = storePending("a", HALF_DUE_MILLIS, HALF_DUE_MILLIS);
         long delayed = storePending("b", NOW + 1);
         List<PendingMessage> read =
                 List.of(loadPending(leader, half), loadPending(leader, half + 1), loadPending(leader, delayed));
-        release(leader, NOW, read.get(0));
+        releasePending(leader, NOW, read.get(0));
         leader.commit(read.get(1).cancelCommand(NOW));
-        release(leader, NOW, read.get(2));
+        releasePending(leader, NOW, read.get(2));
 
         read.forEach(message -> leader.commit(copyCommand(NOW, message)));
-        read.forEach(message -> release(leader, NOW, message));
+        read.forEach(message -> releasePending(leader, NOW, message));
 
-        assertThat(delivered(leader)).containsExactly("a0", "b0");
+        assertThat(deliveredBodies(leader)).containsExactly("a0", "b0");
         assertThat(leader.pendingTable.totals()).isEqualTo(new Totals(0, 0));
     }
 
     @Test
     void outcomesOfAnEntryExpireWithItsLastOutcome() {
-        long ticket = storePending("a", HALF, HALF);
+        long ticket = storePending("a", HALF_DUE_MILLIS, HALF_DUE_MILLIS);
         long dayLater = NOW + PendingMessage.WITHDRAWN_REMEMBERED_MILLIS;
-        release(leader, NOW, loadPending(leader, ticket));
+        releasePending(leader, NOW, loadPending(leader, ticket));
         leader.commit(new CancelPendingMessage(NOW, ticket + 1, 1));
 
         leader.commit(new ExpirePendingOutcomes(dayLater - 1, List.of(ticket)));
         assertThat(leader.pendingTable.find(ticket + 1).map(PendingMessage::state))
                 .contains(State.WITHDRAWN);
-        assertThat(leader.pendingTable.nextTime(0)).hasValue(dayLater);
+        assertThat(leader.pendingTable.nextDueTime(0)).hasValue(dayLater);
 
         leader.commit(new ExpirePendingOutcomes(dayLater, List.of(ticket)));
         assertThat(rows(leader.store)).isEmpty();
     }
 
     @Test
-    void batchThatIsCommittedWholeReachesADeletedTopicThatCanComeBack() {
+    void fullyCommittedBatchIsEnqueuedInASoftDeletedTopic() {
         CompactBatch batch = CompactBatch.of(CompactBatches.command(CompactBatches.pending(9, 0, 1, 0, 0, 0), NOW, 1));
         long first = PendingMessage.ticket(leader.commit(new StorePendingBatch(NOW, "", "bills", batch)), 0);
         leader.commit(new DeleteTopic(NOW, "bills", NOW + UndoWindow.DELETION.toMillis()));
@@ -262,9 +263,9 @@ class PendingMessageTableTest {
             long now = NOW + step;
             int roll = random.nextInt(10);
             if (roll < 2 || all.isEmpty()) {
-                long first = random.nextBoolean() ? HALF : now + random.nextInt(50);
+                long first = random.nextBoolean() ? HALF_DUE_MILLIS : now + random.nextInt(50);
                 long[] untils = random.longs(1 + random.nextInt(6), 0, random.nextInt(8) == 0 ? 2000 : 20)
-                        .map(later -> first == HALF ? HALF : first + later)
+                        .map(later -> first == HALF_DUE_MILLIS ? HALF_DUE_MILLIS : first + later)
                         .toArray();
                 leader.commit(storePending(now, "m" + step, untils));
                 long ticket = PendingMessage.ticket(model.commit(storePending(now, "m" + step, untils)), 0);
@@ -273,8 +274,8 @@ class PendingMessageTableTest {
             }
             PendingMessage message = all.get(random.nextInt(all.size()));
             if (roll < 6) {
-                release(leader, now, message);
-                release(model, now, message);
+                releasePending(leader, now, message);
+                releasePending(model, now, message);
             } else if (roll < 7) {
                 assertThat(leader.commit(message.cancelCommand(now), CancelResult.class))
                         .isEqualTo(model.commit(message.cancelCommand(now), CancelResult.class));
@@ -286,7 +287,8 @@ class PendingMessageTableTest {
             DueTicket from = message.state() == State.HALF
                     ? new DueTicket(message.dueMillis(), message.ticket())
                     : new DueTicket(0, 0);
-            assertThat(seen(leader, from, now + 20)).isEqualTo(seen(model, from, now + 20));
+            assertThat(scanPendingMessages(leader, from, now + 20))
+                    .isEqualTo(scanPendingMessages(model, from, now + 20));
             assertThat(leader.pendingTable.totals()).isEqualTo(model.pendingTable.totals());
             leader.pendingTable.scanInLog(0, leader.queues.trimIndex() + 1, trimmed -> {
                 throw new AssertionError("trimmed while it waits: " + trimmed.ticket());
@@ -307,9 +309,10 @@ class PendingMessageTableTest {
         assertThat(follower.queues().trimIndex()).isEqualTo(leader.queues.trimIndex());
     }
 
-    private static List<Optional<PendingMessage>> seen(LeaderFixture at, DueTicket halvesFrom, long dueBeforeMillis) {
+    private static List<Optional<PendingMessage>> scanPendingMessages(
+            LeaderFixture at, DueTicket halvesFrom, long dueBeforeMillis) {
         List<DueTicket> dues = new ArrayList<>();
-        at.pendingTable.scanHalves(halvesFrom, Long.MAX_VALUE, dues::add);
+        at.pendingTable.scanHalfMessages(halvesFrom, Long.MAX_VALUE, dues::add);
         at.pendingTable.scan(0, dueBeforeMillis, dues::add);
         return dues.stream()
                 .map(due -> at.pendingTable.find(due.ticket()).flatMap(at.pendingReader::withBytes))

@@ -19,10 +19,10 @@ class DeduplicationWindowTest {
     /** What the ids should be, the plain way. */
     private static final class Model {
         @SuppressWarnings("ArrayRecordComponent") // a model in one test
-        private record Marked(long timeMillis, int messages, long[] ids) {}
+        private record WindowEntry(long timeMillis, int messages, long[] ids) {}
 
         private final int idsMax;
-        private final ArrayDeque<Marked> entries = new ArrayDeque<>();
+        private final ArrayDeque<WindowEntry> entries = new ArrayDeque<>();
         private final Map<Long, Long> offsets = new HashMap<>();
         private int messages;
 
@@ -32,20 +32,20 @@ class DeduplicationWindowTest {
 
         void expire(long now) {
             while (!entries.isEmpty() && entries.getFirst().timeMillis + WINDOW_MILLIS <= now) {
-                forget();
+                evictOldest();
             }
         }
 
-        void end(long time, int count, long[] ids) {
-            entries.add(new Marked(time, count, ids));
+        void finishEntry(long time, int count, long[] ids) {
+            entries.add(new WindowEntry(time, count, ids));
             messages += count;
             while (messages > idsMax) {
-                forget();
+                evictOldest();
             }
         }
 
-        private void forget() {
-            Marked first = entries.removeFirst();
+        private void evictOldest() {
+            WindowEntry first = entries.removeFirst();
             messages -= first.messages;
             for (long id : first.ids) {
                 offsets.remove(id);
@@ -83,7 +83,7 @@ class DeduplicationWindowTest {
                 }
             }
             recent.endEntry(now, count, addedCount);
-            model.end(now, count, Arrays.copyOf(added, addedCount));
+            model.finishEntry(now, count, Arrays.copyOf(added, addedCount));
             assertThat(recent.size()).isEqualTo(model.offsets.size());
         }
     }

@@ -35,7 +35,7 @@ class DuplicatesAcrossRestartTest {
 
     @Test
     @Tag("R55")
-    void idsFlushedAndIdsReplayedAreStillKnown() {
+    void flushedAndReplayedIdsAreStillDeduplicated() {
         List<LogEntry> log;
         try (RocksStateStore store = open()) {
             LeaderFixture leader = new LeaderFixture(store);

@@ -38,7 +38,7 @@ class ProducerSequenceStoreTest {
     }
 
     /** Oldest first. */
-    private static List<String> remembered(ProducerSequenceStore rows) {
+    private static List<String> trackedBatches(ProducerSequenceStore rows) {
         ProducerSequenceTable all = rows.sequences();
         return Arrays.stream(all.rowsOf(1))
                 .mapToObj(row -> all.producer(row) + "/" + all.queueId(row) + " " + all.sequence(row) + " "
@@ -48,17 +48,17 @@ class ProducerSequenceStoreTest {
 
     @ParameterizedTest
     @CsvSource({"1, 12", "2, 12", "3, 12", "4, 1", "5, 3"})
-    void restartRemembersTheSameBatchesAndNoRowOutlivesTheWindow(long seed, int entryRowsMax) {
+    void sequencesSurviveARestartAndRowsExpireWithTheWindow(long seed, int entryRowsMax) {
         Random random = new Random(seed);
         ProducerSequenceStore rows = load(entryRowsMax);
         long nowMillis = 0;
         for (long logIndex = 1; logIndex <= 500; logIndex++) {
             nowMillis += random.nextInt(20);
             if (random.nextInt(3) == 0) {
-                rows.remember(logIndex, batch(random, logIndex), random.nextInt(), random.nextLong(), nowMillis);
+                rows.recordBatch(logIndex, batch(random, logIndex), random.nextInt(), random.nextLong(), nowMillis);
             } else {
                 for (int left = 1 + random.nextInt(5); left > 0; left--) {
-                    rows.rememberPart(
+                    rows.recordMultiQueueBatch(
                             logIndex, batch(random, logIndex), random.nextInt(), random.nextLong(), nowMillis);
                 }
                 rows.endEntry(logIndex, nowMillis);
@@ -66,7 +66,9 @@ class ProducerSequenceStoreTest {
             write(rows, logIndex);
 
             ProducerSequenceStore restarted = load(entryRowsMax);
-            assertThat(remembered(restarted)).isEqualTo(remembered(rows)).hasSizeBetween(1, ROWS_MAX);
+            assertThat(trackedBatches(restarted))
+                    .isEqualTo(trackedBatches(rows))
+                    .hasSizeBetween(1, ROWS_MAX);
             assertThat(Arrays.stream(rows.sequences().rowsOf(1))
                             .mapToLong(rows.sequences()::entryRow)
                             .filter(entry -> entry != ProducerSequenceTable.NO_ENTRY_ROW)

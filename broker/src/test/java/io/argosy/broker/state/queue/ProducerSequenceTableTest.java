@@ -15,7 +15,7 @@ class ProducerSequenceTableTest {
     private record Row(long sequence, long baseOffset, long timeMillis) {}
 
     @Test
-    void remembersWhatAMapWouldRemember() {
+    void matchesAReferenceMap() {
         for (long seed = 1; seed <= 20; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             ProducerSequenceTable sequences = new ProducerSequenceTable(1000, 150);
@@ -28,16 +28,17 @@ class ProducerSequenceTableTest {
                 sequences.put(key.producer, key.topicId, key.queueId, step, -step, step * 3L, now);
                 model.remove(key);
                 model.put(key, new Row(step, step * 3L, now));
-                forget(sequences, model, now);
+                evictFromModel(sequences, model, now);
 
-                check(sequences, model, key);
-                check(sequences, model, new Key(1 + random.nextInt(60), random.nextInt(2), random.nextInt(4)));
+                assertMatchesModel(sequences, model, key);
+                assertMatchesModel(
+                        sequences, model, new Key(1 + random.nextInt(60), random.nextInt(2), random.nextInt(4)));
             }
-            model.keySet().forEach(key -> check(sequences, model, key));
+            model.keySet().forEach(key -> assertMatchesModel(sequences, model, key));
         }
     }
 
-    private static void forget(ProducerSequenceTable sequences, Map<Key, Row> model, long now) {
+    private static void evictFromModel(ProducerSequenceTable sequences, Map<Key, Row> model, long now) {
         Iterator<Map.Entry<Key, Row>> rows = model.entrySet().iterator();
         int size = model.size();
         while (rows.hasNext()) {
@@ -54,7 +55,7 @@ class ProducerSequenceTableTest {
         assertThat(sequences.size()).isEqualTo(model.size());
     }
 
-    private static void check(ProducerSequenceTable sequences, Map<Key, Row> model, Key key) {
+    private static void assertMatchesModel(ProducerSequenceTable sequences, Map<Key, Row> model, Key key) {
         int row = sequences.find(key.producer, key.topicId, key.queueId);
         Row expected = model.get(key);
         if (expected == null) {

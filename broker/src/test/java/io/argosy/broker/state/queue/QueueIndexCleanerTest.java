@@ -18,10 +18,10 @@ class QueueIndexCleanerTest {
     private long trimIndex;
     private final QueueIndexCleaner cleaner =
             new QueueIndexCleaner((topicId, queueId, range) -> range.logIndex() <= trimIndex);
-    private long applied;
+    private long appliedIndex;
 
     /** Runs of one message each; the log index of each is its offset + 1. */
-    private void fill(int topicId, int queueId, int messages) {
+    private void fillQueue(int topicId, int queueId, int messages) {
         try (StateStore.Batch batch = store.newBatch()) {
             for (int offset = 0; offset < messages; offset++) {
                 batch.put(
@@ -29,15 +29,15 @@ class QueueIndexCleanerTest {
                         QueueIndex.key(topicId, queueId, offset),
                         ConsecutiveMessageRange.encode(offset + 1, 0, 1, 0, TagHashes.NONE, TagHashes.NONE, 0, 0));
             }
-            store.write(batch, ++applied);
+            store.write(batch, ++appliedIndex);
         }
     }
 
-    private void run(int times) {
+    private void runCleaner(int times) {
         for (int i = 0; i < times; i++) {
             try (StateStore.Batch batch = store.newBatch()) {
                 cleaner.run(store, batch);
-                store.write(batch, ++applied);
+                store.write(batch, ++appliedIndex);
             }
         }
     }
@@ -59,15 +59,15 @@ class QueueIndexCleanerTest {
 
     @Test
     void removesTrimmedKeysExceptTheLastOfAQueue() {
-        fill(1, 0, 5);
-        fill(1, 7, 13);
-        fill(2, 0, 1);
-        fill(2, 65_535, 9);
-        fill(3, 0, 12);
+        fillQueue(1, 0, 5);
+        fillQueue(1, 7, 13);
+        fillQueue(2, 0, 1);
+        fillQueue(2, 65_535, 9);
+        fillQueue(3, 0, 12);
         trimIndex = 10;
 
         cleaner.schedulePass();
-        run(1);
+        runCleaner(1);
 
         assertThat(remainingOffsets())
                 .containsOnly(
@@ -80,14 +80,14 @@ class QueueIndexCleanerTest {
 
     @Test
     void queueWithManyKeysTakesSeveralPasses() {
-        fill(1, 0, 5000);
-        fill(1, 1, 3);
+        fillQueue(1, 0, 5000);
+        fillQueue(1, 1, 3);
         trimIndex = 4990;
 
         cleaner.schedulePass();
-        run(1);
+        runCleaner(1);
         assertThat(remainingOffsets().get("1/0")).hasSizeBetween(3000, 4500);
-        run(9);
+        runCleaner(9);
 
         assertThat(remainingOffsets().get("1/0"))
                 .isEqualTo(IntStream.range(4990, 5000).mapToObj(Long::valueOf).toList());
@@ -97,16 +97,16 @@ class QueueIndexCleanerTest {
     @Test
     void frequentTrimsDoNotStarveTheLastQueue() {
         for (int queue = 0; queue < 100; queue++) {
-            fill(1, queue, 30);
+            fillQueue(1, queue, 30);
         }
 
         for (trimIndex = 1; trimIndex <= 30; trimIndex++) {
             cleaner.schedulePass();
-            run(1);
+            runCleaner(1);
         }
         assertThat(remainingOffsets().get("1/99")).hasSizeLessThan(30);
 
-        run(30);
+        runCleaner(30);
         assertThat(remainingOffsets().values())
                 .allSatisfy(offsets -> assertThat(offsets).containsExactly(29L));
     }

@@ -66,9 +66,10 @@ class QueueIndexTest {
     }
 
     @Test
-    void minimumOffsetNeedsNoBackwardSeekAndNoReadOfAQueueThatTheTrimDidNotReach() {
+    void minimumOffsetLookupAvoidsBackwardSeeksAndUntrimmedQueues() {
         AtomicInteger backwardSeeks = new AtomicInteger();
-        LeaderFixture counted = new LeaderFixture(counting(StateStore.class, store, "scanBackwards", backwardSeeks));
+        LeaderFixture counted =
+                new LeaderFixture(countingProxy(StateStore.class, store, "scanBackwards", backwardSeeks));
         counted.commit(new CreateTopic(1, "orders", 4, Duration.ofHours(1)));
         long[] indexes = IntStream.range(0, 200)
                 .mapToLong(i -> counted.commit(batch(TOPIC, i / 199, 10, 2)))
@@ -83,10 +84,10 @@ class QueueIndexTest {
         assertThat(backwardSeeks).hasValue(0);
 
         counted.commit(new TrimLog(20, indexes[189]));
-        long visited = store.visited();
+        long visited = store.visitedRows();
 
         assertThat(counted.queues.minOffset(TOPIC, 1)).isZero();
-        assertThat(store.visited()).isEqualTo(visited);
+        assertThat(store.visitedRows()).isEqualTo(visited);
         assertThat(counted.queues.minOffset(TOPIC, 0))
                 .as("after a trim of too many rows to scan")
                 .isEqualTo(380);
@@ -95,7 +96,7 @@ class QueueIndexTest {
     @Test
     void minimumOffsetsOfManyShortQueuesShareTheirScans() {
         AtomicInteger scans = new AtomicInteger();
-        LeaderFixture counted = new LeaderFixture(counting(StateStore.class, store, "scan", scans));
+        LeaderFixture counted = new LeaderFixture(countingProxy(StateStore.class, store, "scan", scans));
         counted.commit(new CreateTopic(1, "orders", 200, Duration.ofHours(1)));
         long[] indexes = IntStream.range(0, 600)
                 .mapToLong(i -> counted.commit(batch(TOPIC, i % 200, 10, 2)))
@@ -124,7 +125,7 @@ class QueueIndexTest {
         assertThat(ranges).extracting(ConsecutiveMessageRange::logIndex).containsExactly(first, second);
         assertThat(ranges.get(1).tagHash(0)).isZero();
         assertThat(ranges.get(1).tagHash(1)).isEqualTo(1);
-        assertThat(ranges.get(1).between(4, 5).tagHash(0)).isEqualTo(1);
+        assertThat(ranges.get(1).subRange(4, 5).tagHash(0)).isEqualTo(1);
         assertThat(leader.queues.locate(TOPIC, 0, 7, 10)).isEmpty();
         assertThat(leader.queues.locate(TOPIC, 2, 0, 10)).isEmpty();
         assertThat(leader.queues.locate(99, 0, 0, 10)).isEmpty();
@@ -151,13 +152,13 @@ class QueueIndexTest {
     }
 
     @Test
-    void batchThatIsTakenBitByBitIsReadFromDiskOnce() {
+    void incrementallyConsumedBatchIsReadFromDiskOnce() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 9);
         leader.raft.cacheEntries(false);
         AtomicInteger reads = new AtomicInteger();
         QueueReader reader = new QueueReader(
-                new MessageLog(() -> counting(LogReader.class, leader.raft.log(), "read", reads)),
+                new MessageLog(() -> countingProxy(LogReader.class, leader.raft.log(), "read", reads)),
                 leader.topics,
                 leader.state.saved());
 
@@ -182,7 +183,9 @@ class QueueIndexTest {
         leader.raft.cacheEntries(false);
         List<WeakReference<byte[]>> buffers = new ArrayList<>();
         QueueReader reader = new QueueReader(
-                new MessageLog(() -> inLargeBuffers(leader.raft.log(), buffers)), leader.topics, leader.state.saved());
+                new MessageLog(() -> oversizedBufferReader(leader.raft.log(), buffers)),
+                leader.topics,
+                leader.state.saved());
 
         List<StoredMessage> response = new ArrayList<>();
         for (int offset = 0; offset < messages; offset++) {
@@ -202,7 +205,7 @@ class QueueIndexTest {
         assertThat(buffers).as("it keeps messages").hasSize(messages);
     }
 
-    private static LogReader inLargeBuffers(LogReader log, List<WeakReference<byte[]>> buffers) {
+    private static LogReader oversizedBufferReader(LogReader log, List<WeakReference<byte[]>> buffers) {
         return (LogReader) Proxy.newProxyInstance(
                 LogReader.class.getClassLoader(), new Class<?>[] {LogReader.class}, (proxy, method, arguments) -> {
                     if (!method.getName().equals("read")) {
@@ -220,7 +223,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void readerSaysThatMessagesWereTrimmed() {
+    void readerReportsTrimmedMessages() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         publish(0, 20, 2);
@@ -236,7 +239,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void offsetAtFindsTheFirstMessageNotBefore() {
+    void offsetAtFindsTheFirstMessageAtOrAfterTheTimestamp() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         publish(0, 20, 2);
@@ -274,7 +277,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void timeMovesTheFirstOffsetOfShortTopics() {
+    void expiryAdvancesTheFirstOffsetOfShortRetentionTopics() {
         createTopic(Duration.ofSeconds(10));
         publish(0, 10_000, 1);
         publish(0, 14_000, 1);
@@ -341,7 +344,7 @@ class QueueIndexTest {
     }
 
     @Test
-    void topicOfTheSameNameStartsEmpty() {
+    void recreatedTopicStartsEmpty() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         leader.commit(new DeleteTopic(20, "orders"));
@@ -357,13 +360,13 @@ class QueueIndexTest {
 
     /** After a deleted topic, RocksDB would step over all of that topic's keys for each queue. */
     @Test
-    void firstMessageOfANewTopicsQueueSearchesNothing() {
+    void firstAppendToANewQueueNeedsNoIndexLookup() {
         createTopic(Duration.ofHours(1));
         publish(0, 10, 3);
         store.flush();
         AtomicInteger searches = new AtomicInteger();
-        LeaderFixture restarted =
-                new LeaderFixture(counting(StateStore.class, store, "scanBackwards", searches), leader.raft.entries());
+        LeaderFixture restarted = new LeaderFixture(
+                countingProxy(StateStore.class, store, "scanBackwards", searches), leader.raft.entries());
         searches.set(0); // Others look for their last rows at a start.
 
         restarted.commit(new CreateTopic(1, "payments", 4, Duration.ofHours(1)));
@@ -377,7 +380,7 @@ class QueueIndexTest {
         assertThat(restarted.queues.maxOffset(TOPIC, 0)).isEqualTo(4);
     }
 
-    private static <T> T counting(Class<T> face, T counted, String name, AtomicInteger calls) {
+    private static <T> T countingProxy(Class<T> face, T counted, String name, AtomicInteger calls) {
         return face.cast(Proxy.newProxyInstance(
                 face.getClassLoader(), new Class<?>[] {face}, (proxy, method, arguments) -> {
                     calls.addAndGet(method.getName().equals(name) ? 1 : 0);

@@ -40,7 +40,7 @@ class QueueIndexWriteBufferTest {
 
     private record Replica(StateStore store, QueueIndex queues, BrokerStateMachine machine) {
 
-        static Replica on(StateStore store, QueueIndexWriteBuffer.Limits limits) {
+        static Replica create(StateStore store, QueueIndexWriteBuffer.Limits limits) {
             FeatureLevel features = new FeatureLevel(store);
             TopicTable topics = new TopicTable(store);
             QueueIndex queues = new QueueIndex(store, topics, limits);
@@ -106,7 +106,7 @@ class QueueIndexWriteBufferTest {
         add(new PublishMultiQueue(1, batches).encode());
     }
 
-    private void applyNew(Replica replica) {
+    private void applyNewEntries(Replica replica) {
         replica.machine.apply(log.subList((int) replica.store.appliedIndex(), log.size()));
     }
 
@@ -136,10 +136,10 @@ class QueueIndexWriteBufferTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void restartsAndRunLengthsChangeNeitherTheIndexNorItsRows(long seed) {
+    void indexAndRowsAreIndependentOfRestartsAndApplyBatchSizes(long seed) {
         Random random = new Random(seed);
-        Replica steady = Replica.on(new InMemoryStateStore(), LIMITS);
-        Replica restarted = Replica.on(new InMemoryStateStore(), LIMITS);
+        Replica steady = Replica.create(new InMemoryStateStore(), LIMITS);
+        Replica restarted = Replica.create(new InMemoryStateStore(), LIMITS);
         add(new CreateTopic(1, "kept", QUEUES, Duration.ofDays(1)).encode());
         add(new CreateTopic(1, "deleted", QUEUES, Duration.ofDays(1)).encode());
         for (int step = 0; step < 300; step++) {
@@ -147,26 +147,26 @@ class QueueIndexWriteBufferTest {
                 add(new DeleteTopic(1, "deleted").encode());
             }
             addRandomEntry(random, step < 150 ? 1 + random.nextInt(2) : 1);
-            applyNew(steady);
+            applyNewEntries(steady);
             assertReadable(steady, random, 1, 0);
             if (random.nextInt(4) == 0) {
-                applyNew(restarted);
-                restarted = Replica.on(restarted.store, LIMITS);
+                applyNewEntries(restarted);
+                restarted = Replica.create(restarted.store, LIMITS);
                 assertReadable(restarted, random, 1, 0);
             }
         }
         addRandomEntry(random, 1);
-        applyNew(steady);
-        applyNew(restarted);
+        applyNewEntries(steady);
+        applyNewEntries(restarted);
 
         assertThat(restarted.rows()).isEqualTo(steady.rows()).noneMatch(row -> row.startsWith("00000002"));
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void trimsRemoveRowsOnlyWhenAllTheirRunsAreGone(long seed) {
+    void rowIsRemovedOnlyWhenAllItsRangesAreTrimmed(long seed) {
         Random random = new Random(seed);
-        Replica replica = Replica.on(new InMemoryStateStore(), LIMITS);
+        Replica replica = Replica.create(new InMemoryStateStore(), LIMITS);
         add(new CreateTopic(1, "kept", QUEUES, Duration.ofDays(1)).encode());
         long trimIndex = 0;
         for (int step = 0; step < 400; step++) {
@@ -175,7 +175,7 @@ class QueueIndexWriteBufferTest {
                 trimIndex = Math.max(trimIndex, log.size() - random.nextInt(30));
                 add(new TrimLog(1, trimIndex).encode());
             }
-            applyNew(replica);
+            applyNewEntries(replica);
             assertReadable(replica, random, 1, trimIndex);
         }
 
@@ -225,7 +225,7 @@ class QueueIndexWriteBufferTest {
 
     @Test
     void manyBatchesOfAQueueShareOneRow() {
-        Replica replica = Replica.on(new InMemoryStateStore(), QueueIndexWriteBuffer.Limits.DEFAULT);
+        Replica replica = Replica.create(new InMemoryStateStore(), QueueIndexWriteBuffer.Limits.DEFAULT);
         add(new CreateTopic(1, "kept", QUEUES, Duration.ofDays(1)).encode());
         for (int i = 0; i < 50; i++) {
             add(new PublishMultiQueue(
@@ -235,7 +235,7 @@ class QueueIndexWriteBufferTest {
                                     .toList())
                     .encode());
         }
-        applyNew(replica);
+        applyNewEntries(replica);
 
         assertThat(replica.rows()).filteredOn(row -> row.startsWith("00000001")).hasSize(2 * QUEUES);
     }

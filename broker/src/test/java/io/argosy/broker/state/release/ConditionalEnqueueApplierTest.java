@@ -49,7 +49,7 @@ class ConditionalEnqueueApplierTest {
                         new QueueChange(QUEUE, new ProgressChange.Leased(0, 3, new Lease(1, 9, 5, "c", 0, false))))));
     }
 
-    private Outcome release(int topicId, long offset, long nonce) {
+    private Outcome moveToDlq(int topicId, long offset, long nonce) {
         byte[] message = {1, 2};
         PublishBatch batch = new PublishBatch.Builder(topicId, 0, 1, ClientHash.NONE, 1, 2)
                 .add(ByteBuffer.wrap(message), 0, 2, 0)
@@ -87,28 +87,28 @@ class ConditionalEnqueueApplierTest {
     void atomicSendStoresAllMessagesOrNone() {
         assertThat(atomicSend("a", 3, 0)).isEqualTo(Outcome.NO_SUCH_QUEUE);
         assertThat(atomicSend("a", 2, 7)).isEqualTo(Outcome.NO_CAUSE);
-        assertThat(deadLetters() + leader.queues.maxOffset(1, 0)).isZero();
+        assertThat(deadLetterCount() + leader.queues.maxOffset(1, 0)).isZero();
         assertThat(leader.progress.copyOf(QUEUE).orElseThrow().isAcked(0)).isFalse();
 
         assertThat(atomicSend("a", 2, 0)).isEqualTo(Outcome.DONE);
         assertThat(atomicSend("a", 2, 0)).isEqualTo(Outcome.DONE);
         assertThat(atomicSend("b", 2, 0)).isEqualTo(Outcome.NO_CAUSE);
 
-        assertThat(deadLetters()).isEqualTo(1);
+        assertThat(deadLetterCount()).isEqualTo(1);
         assertThat(leader.queues.maxOffset(1, 0)).isEqualTo(1);
         assertThat(leader.progress.copyOf(QUEUE).orElseThrow().isAcked(0)).isTrue();
     }
 
-    private long deadLetters() {
+    private long deadLetterCount() {
         return leader.queues.maxOffset(2, 0);
     }
 
     @Test
     void deadLetterIsAddedAndItsMessageAcknowledgedOnce() {
-        assertThat(release(2, 1, 5)).isEqualTo(Outcome.DONE);
-        assertThat(release(2, 1, 5)).isEqualTo(Outcome.NO_CAUSE);
+        assertThat(moveToDlq(2, 1, 5)).isEqualTo(Outcome.DONE);
+        assertThat(moveToDlq(2, 1, 5)).isEqualTo(Outcome.NO_CAUSE);
 
-        assertThat(deadLetters()).isEqualTo(1);
+        assertThat(deadLetterCount()).isEqualTo(1);
         QueueProgress progress = leader.progress.copyOf(QUEUE).orElseThrow();
         assertThat(progress.isAcked(1)).isTrue();
         assertThat(progress.isAcked(0)).isFalse();
@@ -117,22 +117,22 @@ class ConditionalEnqueueApplierTest {
     }
 
     @Test
-    void moveBasedOnAStaleAttemptHasNoEffect() {
-        assertThat(release(2, 1, 4)).isEqualTo(Outcome.NO_CAUSE);
-        assertThat(release(2, 7, 5)).isEqualTo(Outcome.NO_CAUSE);
-        assertThat(deadLetters()).isZero();
+    void deadLetterMoveWithAStaleAttemptHasNoEffect() {
+        assertThat(moveToDlq(2, 1, 4)).isEqualTo(Outcome.NO_CAUSE);
+        assertThat(moveToDlq(2, 7, 5)).isEqualTo(Outcome.NO_CAUSE);
+        assertThat(deadLetterCount()).isZero();
     }
 
     @Test
     void messageStaysIfTheDeadLetterTopicIsMissing() {
         leader.commit(new DeleteTopic(1, "letters"));
 
-        assertThat(release(2, 1, 5)).isEqualTo(Outcome.NO_SUCH_QUEUE);
+        assertThat(moveToDlq(2, 1, 5)).isEqualTo(Outcome.NO_SUCH_QUEUE);
         assertThat(leader.progress.copyOf(QUEUE).orElseThrow().isAcked(1)).isFalse();
     }
 
     @Test
-    void messageThatWasRecalledIsLeftOutOfThoseThatAreDue() {
+    void recalledMessageIsSkippedWhenDueMessagesAreEnqueued() {
         PublishBatch.Builder messages = new PublishBatch.Builder(2, 0, 1, ClientHash.NONE, 3, 6);
         for (byte i = 0; i < 3; i++) {
             messages.add(ByteBuffer.wrap(new byte[] {i, i}), 0, 2, 0);

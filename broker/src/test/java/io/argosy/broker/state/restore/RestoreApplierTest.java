@@ -90,7 +90,7 @@ class RestoreApplierTest {
     }
 
     @Test
-    void storedFiltersCountAsUsedAtTheRestore() {
+    void restoreResetsTheLastUseTimeOfStoredFilters() {
         apply(new UpdateConsumerProgress(DAY, List.of("billing"), List.of()));
         apply(new StoreConsumerFilters(DAY, "billing", topicId, List.of(new RetainedFilter(false, "paid", DAY))));
 
@@ -127,7 +127,7 @@ class RestoreApplierTest {
     }
 
     @Test
-    void ticketsFromAfterEachRestorePointIdentifyNoMessage() {
+    void ticketsIssuedAfterARestorePointMatchNoMessage() {
         long beforeFirst = PendingMessage.ticket(index, 5);
         long lostInFirst = PendingMessage.ticket(index + 2, 0);
         restore(2 * DAY, 1000);

@@ -41,8 +41,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SettingsSynchronizerTest {
     private static final long NOW = 1000;
 
-    private final BrokerGroup first = new BrokerGroup();
-    private final BrokerGroup other = new BrokerGroup();
+    private final BrokerGroup firstGroup = new BrokerGroup();
+    private final BrokerGroup otherGroup = new BrokerGroup();
 
     private static final class BrokerGroup {
         final InMemoryStateStore store = new InMemoryStateStore();
@@ -59,23 +59,23 @@ class SettingsSynchronizerTest {
             state.machine().apply(List.of(LogEntry.of(++index, 1, EntryType.COMMAND, command.encode())));
         }
 
-        void keepFor(int hours, long changedMillis) {
+        void setRetention(int hours, long changedMillis) {
             TopicSettings change = retentionSettings(Optional.empty(), Optional.of(Duration.ofHours(hours)));
-            apply(new ConfigureTopic(NOW, "t", change.changedAt(changedMillis)));
+            apply(new ConfigureTopic(NOW, "t", change.withChangeTime(changedMillis)));
         }
 
-        void reserve(long bytes, long changedMillis) {
+        void setReserve(long bytes, long changedMillis) {
             TopicSettings change = retentionSettings(Optional.empty(), Optional.empty());
             apply(new ConfigureTopic(
                     NOW,
                     "t",
                     change.withReserve(Optional.of(TopicReserve.unchecked(bytes)))
-                            .changedAt(changedMillis)));
+                            .withChangeTime(changedMillis)));
         }
 
         void attempts(String group, int attempts, long changedMillis) {
             ConsumerGroupSettings change = TestSettings.attempts(attempts);
-            apply(new ConfigureConsumerGroup(NOW, group, change.changedAt(changedMillis)));
+            apply(new ConfigureConsumerGroup(NOW, group, change.withChangeTime(changedMillis)));
         }
 
         /** Returns how many entries that took. */
@@ -88,7 +88,7 @@ class SettingsSynchronizerTest {
                         .forEach(copy -> settings.toLocalCommand(copy.encode(), NOW)
                                 .filter(settings::isSupported)
                                 .ifPresent(this::apply));
-                after = page.next();
+                after = page.nextCursor();
             } while (!after.isEmpty());
             return index - before;
         }
@@ -103,157 +103,161 @@ class SettingsSynchronizerTest {
     }
 
     @Test
-    void reserveAndItsRemovalAreCopied() {
-        first.reserve(500, 2000);
-        exchange();
-        assertThat(other.topic().reserveBytes()).isEqualTo(500);
+    void settingAndClearingReservedSpaceAreSynchronized() {
+        firstGroup.setReserve(500, 2000);
+        syncBothWays();
+        assertThat(otherGroup.topic().reserveBytes()).isEqualTo(500);
 
-        other.reserve(0, 3000);
-        exchange();
-        assertThat(first.topic().reserveBytes()).isZero();
+        otherGroup.setReserve(0, 3000);
+        syncBothWays();
+        assertThat(firstGroup.topic().reserveBytes()).isZero();
     }
 
     @Test
-    void brokerGroupWithoutReservesClearsNoReserveAndGetsItAfterItsUpgrade() {
-        other.withReserves = false;
-        first.reserve(500, 2000);
-        exchange();
-        other.keepFor(100, 3000);
-        exchange();
+    void olderBrokerGroupClearsNoReservedSpaceAndSyncsItAfterUpgrade() {
+        otherGroup.withReserves = false;
+        firstGroup.setReserve(500, 2000);
+        syncBothWays();
+        otherGroup.setRetention(100, 3000);
+        syncBothWays();
 
-        assertThat(first.topic().retention()).hasHours(100);
-        assertThat(first.topic().reserveBytes()).isEqualTo(500);
-        assertThat(other.topic().reserveBytes()).isZero();
+        assertThat(firstGroup.topic().retention()).hasHours(100);
+        assertThat(firstGroup.topic().reserveBytes()).isEqualTo(500);
+        assertThat(otherGroup.topic().reserveBytes()).isZero();
 
-        other.withReserves = true;
-        exchange();
+        otherGroup.withReserves = true;
+        syncBothWays();
 
-        assertThat(first.topic().reserveBytes()).isEqualTo(500);
-        assertThat(other.topic().reserveBytes()).isEqualTo(500);
+        assertThat(firstGroup.topic().reserveBytes()).isEqualTo(500);
+        assertThat(otherGroup.topic().reserveBytes()).isEqualTo(500);
     }
 
-    private void exchange() {
-        first.syncFrom(other);
-        other.syncFrom(first);
+    private void syncBothWays() {
+        firstGroup.syncFrom(otherGroup);
+        otherGroup.syncFrom(firstGroup);
 
-        assertThat(first.syncFrom(other) + other.syncFrom(first))
+        assertThat(firstGroup.syncFrom(otherGroup) + otherGroup.syncFrom(firstGroup))
                 .as("then it is quiet")
                 .isZero();
     }
 
     @Test
     void newestSettingsWinAndSurviveARestart() {
-        first.keepFor(9, 10);
-        other.keepFor(1, 20);
-        first.attempts("g", 3, 20);
-        other.apply(new ConfigureConsumerGroup(
+        firstGroup.setRetention(9, 10);
+        otherGroup.setRetention(1, 20);
+        firstGroup.attempts("g", 3, 20);
+        otherGroup.apply(new ConfigureConsumerGroup(
                 NOW,
                 "g",
                 ConsumerGroupSettings.NONE
-                        .keepingFilters(Optional.of(Duration.ofHours(1)))
-                        .changedAt(10)));
+                        .withFilterRetention(Optional.of(Duration.ofHours(1)))
+                        .withChangeTime(10)));
 
-        exchange();
+        syncBothWays();
 
-        assertThat(first.topic().sharedSettings()).isEqualTo(other.topic().sharedSettings());
-        assertThat(first.topic().retention()).hasHours(1);
-        assertThat(other.group()).isEqualTo(first.group());
-        assertThat(other.group().keepFilters()).isEmpty();
-        assertThat(ReplicatedState.of(first.store).topics().topic("t")).contains(first.topic());
-        assertThat(ReplicatedState.of(other.store).progress().settings("g")).isEqualTo(first.group());
+        assertThat(firstGroup.topic().sharedSettings())
+                .isEqualTo(otherGroup.topic().sharedSettings());
+        assertThat(firstGroup.topic().retention()).hasHours(1);
+        assertThat(otherGroup.group()).isEqualTo(firstGroup.group());
+        assertThat(otherGroup.group().filterRetention()).isEmpty();
+        assertThat(ReplicatedState.of(firstGroup.store).topics().topic("t")).contains(firstGroup.topic());
+        assertThat(ReplicatedState.of(otherGroup.store).progress().settings("g"))
+                .isEqualTo(firstGroup.group());
     }
 
     @ParameterizedTest
     @EnumSource
     void backoffSettingIsCopied(AllFailPolicy what) {
-        first.apply(new ConfigureConsumerGroup(
+        firstGroup.apply(new ConfigureConsumerGroup(
                 NOW,
                 "g",
                 ConsumerGroupSettings.NONE
                         .ifAllFail(Optional.of(AllFailPolicy.GO_ON))
-                        .changedAt(10)));
-        exchange();
-        assertThat(other.group().waitsIfAllFail()).isFalse();
+                        .withChangeTime(10)));
+        syncBothWays();
+        assertThat(otherGroup.group().waitsIfAllFail()).isFalse();
 
-        other.apply(new ConfigureConsumerGroup(
+        otherGroup.apply(new ConfigureConsumerGroup(
                 NOW,
                 "g",
-                ConsumerGroupSettings.NONE.ifAllFail(Optional.of(what)).changedAt(20)));
-        exchange();
+                ConsumerGroupSettings.NONE.ifAllFail(Optional.of(what)).withChangeTime(20)));
+        syncBothWays();
 
-        assertThat(first.group().waitsIfAllFail()).isEqualTo(what != AllFailPolicy.GO_ON);
-        assertThat(ReplicatedState.of(first.store).progress().settings("g")).isEqualTo(other.group());
+        assertThat(firstGroup.group().waitsIfAllFail()).isEqualTo(what != AllFailPolicy.GO_ON);
+        assertThat(ReplicatedState.of(firstGroup.store).progress().settings("g"))
+                .isEqualTo(otherGroup.group());
     }
 
     @Test
     void creationSettingsOfATopicOverrideDefaultsButNotLaterChanges() {
         Duration hour = Duration.ofHours(1);
-        long revision = first.settings.revision();
-        first.apply(
+        long revision = firstGroup.settings.revision();
+        firstGroup.apply(
                 new CreateTopic(NOW, "u", 2, hour, FullLogPolicy.REFUSE, TopicType.NORMAL, SettingsTimestamp.CREATION));
-        assertThat(first.settings.revision()).isNotEqualTo(revision);
-        other.apply(new CreateTopic(NOW, "u", 2, Duration.ofDays(3)));
+        assertThat(firstGroup.settings.revision()).isNotEqualTo(revision);
+        otherGroup.apply(new CreateTopic(NOW, "u", 2, Duration.ofDays(3)));
 
-        exchange();
-        assertThat(other.state.topics().topic("u").map(TopicView::sharedSettings))
-                .isEqualTo(first.state.topics().topic("u").map(TopicView::sharedSettings));
-        assertThat(other.state.topics().topic("u").orElseThrow().retention()).isEqualTo(hour);
+        syncBothWays();
+        assertThat(otherGroup.state.topics().topic("u").map(TopicView::sharedSettings))
+                .isEqualTo(firstGroup.state.topics().topic("u").map(TopicView::sharedSettings));
+        assertThat(otherGroup.state.topics().topic("u").orElseThrow().retention())
+                .isEqualTo(hour);
 
-        first.keepFor(9, 10);
-        other.apply(new DeleteTopic(NOW, "t"));
-        other.apply(
+        firstGroup.setRetention(9, 10);
+        otherGroup.apply(new DeleteTopic(NOW, "t"));
+        otherGroup.apply(
                 new CreateTopic(NOW, "t", 2, hour, FullLogPolicy.REFUSE, TopicType.NORMAL, SettingsTimestamp.CREATION));
 
-        exchange();
-        assertThat(List.of(first.topic().retention(), other.topic().retention()))
+        syncBothWays();
+        assertThat(List.of(firstGroup.topic().retention(), otherGroup.topic().retention()))
                 .containsOnly(Duration.ofHours(9));
     }
 
     @Test
-    void ofTwoChangesAtTheSameTimeBothGroupsChooseTheSame() {
-        first.keepFor(9, 10);
-        other.keepFor(1, 10);
-        first.attempts("g", 3, 10);
-        other.attempts("g", 4, 10);
+    void changesWithEqualTimestampsResolveIdenticallyInBothGroups() {
+        firstGroup.setRetention(9, 10);
+        otherGroup.setRetention(1, 10);
+        firstGroup.attempts("g", 3, 10);
+        otherGroup.attempts("g", 4, 10);
 
-        exchange();
+        syncBothWays();
 
-        assertThat(other.topic().retention()).hasHours(9);
-        assertThat(first.group().attempts()).contains(4);
+        assertThat(otherGroup.topic().retention()).hasHours(9);
+        assertThat(firstGroup.group().attempts()).contains(4);
     }
 
     @Test
     void operatorChangeWinsRegardlessOfItsTimestamp() {
-        first.keepFor(9, 5000);
-        first.attempts("g", 3, 5000);
-        exchange();
+        firstGroup.setRetention(9, 5000);
+        firstGroup.attempts("g", 3, 5000);
+        syncBothWays();
 
-        other.keepFor(1, 10);
-        other.attempts("g", 2, 0);
-        exchange();
+        otherGroup.setRetention(1, 10);
+        otherGroup.attempts("g", 2, 0);
+        syncBothWays();
 
-        assertThat(first.topic().retention()).hasHours(1);
-        assertThat(first.group().attempts()).contains(2);
+        assertThat(firstGroup.topic().retention()).hasHours(1);
+        assertThat(firstGroup.group().attempts()).contains(2);
     }
 
     @Test
     void staleCopyHasNoEffect() {
-        first.keepFor(9, 10);
-        first.attempts("g", 3, 10);
-        List<Command> late = first.settings.page("", false).copies();
-        other.keepFor(1, 20);
-        other.attempts("g", 2, 20);
+        firstGroup.setRetention(9, 10);
+        firstGroup.attempts("g", 3, 10);
+        List<Command> late = firstGroup.settings.page("", false).copies();
+        otherGroup.setRetention(1, 20);
+        otherGroup.attempts("g", 2, 20);
 
-        late.forEach(other::apply);
+        late.forEach(otherGroup::apply);
 
-        assertThat(other.topic().retention()).hasHours(1);
-        assertThat(other.group().attempts()).contains(2);
+        assertThat(otherGroup.topic().retention()).hasHours(1);
+        assertThat(otherGroup.group().attempts()).contains(2);
     }
 
     @Test
-    void moreQueuesDoNotMakeOldSettingsNew() {
-        first.keepFor(9, 10);
-        other.apply(new ConfigureTopic(
+    void addingQueuesDoesNotUpdateTheSettingsTimestamp() {
+        firstGroup.setRetention(9, 10);
+        otherGroup.apply(new ConfigureTopic(
                 NOW,
                 "t",
                 new TopicSettings(
@@ -265,58 +269,58 @@ class SettingsSynchronizerTest {
                         OptionalInt.empty(),
                         20)));
 
-        exchange();
+        syncBothWays();
 
-        assertThat(other.topic().retention()).hasHours(9);
-        assertThat(List.of(first.topic().queueCount(), other.topic().queueCount()))
+        assertThat(otherGroup.topic().retention()).hasHours(9);
+        assertThat(List.of(firstGroup.topic().queueCount(), otherGroup.topic().queueCount()))
                 .containsExactly(2, 5);
     }
 
     /** Older replicas stop at a row with a time. */
     @Test
     void settingsFromBelowTheFeatureLevelHaveNoTimestampAndOverwriteNothing() {
-        first.keepFor(9, 0);
-        first.attempts("g", 3, 0);
-        other.attempts("g", 4, 0);
-        first.attempts("only-here", 5, 0);
+        firstGroup.setRetention(9, 0);
+        firstGroup.attempts("g", 3, 0);
+        otherGroup.attempts("g", 4, 0);
+        firstGroup.attempts("only-here", 5, 0);
 
-        exchange();
+        syncBothWays();
 
-        assertThat(first.topic().changedMillis() + first.group().changedMillis())
+        assertThat(firstGroup.topic().changedMillis() + firstGroup.group().changedMillis())
                 .isZero();
-        assertThat(other.topic().retention()).hasDays(3);
-        assertThat(first.group().attempts()).contains(3);
-        assertThat(other.state.progress().settings("only-here").attempts()).contains(5);
+        assertThat(otherGroup.topic().retention()).hasDays(3);
+        assertThat(firstGroup.group().attempts()).contains(3);
+        assertThat(otherGroup.state.progress().settings("only-here").attempts()).contains(5);
     }
 
     @Test
-    void deletedConsumerGroupComesBackOnlyWithALaterChange() {
-        first.attempts("g", 3, 10);
-        exchange();
-        assertThat(other.state.progress().isOnlyCopied("g")).isTrue();
-        assertThat(first.state.progress().isOnlyCopied("g")).isFalse();
+    void deletedConsumerGroupIsRecreatedOnlyByANewerChange() {
+        firstGroup.attempts("g", 3, 10);
+        syncBothWays();
+        assertThat(otherGroup.state.progress().existsOnlyBySync("g")).isTrue();
+        assertThat(firstGroup.state.progress().existsOnlyBySync("g")).isFalse();
 
-        other.apply(new DeleteConsumerGroup(NOW, "g", 1, 0));
-        assertThat(other.syncFrom(first)).isZero();
+        otherGroup.apply(new DeleteConsumerGroup(NOW, "g", 1, 0));
+        assertThat(otherGroup.syncFrom(firstGroup)).isZero();
 
-        first.attempts("g", 4, 20);
-        assertThat(other.syncFrom(first)).isOne();
+        firstGroup.attempts("g", 4, 20);
+        assertThat(otherGroup.syncFrom(firstGroup)).isOne();
     }
 
     @Test
     void settingsArePagedAndEachChangeBumpsTheRevision() {
-        for (int i = 0; i < SettingsSynchronizer.PAGE + 5; i++) {
-            first.attempts("g" + i, 3, 10);
+        for (int i = 0; i < SettingsSynchronizer.PAGE_SIZE + 5; i++) {
+            firstGroup.attempts("g" + i, 3, 10);
         }
-        long revision = first.settings.revision();
-        first.keepFor(9, 10);
+        long revision = firstGroup.settings.revision();
+        firstGroup.setRetention(9, 10);
 
-        assertThat(first.settings.revision()).isNotEqualTo(revision);
-        assertThat(other.syncFrom(first)).isEqualTo(SettingsSynchronizer.PAGE + 6);
+        assertThat(firstGroup.settings.revision()).isNotEqualTo(revision);
+        assertThat(otherGroup.syncFrom(firstGroup)).isEqualTo(SettingsSynchronizer.PAGE_SIZE + 6);
     }
 
     @Test
-    void topicThatIsSpreadHasItsSettingsAndItsReadersFromTheFirstEntryOn() {
+    void topicExtendedToAnotherBrokerGroupStartsWithItsSettingsAndConsumerGroups() {
         List<Subscriber> readers = List.of(
                 new Subscriber("picky", false, List.of(new RetainedFilter(false, "paid", 7))),
                 new Subscriber("pulling", true, List.of()));
@@ -329,18 +333,18 @@ class SettingsSynchronizerTest {
                 OptionalInt.empty(),
                 10);
 
-        first.apply(new ExtendTopicToBrokerGroup(NOW, "wide", settings, readers));
-        first.apply(new ExtendTopicToBrokerGroup(NOW, "t", settings, readers));
+        firstGroup.apply(new ExtendTopicToBrokerGroup(NOW, "wide", settings, readers));
+        firstGroup.apply(new ExtendTopicToBrokerGroup(NOW, "t", settings, readers));
 
-        ReplicatedState restarted = ReplicatedState.of(first.store);
+        ReplicatedState restarted = ReplicatedState.of(firstGroup.store);
         TopicView wide = restarted.topics().topic("wide").orElseThrow();
         assertThat(wide.permission()).isEqualTo(TopicPermission.WRITE);
         assertThat(wide.changedMillis()).isEqualTo(10);
         assertThat(restarted.progress().subscribers(wide.topicId())).isEqualTo(readers);
-        assertThat(restarted.progress().unread(wide.topicId()))
+        assertThat(restarted.progress().firstUnreadOffsets(wide.topicId()))
                 .extracting(FirstUnreadOffset::offset)
                 .containsExactly(0L, 0L, 0L, 0L);
-        assertThat(restarted.progress().subscribers(first.topic().topicId()))
+        assertThat(restarted.progress().subscribers(firstGroup.topic().topicId()))
                 .as("of a topic that was there")
                 .isEmpty();
     }
@@ -348,14 +352,14 @@ class SettingsSynchronizerTest {
     @Test
     void acknowledgementTimeoutIsCopiedOnlyOnceAllReplicasCanApplyIt() {
         Optional<Duration> timeout = Optional.of(Duration.ofMinutes(1));
-        first.apply(new ConfigureConsumerGroup(
-                NOW, "g", ConsumerGroupSettings.NONE.ackTimeout(timeout).changedAt(NOW)));
-        other.apply(new RaiseFeatureLevel(NOW, Feature.ACK_TIMEOUT.level() - 1));
-        assertThat(other.syncFrom(first)).isZero();
+        firstGroup.apply(new ConfigureConsumerGroup(
+                NOW, "g", ConsumerGroupSettings.NONE.ackTimeout(timeout).withChangeTime(NOW)));
+        otherGroup.apply(new RaiseFeatureLevel(NOW, Feature.ACK_TIMEOUT.level() - 1));
+        assertThat(otherGroup.syncFrom(firstGroup)).isZero();
 
-        other.apply(new RaiseFeatureLevel(NOW, Feature.ACK_TIMEOUT.level()));
-        other.syncFrom(first);
+        otherGroup.apply(new RaiseFeatureLevel(NOW, Feature.ACK_TIMEOUT.level()));
+        otherGroup.syncFrom(firstGroup);
 
-        assertThat(other.group().ackTimeout()).isEqualTo(timeout);
+        assertThat(otherGroup.group().ackTimeout()).isEqualTo(timeout);
     }
 }

@@ -47,7 +47,7 @@ class BrokerStateMachineTest {
     /** One replica's state over some store. */
     private record Replica(StateStore store, TopicTable topics, QueueIndex queues, BrokerStateMachine machine) {
 
-        static Replica on(StateStore store) {
+        static Replica create(StateStore store) {
             TopicTable topics = new TopicTable(store);
             QueueIndex queues = new QueueIndex(store, topics);
             PublishApplier publishApplier = new PublishApplier(
@@ -63,12 +63,12 @@ class BrokerStateMachineTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void storesHoldTheSameAfterTheSameRuns(long seed, @TempDir Path directory) {
+    void storesHaveEqualContentsAfterApplyingTheSameBatches(long seed, @TempDir Path directory) {
         List<LogEntry> log = randomLog(new Random(seed), 1500);
         try (RocksStateStore rocks = RocksStateStore.open(directory.resolve("state"), 16 << 20);
                 InMemoryStateStore memory = new InMemoryStateStore()) {
-            Replica onRocks = Replica.on(rocks);
-            Replica inMemory = Replica.on(memory);
+            Replica onRocks = Replica.create(rocks);
+            Replica inMemory = Replica.create(memory);
             Random runs = new Random(seed);
             for (int from = 0; from < log.size(); ) {
                 int to = Math.min(log.size(), from + 1 + runs.nextInt(20));
@@ -81,7 +81,7 @@ class BrokerStateMachineTest {
             }
 
             assertThat(contents(rocks)).isEqualTo(contents(memory));
-            assertThat(visible(onRocks)).isEqualTo(visible(inMemory));
+            assertThat(visibleState(onRocks)).isEqualTo(visibleState(inMemory));
         }
     }
 
@@ -89,11 +89,11 @@ class BrokerStateMachineTest {
     @ValueSource(longs = {1, 2, 3, 4})
     void replicaWithAnIntermittentlyFullDiskReachesTheSameState(long seed) {
         List<LogEntry> log = randomLog(new Random(seed), 500);
-        Replica steady = Replica.on(new InMemoryStateStore());
+        Replica steady = Replica.create(new InMemoryStateStore());
         steady.machine.apply(log);
         Random random = new Random(seed + 100);
         InMemoryStateStore store = new InMemoryStateStore();
-        Replica cramped = Replica.on(store);
+        Replica cramped = Replica.create(store);
         for (int from = 0; from < log.size(); ) {
             List<LogEntry> run = log.subList(from, Math.min(log.size(), from + 1 + random.nextInt(20)));
             store.full(random.nextInt(3) == 0);
@@ -111,7 +111,7 @@ class BrokerStateMachineTest {
             from += run.size();
         }
 
-        assertThat(visible(cramped)).isEqualTo(visible(steady));
+        assertThat(visibleState(cramped)).isEqualTo(visibleState(steady));
         assertThat(cramped.topics.version()).isEqualTo(steady.topics.version());
         assertThat(cramped.machine.entryTimeMillis()).isEqualTo(steady.machine.entryTimeMillis());
     }
@@ -121,11 +121,11 @@ class BrokerStateMachineTest {
     @Tag("R56")
     void repeatedlyKilledReplicaReachesTheSameState(long seed) {
         List<LogEntry> log = randomLog(new Random(seed), 2000);
-        Replica steady = Replica.on(new InMemoryStateStore());
+        Replica steady = Replica.create(new InMemoryStateStore());
         steady.machine.apply(log);
         Random random = new Random(seed + 100);
         InMemoryStateStore store = new InMemoryStateStore();
-        Replica killed = Replica.on(store);
+        Replica killed = Replica.create(store);
         int applied = 0;
         while (applied < log.size()) {
             int to = Math.min(log.size(), applied + 1 + random.nextInt(60));
@@ -136,25 +136,25 @@ class BrokerStateMachineTest {
             }
             if (random.nextInt(8) == 0) {
                 store = store.crash();
-                killed = Replica.on(store);
+                killed = Replica.create(store);
                 applied = (int) killed.machine.durableAppliedIndex();
             }
         }
 
-        assertThat(visible(killed)).isEqualTo(visible(steady));
+        assertThat(visibleState(killed)).isEqualTo(visibleState(steady));
         assertThat(killed.topics.version()).isEqualTo(steady.topics.version());
         assertThat(killed.machine.entryTimeMillis()).isEqualTo(steady.machine.entryTimeMillis());
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void replicaThatIsBroughtUpBySnapshotEndsLikeOneThatAppliedEverything(boolean rocks, @TempDir Path directory)
-            throws IOException {
+    void snapshotInstallYieldsTheSameStateAsFullReplay(boolean rocks, @TempDir Path directory) throws IOException {
         List<LogEntry> log = randomLog(new Random(5), 1500);
-        try (StateStore first = rocks ? RocksStateStore.open(directory.resolve("1/state"), 16 << 20) : memory();
-                StateStore second = rocks ? RocksStateStore.open(directory.resolve("2/state"), 16 << 20) : memory()) {
-            Replica steady = Replica.on(first);
-            Replica behind = Replica.on(second);
+        try (StateStore first = rocks ? RocksStateStore.open(directory.resolve("1/state"), 16 << 20) : inMemoryStore();
+                StateStore second =
+                        rocks ? RocksStateStore.open(directory.resolve("2/state"), 16 << 20) : inMemoryStore()) {
+            Replica steady = Replica.create(first);
+            Replica behind = Replica.create(second);
             behind.machine.apply(log.subList(0, 300));
             steady.machine.apply(log.subList(0, 1000));
 
@@ -165,27 +165,27 @@ class BrokerStateMachineTest {
             assertThat(index).isEqualTo(1000);
             assertThat(behind.machine.durableAppliedIndex()).isEqualTo(1000);
             behind.machine.apply(log.subList(1000, 1500));
-            assertThat(visible(behind)).isEqualTo(visible(steady));
+            assertThat(visibleState(behind)).isEqualTo(visibleState(steady));
             assertThat(behind.topics.version()).isEqualTo(steady.topics.version());
             assertThat(behind.machine.entryTimeMillis()).isEqualTo(steady.machine.entryTimeMillis());
         }
     }
 
-    private static StateStore memory() {
+    private static StateStore inMemoryStore() {
         return new InMemoryStateStore();
     }
 
     @Test
     @Tag("R40")
-    void replicaKilledOnRocksDbEndsLikeOneThatIsNot(@TempDir Path directory) {
+    void killedRocksDbReplicaReachesTheSameState(@TempDir Path directory) {
         List<LogEntry> log = randomLog(new Random(77), 1200);
-        Replica steady = Replica.on(new InMemoryStateStore());
+        Replica steady = Replica.create(new InMemoryStateStore());
         steady.machine.apply(log);
         Random random = new Random(78);
         int applied = 0;
         while (true) {
             try (RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 16 << 20)) {
-                Replica replica = Replica.on(store);
+                Replica replica = Replica.create(store);
                 applied = (int) replica.machine.durableAppliedIndex();
                 int stop = Math.min(log.size(), applied + 300);
                 while (applied < stop) {
@@ -198,7 +198,7 @@ class BrokerStateMachineTest {
                     }
                 }
                 if (applied == log.size()) {
-                    assertThat(visible(replica)).isEqualTo(visible(steady));
+                    assertThat(visibleState(replica)).isEqualTo(visibleState(steady));
                     return;
                 }
             }
@@ -207,7 +207,7 @@ class BrokerStateMachineTest {
 
     @Test
     @Tag("R59")
-    void entryTimeNeverGoesBack() {
+    void entryTimestampsAreMonotonic() {
         LeaderFixture leader = new LeaderFixture(new InMemoryStateStore());
         leader.commit(new CreateTopic(1000, "t", 1, Duration.ofHours(1)));
         leader.commit(batch(1, 0, 500, ClientHash.NONE, "id"));
@@ -330,7 +330,7 @@ class BrokerStateMachineTest {
     }
 
     /** What readers can see: independent of which dead keys were swept already. */
-    private static List<String> visible(Replica replica) {
+    private static List<String> visibleState(Replica replica) {
         List<String> lines = new ArrayList<>();
         for (TopicView topic : replica.topics.all()) {
             lines.add(topic.toString());

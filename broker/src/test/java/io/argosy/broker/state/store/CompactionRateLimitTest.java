@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compactions are paced. A flush is not: when the buffers are full, every write waits for it. */
 class CompactionRateLimitTest {
 
-    private static final long SLOW = 16 << 20;
+    private static final long SLOW_BYTES_PER_SECOND = 16 << 20;
 
     private final Random random = new Random(1);
     private long index;
@@ -26,7 +26,7 @@ class CompactionRateLimitTest {
         try (RocksStateStore store = RocksStateStore.open(directory.resolve("state"), 16 << 20)) {
             write(store);
             store.flush();
-            await().until(() -> store.paceBytesPerSecond() < SLOW);
+            await().until(() -> store.paceBytesPerSecond() < SLOW_BYTES_PER_SECOND);
             List<Long> paces = new CopyOnWriteArrayList<>();
             store.beforeFlush(() -> paces.add(store.paceBytesPerSecond()));
 
@@ -38,8 +38,8 @@ class CompactionRateLimitTest {
             // Closing waits for a running flush, so a later flush must not call into the store.
             store.beforeFlush(() -> {});
 
-            assertThat(paces).allMatch(pace -> pace > 10 * SLOW);
-            await().until(() -> store.paceBytesPerSecond() < SLOW);
+            assertThat(paces).allMatch(pace -> pace > 10 * SLOW_BYTES_PER_SECOND);
+            await().until(() -> store.paceBytesPerSecond() < SLOW_BYTES_PER_SECOND);
         }
     }
 

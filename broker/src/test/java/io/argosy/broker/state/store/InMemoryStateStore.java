@@ -33,9 +33,9 @@ public final class InMemoryStateStore implements StateStore {
     private final ReadWriteLock lock = new ReentrantReadWriteLock();
 
     // Since the last flush, in order: what a crash undoes by not being in `durable`.
-    private final Map<Family, NavigableMap<byte[], byte[]>> durable = new EnumMap<>(Family.class);
-    private final List<Change> unflushed = new ArrayList<>();
-    private final LongAdder visited = new LongAdder();
+    private final Map<Family, NavigableMap<byte[], byte[]>> flushedFamilies = new EnumMap<>(Family.class);
+    private final List<Change> unflushedChanges = new ArrayList<>();
+    private final LongAdder visitedRows = new LongAdder();
     private final Disk disk;
     private long appliedIndex;
     private long durableAppliedIndex;
@@ -67,7 +67,7 @@ public final class InMemoryStateStore implements StateStore {
         this.disk = disk;
         for (Family family : Family.values()) {
             families.put(family, new TreeMap<>(Arrays::compareUnsigned));
-            durable.put(family, new TreeMap<>(Arrays::compareUnsigned));
+            flushedFamilies.put(family, new TreeMap<>(Arrays::compareUnsigned));
         }
     }
 
@@ -84,14 +84,14 @@ public final class InMemoryStateStore implements StateStore {
     @Override
     public void scan(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
         visit(family, from, to, false, (key, value) -> {
-            visited.increment();
+            visitedRows.increment();
             return visitor.test(key, value);
         });
     }
 
     /** Rows that {@link #scan} has shown so far. */
-    public long visited() {
-        return visited.sum();
+    public long visitedRows() {
+        return visitedRows.sum();
     }
 
     @Override
@@ -150,7 +150,7 @@ public final class InMemoryStateStore implements StateStore {
                 throw new IllegalArgumentException("applied index " + appliedIndex + " after " + this.appliedIndex);
             }
             changes.forEach(change -> change.applyTo(families));
-            unflushed.addAll(changes);
+            unflushedChanges.addAll(changes);
             this.appliedIndex = appliedIndex;
         } finally {
             lock.writeLock().unlock();
@@ -162,8 +162,8 @@ public final class InMemoryStateStore implements StateStore {
         requireSpace();
         lock.writeLock().lock();
         try {
-            unflushed.forEach(change -> change.applyTo(durable));
-            unflushed.clear();
+            unflushedChanges.forEach(change -> change.applyTo(flushedFamilies));
+            unflushedChanges.clear();
             durableAppliedIndex = appliedIndex;
         } finally {
             lock.writeLock().unlock();
@@ -176,8 +176,8 @@ public final class InMemoryStateStore implements StateStore {
         lock.readLock().lock();
         try {
             for (Family family : Family.values()) {
-                map(found.families, family).putAll(map(durable, family));
-                map(found.durable, family).putAll(map(durable, family));
+                map(found.families, family).putAll(map(flushedFamilies, family));
+                map(found.flushedFamilies, family).putAll(map(flushedFamilies, family));
             }
             found.appliedIndex = durableAppliedIndex;
             found.durableAppliedIndex = durableAppliedIndex;
@@ -255,9 +255,9 @@ public final class InMemoryStateStore implements StateStore {
         try {
             appliedIndex = in.getLong();
             durableAppliedIndex = appliedIndex;
-            unflushed.clear();
+            unflushedChanges.clear();
             families.values().forEach(Map::clear);
-            durable.values().forEach(Map::clear);
+            flushedFamilies.values().forEach(Map::clear);
             for (Family family : Family.values()) {
                 for (int left = in.getInt(); left > 0; left--) {
                     byte[] key = new byte[in.getInt()];
@@ -265,7 +265,7 @@ public final class InMemoryStateStore implements StateStore {
                     byte[] value = new byte[in.getInt()];
                     in.get(value);
                     map(families, family).put(key, value);
-                    map(durable, family).put(key, value);
+                    map(flushedFamilies, family).put(key, value);
                 }
             }
         } finally {

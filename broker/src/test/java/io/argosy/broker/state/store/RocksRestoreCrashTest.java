@@ -58,7 +58,7 @@ class RocksRestoreCrashTest {
         }
 
         @Override
-        public void done(String step) throws IOException {
+        public void onStep(String step) throws IOException {
             if (++steps == crashAtStep) {
                 throw new IOException("died after " + step);
             }
@@ -66,7 +66,7 @@ class RocksRestoreCrashTest {
     }
 
     @Test
-    void restoreThatDiesAfterAnyStepIsDoneAgainFromTheSameSnapshot() throws IOException {
+    void restoreCanBeRetriedAfterACrashAtAnyStep() throws IOException {
         Path snapshot = temp.resolve("snapshot");
         try (RocksStateStore other = RocksStateStore.open(temp.resolve("other"), MEMORY_BYTES)) {
             write(other, "new", 40);
@@ -111,7 +111,7 @@ class RocksRestoreCrashTest {
     }
 
     @Test
-    void everyFileIsCheckedAndTheCorruptOneIsNamed() throws IOException {
+    void scrubChecksEveryFileAndReportsTheCorruptFile() throws IOException {
         Path directory = temp.resolve("state");
         try (RocksStateStore store = RocksStateStore.open(directory, MEMORY_BYTES)) {
             write(store, "old", 7);
@@ -150,7 +150,7 @@ class RocksRestoreCrashTest {
 
     /** Whatever is flipped: the value that was written, or an error, never another value. */
     @Test
-    void noFlippedByteOfAnyFileIsReadAsAValue() throws IOException {
+    void flippedByteInAnyFileNeverYieldsACorruptValue() throws IOException {
         Path whole = temp.resolve("whole");
         try (RocksStateStore store = RocksStateStore.open(whole, MEMORY_BYTES)) {
             write(store, "old", 7);
@@ -191,7 +191,7 @@ class RocksRestoreCrashTest {
     }
 
     @Test
-    void snapshotThatIsGoneChangesNothing() throws IOException {
+    void restoreFromAMissingSnapshotChangesNothing() throws IOException {
         Path directory = temp.resolve("state");
         try (RocksStateStore store = RocksStateStore.open(directory, MEMORY_BYTES)) {
             write(store, "old", 7);

@@ -47,7 +47,7 @@ class SavedFamilyTest {
     }
 
     @Test
-    void neitherTheStoreNorItsSnapshotsHaveTheFamilyBeforeItsFirstWrite() throws Exception {
+    void columnFamilyIsAbsentFromStoreAndSnapshotsUntilItsFirstWrite() throws Exception {
         try (RocksStateStore store = open("state")) {
             put(store, Family.META, KEY, VALUE);
             assertThat(store.get(Family.SAVED, KEY)).isEmpty();
@@ -59,7 +59,7 @@ class SavedFamilyTest {
     }
 
     @Test
-    void snapshotAddsAndRemovesTheFamily() throws Exception {
+    void restoringASnapshotAddsOrRemovesTheColumnFamily() throws Exception {
         try (RocksStateStore source = open("source")) {
             put(source, Family.META, KEY, VALUE);
             source.snapshot(directory.resolve("without"));

@@ -24,9 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class SmallDiskTest {
 
-    private static final String MOUNT = "mount -t tmpfs -o size=48m,noexec tmpfs \"$1\"";
+    private static final String MOUNT_COMMAND = "mount -t tmpfs -o size=48m,noexec tmpfs \"$1\"";
 
-    private static Process unshared(String script, Path directory, String... more) throws IOException {
+    private static Process startInNamespace(String script, Path directory, String... more) throws IOException {
         List<String> command = new ArrayList<>(
                 List.of("unshare", "--map-root-user", "--mount", "sh", "-c", script, "sh", directory.toString()));
         command.addAll(List.of(more));
@@ -35,7 +35,7 @@ class SmallDiskTest {
 
     private static boolean mayMount(Path directory) throws InterruptedException {
         try {
-            return unshared(MOUNT, directory).waitFor() == 0;
+            return startInNamespace(MOUNT_COMMAND, directory).waitFor() == 0;
         } catch (IOException e) {
             return false; // no such command
         }
@@ -46,8 +46,8 @@ class SmallDiskTest {
             throws Exception {
         assumeTrue(mayMount(directory), "needs Linux with user namespaces, to mount a tmpfs");
 
-        Process process = unshared(
-                MOUNT + " && shift && exec \"$@\"",
+        Process process = startInNamespace(
+                MOUNT_COMMAND + " && shift && exec \"$@\"",
                 directory,
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
@@ -69,7 +69,7 @@ class SmallDiskTest {
             write(store, 1);
             store.flush();
             write(store, 2);
-            Path filler = fill(disk);
+            Path filler = fillDisk(disk);
 
             assertThatThrownBy(store::flush).isInstanceOf(NoSpaceException.class);
             assertThatThrownBy(() -> write(store, 3)).isInstanceOf(NoSpaceException.class);
@@ -110,7 +110,7 @@ class SmallDiskTest {
         }
     }
 
-    private static Path fill(Path disk) throws IOException {
+    private static Path fillDisk(Path disk) throws IOException {
         Path filler = disk.resolve("filler");
         byte[] block = new byte[4096];
         try (var out = Files.newOutputStream(filler)) {

@@ -25,11 +25,11 @@ final class StateCorruptionPolicyTest {
     @TempDir
     private Path temp;
 
-    private final List<StateStoreException> reported = new ArrayList<>();
+    private final List<StateStoreException> reportedErrors = new ArrayList<>();
     private Instant now = Instant.parse("2026-01-02T03:04:05Z");
 
     private StateCorruptionPolicy rebuildingPolicy() {
-        return new StateCorruptionPolicy(() -> true, () -> now, reported::add);
+        return new StateCorruptionPolicy(() -> true, () -> now, reportedErrors::add);
     }
 
     private static byte[] bytes(String text) {
@@ -60,7 +60,7 @@ final class StateCorruptionPolicyTest {
         }
     }
 
-    private static void flipEveryTable(Path directory) throws IOException {
+    private static void corruptSstFiles(Path directory) throws IOException {
         for (Path file : TestFiles.list(directory)) {
             if (StateDirectory.name(file).endsWith(".sst")) {
                 for (long at = 0; at < Files.size(file); at += 64) {
@@ -77,7 +77,7 @@ final class StateCorruptionPolicyTest {
                 .toList();
     }
 
-    private Path written(String name) {
+    private Path createStateDirectory(String name) {
         Path directory = temp.resolve(name).resolve("state");
         try (RocksStateStore store = RocksStateStore.open(directory, MEMORY_BYTES)) {
             write(store, 7);
@@ -88,7 +88,7 @@ final class StateCorruptionPolicyTest {
     /** It is not damaged, and neither is what it was to replace. */
     @Test
     void stateOfANewerVersionIsRejectedAndNothingIsChanged() throws IOException {
-        Path directory = written("newer");
+        Path directory = createStateDirectory("newer");
         Path copy = temp.resolve("copy");
         try (RocksStateStore store = RocksStateStore.open(directory, MEMORY_BYTES);
                 StateStore.Batch batch = store.newBatch()) {
@@ -96,16 +96,16 @@ final class StateCorruptionPolicyTest {
             store.write(batch, 8);
             store.snapshot(copy);
         }
-        List<Path> before = tables(directory);
+        List<Path> before = sstFiles(directory);
 
         assertThatThrownBy(() -> RocksStateStore.open(directory, MEMORY_BYTES, rebuildingPolicy()))
                 .isInstanceOf(StateStoreException.class)
                 .hasMessageContaining("has layout " + (StateLayoutVersion.SUPPORTED + 1))
                 .hasMessageContaining("start the version that wrote it");
-        assertThat(tables(directory)).isNotEmpty().isEqualTo(before);
+        assertThat(sstFiles(directory)).isNotEmpty().isEqualTo(before);
         assertThat(quarantinedDirectories(directory)).isEmpty();
 
-        try (RocksStateStore older = RocksStateStore.open(written("older"), MEMORY_BYTES)) {
+        try (RocksStateStore older = RocksStateStore.open(createStateDirectory("older"), MEMORY_BYTES)) {
             assertThatThrownBy(() -> older.restore(copy))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("has layout " + (StateLayoutVersion.SUPPORTED + 1));
@@ -114,7 +114,7 @@ final class StateCorruptionPolicyTest {
         }
     }
 
-    private static List<Path> tables(Path directory) throws IOException {
+    private static List<Path> sstFiles(Path directory) throws IOException {
         return TestFiles.list(directory).stream()
                 .filter(file -> StateDirectory.name(file).endsWith(".sst"))
                 .toList();
@@ -122,7 +122,7 @@ final class StateCorruptionPolicyTest {
 
     @Test
     void afterABitFlipInAnyFileTheStateIsIntactOrRebuilt() throws IOException {
-        Path whole = written("whole");
+        Path whole = createStateDirectory("whole");
         Map<String, Integer> begunAnew = new TreeMap<>();
         int run = 0;
         for (Path file : TestFiles.list(whole)) {
@@ -133,13 +133,13 @@ final class StateCorruptionPolicyTest {
                 Path hurt = temp.resolve("hurt" + run++).resolve("state");
                 copy(whole, hurt);
                 TestFiles.flipByte(hurt.resolve(name), at);
-                reported.clear();
+                reportedErrors.clear();
 
                 String value = "";
                 try (RocksStateStore store = RocksStateStore.open(hurt, MEMORY_BYTES, rebuildingPolicy())) {
                     value = read(store) + " at " + store.durableAppliedIndex();
                 } catch (StateStoreException e) {
-                    assertThat(reported).as("%s at %d", name, at).hasSize(1);
+                    assertThat(reportedErrors).as("%s at %d", name, at).hasSize(1);
                     assertThat(hurt.resolveSibling("state.damage")).isNotEmptyFile();
                 }
                 // As the next start of the replica that stopped.
@@ -160,15 +160,15 @@ final class StateCorruptionPolicyTest {
     }
 
     @Test
-    void scrubbedCorruptionStopsTheReplicaAndTheNextStartRebuilds() throws IOException {
-        Path state = written("scrubbed");
+    void corruptionFoundByScrubStopsTheReplicaAndRestartRebuildsTheState() throws IOException {
+        Path state = createStateDirectory("scrubbed");
         try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
-            flipEveryTable(state);
+            corruptSstFiles(state);
 
             assertThat(store.checkFileAfter(""))
                     .get()
                     .satisfies(file -> assertThat(file.problem()).isPresent());
-            assertThat(reported).hasSize(1);
+            assertThat(reportedErrors).hasSize(1);
         }
         try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
             assertThat(store.appliedIndex()).isZero();
@@ -176,21 +176,21 @@ final class StateCorruptionPolicyTest {
     }
 
     @Test
-    void damagedTablesAreNotHandedToOthers() throws IOException {
-        Path state = written("source");
+    void corruptSstFilesAreNotSentInSnapshots() throws IOException {
+        Path state = createStateDirectory("source");
         try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
-            flipEveryTable(state);
+            corruptSstFiles(state);
 
             assertThatThrownBy(() -> store.snapshot(temp.resolve("copy"))).isInstanceOf(IOException.class);
-            assertThat(reported).hasSize(1);
+            assertThat(reportedErrors).hasSize(1);
         }
     }
 
     @Test
-    void compactionThatMeetsDamageStopsTheReplica() throws IOException {
-        Path state = written("compacted");
+    void corruptionFoundByCompactionStopsTheReplica() throws IOException {
+        Path state = createStateDirectory("compacted");
         try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
-            flipEveryTable(state);
+            corruptSstFiles(state);
 
             // Enough table files that RocksDB must read the old ones to merge them.
             assertThatThrownBy(() -> {
@@ -200,13 +200,13 @@ final class StateCorruptionPolicyTest {
                         read(store);
                     })
                     .isInstanceOf(StateStoreException.class);
-            assertThat(reported).hasSize(1);
+            assertThat(reportedErrors).hasSize(1);
         }
     }
 
     @Test
-    void onlyTheNewestDamagedStateIsKept() throws IOException {
-        Path state = written("often");
+    void onlyTheNewestQuarantinedStateIsKept() throws IOException {
+        Path state = createStateDirectory("often");
         for (int i = 0; i < 3; i++) {
             Files.writeString(state.resolve("CURRENT"), "MANIFEST-999999\n");
             now = now.plusSeconds(60);
@@ -220,9 +220,9 @@ final class StateCorruptionPolicyTest {
 
     @Test
     void stateThatCannotBeRebuiltIsRejectedAndLeftUnchanged() throws IOException {
-        Path state = written("alone");
+        Path state = createStateDirectory("alone");
         Files.writeString(state.resolve("CURRENT"), "MANIFEST-999999\n");
-        StateCorruptionPolicy alone = new StateCorruptionPolicy(() -> false, () -> now, reported::add);
+        StateCorruptionPolicy alone = new StateCorruptionPolicy(() -> false, () -> now, reportedErrors::add);
 
         assertThatThrownBy(() -> RocksStateStore.open(state, MEMORY_BYTES, alone))
                 .isInstanceOf(StateStoreException.class)
@@ -233,9 +233,9 @@ final class StateCorruptionPolicyTest {
     }
 
     @Test
-    void startThatDiesWhileItSetsTheStateAsideIsDoneAgain() throws IOException {
+    void quarantineInterruptedByACrashIsRetriedOnRestart() throws IOException {
         for (String step : List.of("set aside", "begun anew")) {
-            Path state = written("dies " + step);
+            Path state = createStateDirectory("dies " + step);
             Files.writeString(state.resolveSibling("state.damage"), "seen");
             StateDirectory dying = new StateDirectory(state, done -> {
                 if (done.equals(step)) {

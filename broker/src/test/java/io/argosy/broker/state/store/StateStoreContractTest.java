@@ -78,7 +78,7 @@ class StateStoreContractTest {
         }
 
         @Test
-        void familiesDoNotMix() {
+        void columnFamiliesAreIsolated() {
             write(1, "a");
 
             assertThat(store.get(Family.GROUPS, bytes("a"))).isEmpty();
@@ -87,7 +87,7 @@ class StateStoreContractTest {
         }
 
         @Test
-        void killKeepsWhatWasFlushedWithTheAppliedIndexThatFitsIt() {
+        void flushedDataAndItsAppliedIndexSurviveAKill() {
             write(7, "flushed");
             store.flush();
             write(9, "lost");
@@ -104,7 +104,7 @@ class StateStoreContractTest {
         /** R40: between the state and its index there is no moment that a flush could strike (etcd 13766). */
         @Test
         @Tag("R40")
-        void flushWhileOthersWriteKeepsAStateWithItsOwnIndex() {
+        void flushDuringConcurrentWritesIsConsistentWithItsAppliedIndex() {
             long index = 0;
             for (int round = 0; round < 10; round++) {
                 CompletableFuture<Void> flushing = CompletableFuture.runAsync(() -> store.flush(), Background.THREADS);
@@ -126,7 +126,7 @@ class StateStoreContractTest {
         }
 
         @Test
-        void snapshotHoldsTheStateOfOneAppliedIndexAndReplacesAnother(@TempDir Path temp) throws IOException {
+        void snapshotIsConsistentAndRestoringItReplacesExistingState(@TempDir Path temp) throws IOException {
             write(7, "a", "b");
             Path directory = temp.resolve("copy");
 
@@ -147,7 +147,7 @@ class StateStoreContractTest {
         }
 
         @Test
-        void appliedIndexNeverGoesBack() {
+        void appliedIndexNeverDecreases() {
             write(5, "a");
 
             assertThatThrownBy(() -> write(4, "b")).isInstanceOf(IllegalArgumentException.class);

@@ -27,8 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class StoreLifetimeTest {
 
     private static final long MEMORY_BYTES = 8 << 20;
-    private static final byte[] FIRST = bytes("a");
-    private static final byte[] END = bytes("z");
+    private static final byte[] FIRST_KEY = bytes("a");
+    private static final byte[] END_KEY = bytes("z");
 
     @TempDir
     private Path directory = Path.of(".");
@@ -48,11 +48,11 @@ final class StoreLifetimeTest {
             store.close();
             store.close();
 
-            List<Call> calls = new ArrayList<>(reads(store));
+            List<Call> calls = new ArrayList<>(readCalls(store));
             calls.addAll(List.of(
-                    () -> batch.put(Family.TOPICS, FIRST, FIRST),
-                    () -> batch.delete(Family.TOPICS, FIRST),
-                    () -> batch.deleteRange(Family.TOPICS, FIRST, END),
+                    () -> batch.put(Family.TOPICS, FIRST_KEY, FIRST_KEY),
+                    () -> batch.delete(Family.TOPICS, FIRST_KEY),
+                    () -> batch.deleteRange(Family.TOPICS, FIRST_KEY, END_KEY),
                     () -> store.write(batch, 100),
                     store::newBatch,
                     () -> store.restore(snapshot)));
@@ -66,7 +66,8 @@ final class StoreLifetimeTest {
             Batch batch = store.newBatch();
             batch.close();
 
-            assertThatThrownBy(() -> batch.put(Family.TOPICS, FIRST, FIRST)).hasMessage("the batch is closed");
+            assertThatThrownBy(() -> batch.put(Family.TOPICS, FIRST_KEY, FIRST_KEY))
+                    .hasMessage("the batch is closed");
             assertThatThrownBy(() -> store.write(batch, 100)).hasMessage("the batch is closed");
         }
     }
@@ -106,7 +107,7 @@ final class StoreLifetimeTest {
             List<String> rows = new ArrayList<>();
             FutureTask<Void> closing = task(store::close);
 
-            assertThatThrownBy(() -> store.scan(Family.TOPICS, FIRST, END, (key, value) -> {
+            assertThatThrownBy(() -> store.scan(Family.TOPICS, FIRST_KEY, END_KEY, (key, value) -> {
                         rows.add(text(key));
                         startAndAwaitBlocked(closing);
                         return true;
@@ -129,15 +130,16 @@ final class StoreLifetimeTest {
             BiPredicate<byte[], byte[]> visitor = (key, value) -> {
                 if (rows.isEmpty()) {
                     startAndAwaitBlocked(restoring);
-                    store.scan(Family.TOPICS, FIRST, END, (innerKey, innerValue) -> nested.add(text(innerValue)));
+                    store.scan(
+                            Family.TOPICS, FIRST_KEY, END_KEY, (innerKey, innerValue) -> nested.add(text(innerValue)));
                 }
                 return rows.add(text(key) + " " + text(value));
             };
 
             if (ascending) {
-                store.scan(Family.TOPICS, FIRST, END, visitor);
+                store.scan(Family.TOPICS, FIRST_KEY, END_KEY, visitor);
             } else {
-                store.scanBackwards(Family.TOPICS, FIRST, END, visitor);
+                store.scanBackwards(Family.TOPICS, FIRST_KEY, END_KEY, visitor);
             }
 
             restoring.get();
@@ -150,7 +152,7 @@ final class StoreLifetimeTest {
     @Test
     void closeFromAVisitorFailsInsteadOfDeadlocking() {
         try (RocksStateStore store = open("old", step -> {})) {
-            assertThatThrownBy(() -> store.scan(Family.TOPICS, FIRST, END, (key, value) -> {
+            assertThatThrownBy(() -> store.scan(Family.TOPICS, FIRST_KEY, END_KEY, (key, value) -> {
                         closeNow(store);
                         return true;
                     }))
@@ -163,16 +165,16 @@ final class StoreLifetimeTest {
         store.close();
     }
 
-    private List<Call> reads(RocksStateStore store) {
+    private List<Call> readCalls(RocksStateStore store) {
         AtomicInteger copies = new AtomicInteger();
         return List.of(
-                () -> store.get(Family.TOPICS, FIRST),
+                () -> store.get(Family.TOPICS, FIRST_KEY),
                 () -> store.scan(
                         Family.TOPICS,
-                        FIRST,
-                        END,
+                        FIRST_KEY,
+                        END_KEY,
                         (key, value) -> store.get(Family.TOPICS, key).isPresent()),
-                () -> store.scanBackwards(Family.TOPICS, FIRST, END, (key, value) -> true),
+                () -> store.scanBackwards(Family.TOPICS, FIRST_KEY, END_KEY, (key, value) -> true),
                 store::durableAppliedIndex,
                 store::durableBytes,
                 store::paceBytesPerSecond,
@@ -183,7 +185,7 @@ final class StoreLifetimeTest {
 
     /** Repeats each kind of call on its own thread until it throws; returns once every call has succeeded. */
     private List<FutureTask<Void>> startReadersAndWriter(RocksStateStore store) throws InterruptedException {
-        List<Call> calls = new ArrayList<>(reads(store));
+        List<Call> calls = new ArrayList<>(readCalls(store));
         calls.add(() -> write(store, "old"));
         CountDownLatch running = new CountDownLatch(calls.size());
         List<FutureTask<Void>> tasks = new ArrayList<>();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class TopicReservesTest {
 
     private static final long NOW = 1000;
-    private static final long POOL = 100;
+    private static final long POOL_BYTES = 100;
 
     private final InMemoryStateStore store = new InMemoryStateStore();
     private final ReplicatedState state = ReplicatedState.of(store);
@@ -48,8 +48,8 @@ class TopicReservesTest {
                 NOW, name, retentionSettings(Optional.empty(), Optional.empty()).withReserve(Optional.of(reserve))));
     }
 
-    private static TopicReserve inPool(long bytes) {
-        return new TopicReserve(bytes, POOL, TopicReserve.UNLIMITED);
+    private static TopicReserve pooledReserve(long bytes) {
+        return new TopicReserve(bytes, POOL_BYTES, TopicReserve.UNLIMITED);
     }
 
     private long storedReserve(String name) {
@@ -57,28 +57,30 @@ class TopicReservesTest {
     }
 
     @Test
-    void reservesThatWereProposedTogetherCannotExceedThePool() {
-        create("one", inPool(60));
+    void concurrentSpaceReservationsCannotExceedThePool() {
+        create("one", pooledReserve(60));
 
-        assertThat(create("two", inPool(41))).isEqualTo(new ReserveTooLarge(41, "", POOL, 60));
+        assertThat(create("two", pooledReserve(41))).isEqualTo(new ReserveTooLarge(41, "", POOL_BYTES, 60));
         assertThat(state.topics().topic("two")).isEmpty();
-        create("two", inPool(40));
-        assertThat(alter("one", inPool(61))).isEqualTo(new ReserveTooLarge(61, "", POOL, 40));
+        create("two", pooledReserve(40));
+        assertThat(alter("one", pooledReserve(61))).isEqualTo(new ReserveTooLarge(61, "", POOL_BYTES, 40));
         assertThat(storedReserve("one")).isEqualTo(60);
     }
 
     @Test
     void limitOfANamespaceCountsOnlyItsTopicsAndDeadLetterQueues() {
-        create("ab%other", inPool(30));
-        create("%DLQ%a%group", inPool(15));
+        create("ab%other", pooledReserve(30));
+        create("%DLQ%a%group", pooledReserve(15));
 
-        assertThat(create("a%orders", new TopicReserve(6, POOL, 20))).isEqualTo(new ReserveTooLarge(6, "a", 20, 15));
-        assertThat(create("a%orders", new TopicReserve(5, POOL, 20))).isInstanceOf(TopicCommandOutcome.Created.class);
+        assertThat(create("a%orders", new TopicReserve(6, POOL_BYTES, 20)))
+                .isEqualTo(new ReserveTooLarge(6, "a", 20, 15));
+        assertThat(create("a%orders", new TopicReserve(5, POOL_BYTES, 20)))
+                .isInstanceOf(TopicCommandOutcome.Created.class);
     }
 
     @Test
-    void reserveCanBeLoweredAfterThePoolHasShrunk() {
-        create("one", inPool(60));
+    void reservedSpaceCanBeLoweredAfterThePoolShrinks() {
+        create("one", pooledReserve(60));
 
         alter("one", new TopicReserve(50, 10, TopicReserve.UNLIMITED));
 
@@ -86,8 +88,8 @@ class TopicReservesTest {
     }
 
     @Test
-    void changeOfOtherSettingsKeepsTheReserve() {
-        create("one", inPool(60));
+    void changingOtherSettingsKeepsReservedSpace() {
+        create("one", pooledReserve(60));
 
         apply(new ConfigureTopic(NOW, "one", retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty())));
 
@@ -95,14 +97,14 @@ class TopicReservesTest {
     }
 
     @Test
-    void deletedTopicFreesItsReserveAndGetsItBackWhenRestored() {
-        create("one", inPool(60));
+    void reservedSpaceIsFreedOnTopicDeleteAndRestoredOnUndelete() {
+        create("one", pooledReserve(60));
         apply(new DeleteTopic(NOW, "one", NOW + 1000));
-        create("two", inPool(POOL));
+        create("two", pooledReserve(POOL_BYTES));
 
         apply(RestoreOrPurgeDeleted.ofTopic(NOW, 1, UndoWindow.Action.BACK, 0, 0, "one"));
 
         assertThat(storedReserve("one")).isEqualTo(60);
-        assertThat(storedReserve("two")).isEqualTo(POOL);
+        assertThat(storedReserve("two")).isEqualTo(POOL_BYTES);
     }
 }

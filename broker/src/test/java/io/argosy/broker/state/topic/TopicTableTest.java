@@ -32,7 +32,7 @@ class TopicTableTest {
     private static final Duration HOUR = Duration.ofHours(1);
 
     private final InMemoryStateStore store = new InMemoryStateStore();
-    private long applied;
+    private long appliedIndex;
     private final LeaderFixture leader = new LeaderFixture(store);
 
     private TopicCommandOutcome create(String name, int queueCount) {
@@ -44,7 +44,7 @@ class TopicTableTest {
     }
 
     @Test
-    void secondCreationOfANameChangesNothing() {
+    void creatingAnExistingTopicChangesNothing() {
         TopicView first = topicView("a", 1, 8, HOUR);
 
         assertThat(create("a", 8)).isEqualTo(new TopicCommandOutcome.Created(first));
@@ -54,17 +54,17 @@ class TopicTableTest {
         assertThat(leader.topics.topic(1)).contains(first);
     }
 
-    private BrokerGroupStage change(BrokerGroupStage stage, long emptyAtIndex) {
+    private BrokerGroupStage setStage(BrokerGroupStage stage, long emptyAtIndex) {
         return leader.commit(new SetBrokerGroupStage(1, stage, emptyAtIndex), BrokerGroupStage.class);
     }
 
     @Test
-    void changeOfTheStageRaisesTheVersionAndSurvivesARestart() {
+    void brokerGroupStageChangeBumpsTheVersionAndSurvivesARestart() {
         List<Long> told = new ArrayList<>();
         leader.topics.lifecycle().onChange(() -> told.add(leader.topics.version()));
 
-        assertThat(change(BrokerGroupStage.LEAVING, 0)).isEqualTo(BrokerGroupStage.LEAVING);
-        change(BrokerGroupStage.LEAVING, 0);
+        assertThat(setStage(BrokerGroupStage.LEAVING, 0)).isEqualTo(BrokerGroupStage.LEAVING);
+        setStage(BrokerGroupStage.LEAVING, 0);
         store.flush();
 
         assertThat(told).containsExactly(1L);
@@ -76,21 +76,21 @@ class TopicTableTest {
     @Test
     void groupIsRemovedOnlyIfDrainingAndStillEmpty() {
         long index = leader.commit(new CreateTopic(1, "a", 1, HOUR));
-        assertThat(change(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.SERVING);
+        assertThat(setStage(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.SERVING);
 
         index = leader.commit(new SetBrokerGroupStage(1, BrokerGroupStage.LEAVING, 0));
         create("b", 1);
-        assertThat(change(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.LEAVING);
+        assertThat(setStage(BrokerGroupStage.GONE, index)).isEqualTo(BrokerGroupStage.LEAVING);
         assertThat(leader.topics.all()).hasSize(2);
 
-        assertThat(change(BrokerGroupStage.GONE, index + 2)).isEqualTo(BrokerGroupStage.GONE);
-        assertThat(change(BrokerGroupStage.SERVING, 0)).isEqualTo(BrokerGroupStage.GONE);
+        assertThat(setStage(BrokerGroupStage.GONE, index + 2)).isEqualTo(BrokerGroupStage.GONE);
+        assertThat(setStage(BrokerGroupStage.SERVING, 0)).isEqualTo(BrokerGroupStage.GONE);
         create("c", 1);
         assertThat(leader.topics.all()).isEmpty();
     }
 
     @Test
-    void idsAreNotUsedAgain() {
+    void topicIdsAreNotReused() {
         create("a", 1);
         assertThat(delete("a")).isInstanceOf(TopicCommandOutcome.Deleted.class);
         create("a", 1);
@@ -146,7 +146,7 @@ class TopicTableTest {
 
     /** In one run, whose rows are written together. */
     @Test
-    void lastChangeWinsWhenATopicIsCreatedAlteredAndDeletedTogether() {
+    void lastChangeWinsWhenCreateAlterAndDeleteAreInOneBatch() {
         TopicSettings refuse = retentionSettings(Optional.of(FullLogPolicy.REFUSE), Optional.empty());
         leader.machine.apply(Stream.of(
                         new CreateTopic(1, "a", 1, HOUR),
@@ -154,7 +154,7 @@ class TopicTableTest {
                         new CreateTopic(1, "b", 1, HOUR),
                         new ConfigureTopic(1, "b", refuse),
                         new DeleteTopic(1, "b"))
-                .map(command -> LogEntry.of(++applied, 1, EntryType.COMMAND, command.encode()))
+                .map(command -> LogEntry.of(++appliedIndex, 1, EntryType.COMMAND, command.encode()))
                 .toList());
 
         assertThat(new TopicTable(store).all())
@@ -164,7 +164,7 @@ class TopicTableTest {
 
     /** An upgraded group without settings stays as it is. */
     @Test
-    void withoutSettingsTheBytesAreThoseOfTheFirstFormat() {
+    void topicWithoutSettingsUsesTheOriginalEncoding() {
         create("a", 1);
         byte[] plain = store.get(Family.TOPICS, new byte[] {0, 0, 0, 1}).orElseThrow();
         assertThat(plain).hasSize(14).startsWith(1);

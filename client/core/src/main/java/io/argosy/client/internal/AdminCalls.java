@@ -60,7 +60,7 @@ public record AdminCalls(ClusterLink link, RequestHeaderSigner signer, Duration 
                     long waitMillis = link.backoffMillis(round);
                     return link.nanoTime() + waitMillis * 1_000_000 - deadlineNanos >= 0
                             ? CompletableFuture.failedFuture(failure)
-                            : after(waitMillis).thenCompose(due -> brokerGroups(deadlineNanos, round + 1));
+                            : delay(waitMillis).thenCompose(due -> brokerGroups(deadlineNanos, round + 1));
                 });
     }
 
@@ -130,10 +130,10 @@ public record AdminCalls(ClusterLink link, RequestHeaderSigner signer, Duration 
                 .handle((route, notYet) -> Optional.ofNullable(route).filter(wanted))
                 .thenCompose(route -> route.isPresent() || link.nanoTime() - deadlineNanos >= 0
                         ? CompletableFuture.completedFuture(null)
-                        : after(RETRY_MILLIS).thenCompose(due -> awaitRoute(topic, wanted, deadlineNanos)));
+                        : delay(RETRY_MILLIS).thenCompose(due -> awaitRoute(topic, wanted, deadlineNanos)));
     }
 
-    private CompletableFuture<Void> after(long delayMillis) {
+    private CompletableFuture<Void> delay(long delayMillis) {
         CompletableFuture<Void> due = new CompletableFuture<>();
         link.schedule(delayMillis * 1_000_000, () -> {
             if (link.isClosed()) {

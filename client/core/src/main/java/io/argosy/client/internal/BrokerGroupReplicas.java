@@ -24,7 +24,7 @@ final class BrokerGroupReplicas {
      * <p>With a lower limit, a slowly starting broker group would count as down. Its messages would then be resent to
      * another broker group, and could be duplicated.
      */
-    private static final int UNANSWERED_MAX = 10;
+    private static final int FAILED_LOOKUPS_MAX = 10;
 
     /**
      * How long the broker group may have no leader before the client assumes that it has lost its majority. Counting
@@ -33,7 +33,7 @@ final class BrokerGroupReplicas {
     private static final long ELECTION_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     private final String name;
-    private final AtomicInteger unanswered = new AtomicInteger();
+    private final AtomicInteger failedLookups = new AtomicInteger();
     private final AtomicInteger roundRobin = new AtomicInteger();
     private volatile List<HostPort> replicas = List.of();
     private volatile @Nullable HostPort leader;
@@ -79,7 +79,7 @@ final class BrokerGroupReplicas {
      * @param silent whether the replica neither responded nor refused the connection
      */
     void recordLookup(boolean silent) {
-        unanswered.updateAndGet(before -> silent ? Math.min(before + 1, UNANSWERED_MAX) : 0);
+        failedLookups.updateAndGet(before -> silent ? Math.min(before + 1, FAILED_LOOKUPS_MAX) : 0);
     }
 
     synchronized void recordLeadership(boolean hasLeader, long nowNanos) {
@@ -105,10 +105,10 @@ final class BrokerGroupReplicas {
 
     /** Returns whether no replica has responded for several seconds. */
     boolean isUnresponsive() {
-        return unanswered.get() == UNANSWERED_MAX;
+        return failedLookups.get() == FAILED_LOOKUPS_MAX;
     }
 
-    void learnReplicas(List<HostPort> addresses) {
+    void updateReplicas(List<HostPort> addresses) {
         replicas = List.copyOf(addresses);
     }
 
@@ -162,7 +162,7 @@ final class BrokerGroupReplicas {
      * Picks a replica that is not in {@code others}. Prefers replicas with a working connection, and gives the leader
      * no priority.
      */
-    Optional<HostPort> anyBut(Set<HostPort> others, ConnectionPool connections) {
+    Optional<HostPort> pickExcluding(Set<HostPort> others, ConnectionPool connections) {
         return pickReplica(replicas, roundRobin, others, connections);
     }
 

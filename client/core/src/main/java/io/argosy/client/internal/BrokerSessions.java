@@ -52,8 +52,8 @@ public final class BrokerSessions implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerSessions.class);
 
-    private static final Duration HEARTBEAT = Duration.ofSeconds(10);
-    private static final Duration SETTINGS_REPEAT = Duration.ofMinutes(5);
+    private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration SETTINGS_SYNC_INTERVAL = Duration.ofMinutes(5);
     private static final long REOPEN_MILLIS = 1_000;
     private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
@@ -80,7 +80,7 @@ public final class BrokerSessions implements AutoCloseable {
          * Handles a broker's request to verify a consumer: passes the enclosed test message to the consumer's listener,
          * and returns the listener's result.
          */
-        default CompletableFuture<Status> verify(VerifyMessageCommand command) {
+        default CompletableFuture<Status> verifyConsumption(VerifyMessageCommand command) {
             return CompletableFuture.completedFuture(
                     Status.newBuilder().setCode(Code.NOT_IMPLEMENTED).build());
         }
@@ -94,15 +94,15 @@ public final class BrokerSessions implements AutoCloseable {
     private final Owner owner;
     private final Map<String, GroupSession> streams = new ConcurrentHashMap<>();
     private final Runnable stopHeartbeats;
-    private final Runnable stopRepeats;
+    private final Runnable stopSettingsSync;
     private volatile boolean closed;
 
     public BrokerSessions(ClusterLink link, RequestHeaderSigner signer, Owner owner) {
         this.link = link;
         this.signer = signer;
         this.owner = owner;
-        this.stopHeartbeats = link.schedulePeriodic(HEARTBEAT, this::heartbeat);
-        this.stopRepeats = link.schedulePeriodic(SETTINGS_REPEAT, this::repeatSettings);
+        this.stopHeartbeats = link.schedulePeriodic(HEARTBEAT_INTERVAL, this::heartbeat);
+        this.stopSettingsSync = link.schedulePeriodic(SETTINGS_SYNC_INTERVAL, this::resendSettings);
     }
 
     /** Opens a session with the broker group, unless one exists. */
@@ -119,7 +119,7 @@ public final class BrokerSessions implements AutoCloseable {
      * Sends this client's settings again to every broker group with which it has a session, for example because its
      * list of topics changed.
      */
-    public void repeatSettings() {
+    public void resendSettings() {
         streams.values().forEach(GroupSession::sendSettings);
     }
 
@@ -155,7 +155,7 @@ public final class BrokerSessions implements AutoCloseable {
         }
         closed = true;
         stopHeartbeats.run();
-        stopRepeats.run();
+        stopSettingsSync.run();
         NotifyClientTerminationRequest.Builder request = NotifyClientTerminationRequest.newBuilder();
         owner.group().ifPresent(name -> request.setGroup(RouteQueue.resource(signer.namespace(), name)));
 
@@ -179,7 +179,7 @@ public final class BrokerSessions implements AutoCloseable {
                 .orTimeout(1, TimeUnit.SECONDS)
                 .handle((ignored, failure) -> true)
                 .join();
-        streams.values().forEach(GroupSession::end);
+        streams.values().forEach(GroupSession::closeStream);
     }
 
     /** Converts the configured bootstrap addresses to the protocol's {@code Endpoints} message. */
@@ -232,7 +232,7 @@ public final class BrokerSessions implements AutoCloseable {
                 }
                 Optional<HostPort> server = link.pickServer(new RequestTarget.Group(brokerGroup), Set.of());
                 if (server.isEmpty()) {
-                    link.after(REOPEN_MILLIS, this::open);
+                    link.trySchedule(REOPEN_MILLIS, this::open);
                     return;
                 }
                 call = new TelemetryCall(server.get(), this);
@@ -244,7 +244,7 @@ public final class BrokerSessions implements AutoCloseable {
             if (which.equals(call)) {
                 call = null;
                 log.debug("telemetry stream ended group={} status={}", brokerGroup, status);
-                link.after(REOPEN_MILLIS, this::open);
+                link.trySchedule(REOPEN_MILLIS, this::open);
             }
         }
 
@@ -258,7 +258,7 @@ public final class BrokerSessions implements AutoCloseable {
             }
         }
 
-        private void receive(TelemetryCommand command) {
+        private void onCommand(TelemetryCommand command) {
             switch (command.getCommandCase()) {
                 case SETTINGS -> owner.onSettings(command.getSettings());
                 case PRINT_THREAD_STACK_TRACE_COMMAND ->
@@ -270,7 +270,7 @@ public final class BrokerSessions implements AutoCloseable {
                                     .setThreadStackTrace(threadDump()))
                             .build());
                 case VERIFY_MESSAGE_COMMAND ->
-                    owner.verify(command.getVerifyMessageCommand())
+                    owner.verifyConsumption(command.getVerifyMessageCommand())
                             .thenAccept(status -> send(TelemetryCommand.newBuilder()
                                     .setStatus(status)
                                     .setVerifyMessageResult(VerifyMessageResult.newBuilder()
@@ -291,11 +291,11 @@ public final class BrokerSessions implements AutoCloseable {
             }
         }
 
-        synchronized void end() {
+        synchronized void closeStream() {
             ended = true;
             if (call != null) {
                 call.call.halfClose();
-                call.call.end(io.grpc.Status.CANCELLED.withDescription("client closed"));
+                call.call.cancel(io.grpc.Status.CANCELLED.withDescription("client closed"));
                 call = null;
             }
         }
@@ -319,7 +319,7 @@ public final class BrokerSessions implements AutoCloseable {
         @Override
         public void onResponse(TelemetryCommand command) {
             call.requestNext();
-            stream.receive(command);
+            stream.onCommand(command);
         }
 
         @Override

@@ -17,7 +17,7 @@ public final class CallbackDeadlockGuard {
 
     private static final ThreadLocal<Boolean> IN_CALLBACK = ThreadLocal.withInitial(() -> false);
 
-    private static final ThreadLocal<Deque<Runnable>> DEFERRED = ThreadLocal.withInitial(ArrayDeque::new);
+    private static final ThreadLocal<Deque<Runnable>> DEFERRED_TASKS = ThreadLocal.withInitial(ArrayDeque::new);
 
     private CallbackDeadlockGuard() {}
 
@@ -28,7 +28,7 @@ public final class CallbackDeadlockGuard {
             callback.run();
         } finally {
             IN_CALLBACK.set(outer);
-            Deque<Runnable> tasks = DEFERRED.get();
+            Deque<Runnable> tasks = DEFERRED_TASKS.get();
             while (!outer && !tasks.isEmpty()) {
                 tasks.remove().run();
             }
@@ -42,7 +42,7 @@ public final class CallbackDeadlockGuard {
      */
     public static void defer(Runnable task) {
         if (isInCallback()) {
-            DEFERRED.get().add(task);
+            DEFERRED_TASKS.get().add(task);
         } else {
             task.run();
         }
@@ -61,7 +61,7 @@ public final class CallbackDeadlockGuard {
     }
 
     /** Waits until the future completes, normally or exceptionally. Returns false on timeout or interruption. */
-    public static boolean awaitEnd(CompletableFuture<?> future, Duration timeout) {
+    public static boolean awaitCompletion(CompletableFuture<?> future, Duration timeout) {
         checkMayBlock();
         try {
             future.get(timeout.toNanos(), TimeUnit.NANOSECONDS);

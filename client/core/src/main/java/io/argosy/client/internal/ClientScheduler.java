@@ -16,7 +16,7 @@ public interface ClientScheduler {
      * Runs the task once after the delay. The task runs even if {@link #stop} has been called, because operations in
      * progress rely on such tasks to complete.
      */
-    void after(long delayNanos, Runnable task);
+    void schedule(long delayNanos, Runnable task);
 
     /** Runs the task periodically, until the returned action is run or {@link #stop} is called. */
     Runnable schedulePeriodic(long periodNanos, Runnable task);

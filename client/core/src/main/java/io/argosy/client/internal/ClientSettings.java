@@ -24,7 +24,7 @@ public record ClientSettings(
         Optional<AccessKey> accessKey,
         boolean tls,
         Optional<Path> trustedCertificates,
-        boolean anyCertificate,
+        boolean trustAnyCertificate,
         Optional<PemFiles> certificate,
         Duration requestTimeout,
         InstantSource clock) {

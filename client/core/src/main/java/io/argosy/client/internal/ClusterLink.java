@@ -48,10 +48,10 @@ public final class ClusterLink implements AutoCloseable {
         this.settings = settings;
         this.scheduler = environment.scheduler();
         this.random = environment.random();
-        this.connections = new ConnectionPool(environment.channelFactory(), this::connectionLost);
+        this.connections = new ConnectionPool(environment.channelFactory(), this::onConnectionLost);
         this.leaders = new LeaderTracker(this, signer);
-        this.routes = new RouteCache(this, signer, leaders::learnReplicas);
-        schedulePeriodic(Duration.ofSeconds(1), connections::retryBroken);
+        this.routes = new RouteCache(this, signer, leaders::updateReplicas);
+        schedulePeriodic(Duration.ofSeconds(1), connections::resetConnectBackoff);
     }
 
     public ClientSettings settings() {
@@ -66,9 +66,9 @@ public final class ClusterLink implements AutoCloseable {
         return closed;
     }
 
-    private void connectionLost(HostPort server) {
+    private void onConnectionLost(HostPort server) {
         if (!closed) {
-            leaders.connectionLost(server);
+            leaders.onConnectionLost(server);
         }
     }
 
@@ -80,28 +80,28 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /** Schedules the task on the timer thread. Returns false, without scheduling it, if the client is closed. */
-    public boolean after(long delayMillis, Runnable task) {
-        return afterNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis), task);
+    public boolean trySchedule(long delayMillis, Runnable task) {
+        return tryScheduleNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis), task);
     }
 
     /**
      * Schedules the task on the timer thread, with the delay in nanoseconds. Returns false, without scheduling the
      * task, if the client is closed.
      */
-    public boolean afterNanos(long delayNanos, Runnable task) {
+    public boolean tryScheduleNanos(long delayNanos, Runnable task) {
         if (closed) {
             return false;
         }
-        scheduler.after(delayNanos, task);
+        scheduler.schedule(delayNanos, task);
         return true;
     }
 
     /**
-     * Schedules the task on the timer thread. Unlike {@code after}, this works even once the client is closed, because
+     * Schedules the task on the timer thread. Unlike {@code trySchedule}, this works even once the client is closed, because
      * a caller may be blocked waiting for a result that the task delivers.
      */
     void schedule(long delayNanos, Runnable task) {
-        scheduler.after(delayNanos, task);
+        scheduler.schedule(delayNanos, task);
     }
 
     /** Runs the task periodically on the timer thread, until the client is closed or the returned action is run. */
@@ -118,7 +118,7 @@ public final class ClusterLink implements AutoCloseable {
         return full / 2 + random.nextLong(full / 2 + 1);
     }
 
-    CallOptions endingAfter(Duration time) {
+    CallOptions deadlineOptions(Duration time) {
         return CallOptions.DEFAULT.withDeadline(
                 Deadline.after(time.toNanos(), TimeUnit.NANOSECONDS, scheduler.ticker()));
     }
@@ -189,7 +189,7 @@ public final class ClusterLink implements AutoCloseable {
         var kind = status.getCause() instanceof GrpcCall.LocalFailure
                 ? CallFailure.Kind.LOCAL
                 : CallFailure.Kind.NOT_REACHABLE;
-        return new CallFailure(kind, 0, ErrorExplanations.transport(server, status, settings.tls(), given));
+        return new CallFailure(kind, 0, ErrorExplanations.explainTransport(server, status, settings.tls(), given));
     }
 
     // --- Server selection.
@@ -226,8 +226,8 @@ public final class ClusterLink implements AutoCloseable {
     }
 
     /** Fetches the broker group's current UUID from one of its replicas. Fails with a {@link CallFailure}. */
-    public CompletableFuture<ByteString> uuidNow(String group) {
-        return leaders.uuidNow(group, settings.requestTimeout());
+    public CompletableFuture<ByteString> fetchGroupUuid(String group) {
+        return leaders.fetchGroupUuid(group, settings.requestTimeout());
     }
 
     /**
@@ -260,7 +260,7 @@ public final class ClusterLink implements AutoCloseable {
     /** Rechecks the leader after a server returned a retryable error, which may mean that there is no leader. */
     void recheckLeader(RequestTarget target) {
         if (target instanceof RequestTarget.Group wanted) {
-            leaders.recheck(wanted.name());
+            leaders.recheckLeader(wanted.name());
         }
     }
 
@@ -298,7 +298,7 @@ public final class ClusterLink implements AutoCloseable {
      */
     CompletableFuture<List<GroupView>> discoverGroups(Duration timeout) {
         return describeCluster(timeout).thenApply(cluster -> {
-            leaders.track(cluster);
+            leaders.trackGroups(cluster);
             return cluster.getGroupsList();
         });
     }
@@ -314,12 +314,12 @@ public final class ClusterLink implements AutoCloseable {
      * Registers a listener that is called, on a network thread, with every topic route that this client fetches. If a
      * route has not changed, the listener gets the same object as before.
      */
-    public void onRoute(Consumer<TopicRoute> listener) {
+    public void addRouteListener(Consumer<TopicRoute> listener) {
         routes.addListener(listener);
     }
 
     public void removeRouteListener(Consumer<TopicRoute> listener) {
-        routes.stopListening(listener);
+        routes.removeListener(listener);
     }
 
     /** Refreshes the topic's route now, for example because a server did not know a queue. */

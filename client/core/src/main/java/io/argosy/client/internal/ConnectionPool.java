@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 final class ConnectionPool {
 
     private final ChannelFactory channelFactory;
-    private final Consumer<HostPort> onLost;
+    private final Consumer<HostPort> onConnectionLost;
     private final Map<HostPort, ManagedChannel> channels = new ConcurrentHashMap<>();
     /**
      * The servers whose connection has failed and has not yet been reestablished. A server stays in this set while a
@@ -31,11 +31,11 @@ final class ConnectionPool {
     /**
      * Creates an empty set of connections.
      *
-     * @param onLost called on a network thread when an established connection is lost
+     * @param onConnectionLost called on a network thread when an established connection is lost
      */
-    ConnectionPool(ChannelFactory channelFactory, Consumer<HostPort> onLost) {
+    ConnectionPool(ChannelFactory channelFactory, Consumer<HostPort> onConnectionLost) {
         this.channelFactory = channelFactory;
-        this.onLost = onLost;
+        this.onConnectionLost = onConnectionLost;
     }
 
     ManagedChannel channel(HostPort server) {
@@ -70,7 +70,7 @@ final class ConnectionPool {
     }
 
     /** Resets the reconnect backoff of failed connections. Called every second. */
-    void retryBroken() {
+    void resetConnectBackoff() {
         for (ManagedChannel channel : channels.values()) {
             ConnectivityState state = channel.getState(true);
             if (state == ConnectivityState.TRANSIENT_FAILURE) {
@@ -95,14 +95,14 @@ final class ConnectionPool {
 
     private ManagedChannel open(HostPort server) {
         ManagedChannel channel = channelFactory.dial(server);
-        watch(server, channel, ConnectivityState.IDLE);
+        watchState(server, channel, ConnectivityState.IDLE);
         if (closed) {
             channel.shutdownNow();
         }
         return channel;
     }
 
-    private void watch(HostPort server, ManagedChannel channel, ConnectivityState last) {
+    private void watchState(HostPort server, ManagedChannel channel, ConnectivityState last) {
         ConnectivityState now = channel.getState(false);
         if (now == ConnectivityState.SHUTDOWN) {
             return;
@@ -113,8 +113,8 @@ final class ConnectionPool {
             failedServers.remove(server);
         }
         if (last == ConnectivityState.READY && now != ConnectivityState.READY) {
-            onLost.accept(server);
+            onConnectionLost.accept(server);
         }
-        channel.notifyWhenStateChanged(now, () -> watch(server, channel, now));
+        channel.notifyWhenStateChanged(now, () -> watchState(server, channel, now));
     }
 }

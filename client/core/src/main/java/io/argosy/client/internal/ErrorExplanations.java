@@ -19,12 +19,12 @@ final class ErrorExplanations {
      * @param tls whether this client uses TLS
      * @param given whether the application configured this server, as opposed to a replica found by discovery
      */
-    static String transport(HostPort server, Status status, boolean tls, boolean given) {
+    static String explainTransport(HostPort server, Status status, boolean tls, boolean given) {
         if (status.getCause() instanceof GrpcCall.LocalFailure local) {
             return "an error in this client ended the request to " + server + ": " + local.getMessage();
         }
         String portAdvice = given ? PORT_ADVICE : "";
-        for (Throwable cause = status.getCause(); cause != null; cause = next(cause)) {
+        for (Throwable cause = status.getCause(); cause != null; cause = nextCause(cause)) {
             if (cause instanceof UnknownHostException) {
                 return "host name '" + server.host() + "' cannot be resolved; check the endpoints for a typing error";
             }
@@ -69,7 +69,7 @@ final class ErrorExplanations {
 
     /** Returns whether the request cannot have been sent, because no connection was established. */
     static boolean neverConnected(Status status) {
-        for (Throwable cause = status.getCause(); cause != null; cause = next(cause)) {
+        for (Throwable cause = status.getCause(); cause != null; cause = nextCause(cause)) {
             if (cause instanceof ConnectException || cause instanceof UnknownHostException) {
                 return true;
             }
@@ -91,12 +91,12 @@ final class ErrorExplanations {
         return text.contains("timed out") ? "timed out" : text;
     }
 
-    private static @Nullable Throwable next(Throwable cause) {
+    private static @Nullable Throwable nextCause(Throwable cause) {
         return cause.getCause() == cause ? null : cause.getCause();
     }
 
     /** Returns advice for a RocketMQ status code, or an empty string if the server's message is sufficient. */
-    static String remedy(int code, String serverMessage) {
+    static String adviceFor(int code, String serverMessage) {
         return switch (code) {
             case 40402 -> "create it with 'argosy topic create <name>', or check the name";
             case 40403 -> "check the name of the consumer group";

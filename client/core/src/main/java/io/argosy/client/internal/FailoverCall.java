@@ -35,28 +35,28 @@ final class FailoverCall<Q, R> {
     private final ClusterLink link;
     private final Spec<Q, R> spec;
     private final long deadlineNanos;
-    private final ResponseCallback<R> reply;
+    private final ResponseCallback<R> callback;
     private final Set<HostPort> triedServers = new HashSet<>(4);
-    private int round;
-    private boolean maybeDone;
-    private @Nullable CallFailure last;
+    private int retryRound;
+    private boolean outcomeUnknown;
+    private @Nullable CallFailure lastFailure;
 
-    FailoverCall(ClusterLink link, Spec<Q, R> spec, long deadlineNanos, ResponseCallback<R> reply) {
+    FailoverCall(ClusterLink link, Spec<Q, R> spec, long deadlineNanos, ResponseCallback<R> callback) {
         this.link = link;
         this.spec = spec;
         this.deadlineNanos = deadlineNanos;
-        this.reply = reply;
+        this.callback = callback;
     }
 
     void attempt() {
         long leftNanos = deadlineNanos - link.nanoTime();
         if (link.isClosed()) {
             fail(new CallFailure(Kind.CLOSED, 0, spec.description + " ended: the client was closed"));
-        } else if (leftNanos <= 0 || reply.isAbandoned()) {
+        } else if (leftNanos <= 0 || callback.isAbandoned()) {
             fail(CallFailure.expired(
                     spec.description,
-                    maybeDone && spec.target instanceof RequestTarget.Group,
-                    last,
+                    outcomeUnknown && spec.target instanceof RequestTarget.Group,
+                    lastFailure,
                     "no server was known"));
         } else {
             Optional<HostPort> server = link.pickServer(spec.target, triedServers);
@@ -74,7 +74,7 @@ final class FailoverCall<Q, R> {
 
     private void retryLater() {
         long leftNanos = Math.max(0, deadlineNanos - link.nanoTime());
-        link.schedule(Math.min(leftNanos, link.backoffMillis(round++) * 1_000_000), this::attempt);
+        link.schedule(Math.min(leftNanos, link.backoffMillis(retryRound++) * 1_000_000), this::attempt);
     }
 
     /**
@@ -82,12 +82,12 @@ final class FailoverCall<Q, R> {
      * method that started the RPC has returned.
      */
     private void fail(CallFailure failure) {
-        link.schedule(0, () -> reply.failed(failure));
+        link.schedule(0, () -> callback.failed(failure));
     }
 
-    private void mayBeDone() {
-        maybeDone = true;
-        reply.onUnknownOutcome();
+    private void markOutcomeUnknown() {
+        outcomeUnknown = true;
+        callback.onUnknownOutcome();
     }
 
     private final class Attempt implements GrpcCall.Listener<R> {
@@ -99,7 +99,7 @@ final class FailoverCall<Q, R> {
         Attempt(HostPort server, Duration timeout) {
             this.server = server;
             this.call = new GrpcCall<>(
-                    link, new GrpcCall.Spec<>(server, spec.method, link.endingAfter(timeout), spec.signer), this);
+                    link, new GrpcCall.Spec<>(server, spec.method, link.deadlineOptions(timeout), spec.signer), this);
         }
 
         void start() {
@@ -111,7 +111,7 @@ final class FailoverCall<Q, R> {
 
         /** Abandons this attempt, because the server is unresponsive and another replica has become the leader. */
         private void abandon() {
-            call.end(Status.CANCELLED.withDescription("another replica is the leader"));
+            call.cancel(Status.CANCELLED.withDescription("another replica is the leader"));
         }
 
         @Override
@@ -150,30 +150,31 @@ final class FailoverCall<Q, R> {
             io.argosy.proto.v2.Status status = spec.status.apply(message);
             Code code = status.getCode();
             if (!StatusCodeClassifier.isRetryable(code)) {
-                reply.onResponse(message);
+                callback.onResponse(message);
                 return;
             }
             if (StatusCodeClassifier.isUnknownOutcome(code)) {
-                mayBeDone();
+                markOutcomeUnknown();
             }
-            last = StatusCodeClassifier.failure(status, spec.description);
+            lastFailure = StatusCodeClassifier.failure(status, spec.description);
             link.recheckLeader(spec.target);
             triedServers.clear();
             retryLater();
         }
 
         private void onTransportError(Status status) {
-            if (last == null || status.getCode() != Status.Code.DEADLINE_EXCEEDED) {
+            if (lastFailure == null || status.getCode() != Status.Code.DEADLINE_EXCEEDED) {
                 // Record this error for the final report. A timeout does not replace an earlier error, which usually
                 // says more about the cause.
-                last = link.notReachable(server, status);
+                lastFailure = link.notReachable(server, status);
             }
             if (status.getCode() != Status.Code.UNIMPLEMENTED) {
                 link.invalidateLeader(spec.target, server);
             }
             switch (status.getCode()) {
                 case UNIMPLEMENTED, INVALID_ARGUMENT ->
-                    fail(new CallFailure(Kind.REFUSED, 0, spec.description + " was rejected: " + last.getMessage()));
+                    fail(new CallFailure(
+                            Kind.REFUSED, 0, spec.description + " was rejected: " + lastFailure.getMessage()));
                 case FAILED_PRECONDITION ->
                     fail(new CallFailure(
                             Kind.REFUSED, 0, spec.description + " was rejected: " + status.getDescription()));
@@ -181,7 +182,7 @@ final class FailoverCall<Q, R> {
                 default -> {
                     // The request may already have been sent when the connection failed or the attempt timed out.
                     if (!ErrorExplanations.neverConnected(status)) {
-                        mayBeDone();
+                        markOutcomeUnknown();
                     }
                     attempt();
                 }

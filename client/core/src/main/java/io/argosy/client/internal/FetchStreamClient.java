@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * another replica if the stream fails or is unresponsive, or if the replica lacks a message. Thread-safe; response
  * callbacks run without the lock, on a network thread or the timer thread.
  *
- * <p>Each request stays in the {@link #open} map until its response arrives, and a new stream resends everything in
+ * <p>Each request stays in the {@link #pendingFetches} map until its response arrives, and a new stream resends everything in
  * that map. While the map is not empty, {@link #checkStream} periodically ensures that there is a responsive stream.
  */
 public final class FetchStreamClient implements AutoCloseable {
@@ -37,12 +37,12 @@ public final class FetchStreamClient implements AutoCloseable {
     private static final int INBOUND_MESSAGES = 4;
 
     private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long SHORT_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     /**
      * How long the client avoids fetching from a replica that did not have a requested message or returned corrupt
      * data.
      */
-    private static final long AVOID_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long AVOID_REPLICA_NANOS = TimeUnit.SECONDS.toNanos(10);
     /**
      * How many times a fetch request may be answered with "this replica lacks the message" before the client stops
      * trying other replicas and passes the error on.
@@ -56,7 +56,7 @@ public final class FetchStreamClient implements AutoCloseable {
 
     // The fetch requests that await a response, by correlation ID. This field and those below are guarded by this
     // object's monitor.
-    private final Map<Long, PendingFetch> open = new LinkedHashMap<>();
+    private final Map<Long, PendingFetch> pendingFetches = new LinkedHashMap<>();
     private final Map<HostPort, Long> avoidedUntilNanos = new HashMap<>();
     /**
      * The open Fetch gRPC stream, or null if there is none. While it is null, the next stream is opened no earlier than
@@ -66,21 +66,21 @@ public final class FetchStreamClient implements AutoCloseable {
 
     private long reopenNanos;
     private long longestWaitNanos;
-    private long lastCorrelation;
+    private long lastCorrelationId;
     private int failures;
     private boolean closed;
 
     public static final class PendingFetch {
-        private final long correlation;
+        private final long correlationId;
         private final FetchRequest request;
-        private final ResponseCallback<ParsedFetchResponse> reply;
+        private final ResponseCallback<ParsedFetchResponse> callback;
         /** How many times a replica has answered this request by saying that it lacks the requested message. */
         private int missingDataCount;
 
-        private PendingFetch(long correlation, FetchRequest request, ResponseCallback<ParsedFetchResponse> reply) {
-            this.correlation = correlation;
+        private PendingFetch(long correlationId, FetchRequest request, ResponseCallback<ParsedFetchResponse> callback) {
+            this.correlationId = correlationId;
             this.request = request;
-            this.reply = reply;
+            this.callback = callback;
         }
     }
 
@@ -100,14 +100,14 @@ public final class FetchStreamClient implements AutoCloseable {
      * @param reply the callback, which is invoked after this method has returned
      */
     public synchronized PendingFetch fetch(FetchRequest.Builder request, ResponseCallback<ParsedFetchResponse> reply) {
-        long correlation = ++lastCorrelation;
+        long correlation = ++lastCorrelationId;
         PendingFetch fetch = new PendingFetch(
                 correlation, request.setCorrelation(correlation).build(), reply);
         if (!closed) {
-            if (stream != null && open.isEmpty()) {
-                stream.waitingNanos = link.nanoTime();
+            if (stream != null && pendingFetches.isEmpty()) {
+                stream.waitStartNanos = link.nanoTime();
             }
-            open.put(correlation, fetch);
+            pendingFetches.put(correlation, fetch);
             longestWaitNanos = Math.max(longestWaitNanos, TimeUnit.MILLISECONDS.toNanos(fetch.request.getWaitMillis()));
             if (stream != null) {
                 stream.send(fetch);
@@ -121,25 +121,25 @@ public final class FetchStreamClient implements AutoCloseable {
 
     /** Cancels a fetch request. The request's callback will not be invoked, unless the invocation has already begun. */
     public synchronized void cancel(PendingFetch fetch) {
-        open.remove(fetch.correlation);
+        pendingFetches.remove(fetch.correlationId);
     }
 
     /**
      * Moves fetching to another replica, and avoids the current replica for a while. Called when the current replica
      * has returned corrupt data.
      */
-    public synchronized void distrustServer() {
+    public synchronized void avoidCurrentServer() {
         if (stream != null) {
-            abandon(stream, true, 0);
+            abandonStream(stream, true, 0);
         }
     }
 
     @Override
     public synchronized void close() {
         closed = true;
-        open.clear();
+        pendingFetches.clear();
         if (stream != null) {
-            abandon(stream, false, 0);
+            abandonStream(stream, false, 0);
         }
     }
 
@@ -149,19 +149,19 @@ public final class FetchStreamClient implements AutoCloseable {
      * Closes the given gRPC stream. The unanswered fetch requests are resent on a new stream, which opens after
      * {@code waitNanos}.
      */
-    private void abandon(Stream left, boolean avoid, long waitNanos) {
+    private void abandonStream(Stream left, boolean avoid, long waitNanos) {
         if (avoid) {
-            avoidedUntilNanos.put(left.server, link.nanoTime() + AVOID_NANOS);
+            avoidedUntilNanos.put(left.server, link.nanoTime() + AVOID_REPLICA_NANOS);
         }
         stream = null;
-        left.call.end(Status.CANCELLED.withDescription("no longer wanted"));
+        left.call.cancel(Status.CANCELLED.withDescription("no longer wanted"));
         reopenNanos = link.nanoTime() + waitNanos;
         openIfDue();
     }
 
     private void openIfDue() {
         long now = link.nanoTime();
-        if (closed || open.isEmpty() || link.isClosed()) {
+        if (closed || pendingFetches.isEmpty() || link.isClosed()) {
             return;
         }
         if (now - reopenNanos < 0) {
@@ -171,10 +171,10 @@ public final class FetchStreamClient implements AutoCloseable {
         Optional<HostPort> server = pickServer();
         if (server.isPresent()) {
             stream = new Stream(server.get());
-            open.values().forEach(stream::send);
+            pendingFetches.values().forEach(stream::send);
         } else {
-            reopenNanos = now + SOON_NANOS;
-            timeoutCheck.scheduleWithin(SOON_NANOS);
+            reopenNanos = now + SHORT_RETRY_NANOS;
+            timeoutCheck.scheduleWithin(SHORT_RETRY_NANOS);
         }
     }
 
@@ -196,15 +196,15 @@ public final class FetchStreamClient implements AutoCloseable {
     // --- The following methods handle timer ticks and gRPC stream events.
 
     private synchronized long checkStream() {
-        if (closed || open.isEmpty() || link.isClosed()) {
+        if (closed || pendingFetches.isEmpty() || link.isClosed()) {
             return RecurringCheck.NEVER;
         }
         if (stream == null) {
             openIfDue();
         } else if (isUnresponsive(stream)) {
-            abandon(stream, true, 0);
-        } else if (isBehind(stream)) {
-            abandon(stream, false, 0);
+            abandonStream(stream, true, 0);
+        } else if (shouldSwitchToLeader(stream)) {
+            abandonStream(stream, false, 0);
         }
         return CHECK_NANOS;
     }
@@ -215,14 +215,14 @@ public final class FetchStreamClient implements AutoCloseable {
      */
     private boolean isUnresponsive(Stream current) {
         long timeoutNanos = longestWaitNanos + link.settings().requestTimeout().toNanos();
-        return link.nanoTime() - current.waitingNanos >= timeoutNanos;
+        return link.nanoTime() - current.waitStartNanos >= timeoutNanos;
     }
 
     /**
      * Returns whether the given gRPC stream is connected to a follower and should be reopened to the leader. The leader
      * is preferred because it learns of new messages first.
      */
-    private boolean isBehind(Stream current) {
+    private boolean shouldSwitchToLeader(Stream current) {
         Optional<HostPort> leader = link.leader(group.name());
         return leader.isPresent()
                 && !leader.get().equals(current.server)
@@ -234,17 +234,17 @@ public final class FetchStreamClient implements AutoCloseable {
      * ignored, because the request was canceled or will be resent to another replica.
      */
     private synchronized Optional<PendingFetch> onResponse(Stream from, ParsedFetchResponse response) {
-        PendingFetch fetch = open.get(response.correlation());
+        PendingFetch fetch = pendingFetches.get(response.correlationId());
         if (stream != from || fetch == null) {
             return Optional.empty();
         }
-        from.waitingNanos = link.nanoTime();
+        from.waitStartNanos = link.nanoTime();
         failures = 0;
         if (response.code() == Code.HA_NOT_AVAILABLE_VALUE && ++fetch.missingDataCount < MISSING_DATA_MAX) {
-            abandon(from, true, SOON_NANOS);
+            abandonStream(from, true, SHORT_RETRY_NANOS);
             return Optional.empty();
         }
-        open.remove(response.correlation());
+        pendingFetches.remove(response.correlationId());
         return Optional.of(fetch);
     }
 
@@ -260,16 +260,16 @@ public final class FetchStreamClient implements AutoCloseable {
                         0,
                         "fetching was rejected: "
                                 + link.notReachable(which.server, status).getMessage());
-                List<PendingFetch> rejected = List.copyOf(open.values());
-                open.clear();
-                rejected.forEach(fetch -> link.schedule(0, () -> fetch.reply.failed(failure)));
+                List<PendingFetch> rejected = List.copyOf(pendingFetches.values());
+                pendingFetches.clear();
+                rejected.forEach(fetch -> link.schedule(0, () -> fetch.callback.failed(failure)));
             }
             default -> {
                 if (!status.isOk()) {
                     link.invalidateLeader(group, which.server);
                 }
                 long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(failures++));
-                reopenNanos = link.nanoTime() + Math.max(SOON_NANOS, waitNanos);
+                reopenNanos = link.nanoTime() + Math.max(SHORT_RETRY_NANOS, waitNanos);
                 openIfDue();
             }
         }
@@ -284,7 +284,7 @@ public final class FetchStreamClient implements AutoCloseable {
          * The time at which this stream began to wait for its next response, used to detect an unresponsive replica.
          * Guarded by the enclosing object's monitor.
          */
-        private long waitingNanos = link.nanoTime();
+        private long waitStartNanos = link.nanoTime();
 
         Stream(HostPort server) {
             this.server = server;
@@ -300,7 +300,7 @@ public final class FetchStreamClient implements AutoCloseable {
 
         @Override
         public void onResponse(ParsedFetchResponse response) {
-            FetchStreamClient.this.onResponse(this, response).ifPresent(fetch -> fetch.reply.onResponse(response));
+            FetchStreamClient.this.onResponse(this, response).ifPresent(fetch -> fetch.callback.onResponse(response));
             call.requestNext();
         }
 

@@ -44,7 +44,7 @@ final class GrpcCall<Q, R> {
         /**
          * Called exactly once, when the call has ended.
          *
-         * @param status the status from gRPC or from {@link GrpcCall#end}; OK if the server completed the call normally
+         * @param status the status from gRPC or from {@link GrpcCall#cancel}; OK if the server completed the call normally
          */
         void onClosed(Status status);
     }
@@ -54,7 +54,7 @@ final class GrpcCall<Q, R> {
 
     /**
      * The state of the underlying gRPC call. It begins as NEW, becomes OPEN in {@link #start}, and FINISHED in
-     * {@link #halfClose}. From any state, {@link #end} cancels the call and makes it LEFT.
+     * {@link #halfClose}. From any state, {@link #cancel} cancels the call and makes it LEFT.
      */
     private enum State {
         /** The gRPC call has not been started yet. */
@@ -76,7 +76,7 @@ final class GrpcCall<Q, R> {
      * {@code call} fields.
      */
     private final SynchronizationContext serializer =
-            new SynchronizationContext((thread, failure) -> grpcThrew(failure));
+            new SynchronizationContext((thread, failure) -> onGrpcException(failure));
 
     private State state = State.NEW;
     private @Nullable ClientCall<Q, R> call;
@@ -86,7 +86,7 @@ final class GrpcCall<Q, R> {
      * call has ended.
      */
     private final SynchronizationContext events =
-            new SynchronizationContext((thread, failure) -> listenerThrew(failure));
+            new SynchronizationContext((thread, failure) -> onListenerException(failure));
 
     private boolean finished;
     private volatile @Nullable Thread callbackThread;
@@ -125,12 +125,12 @@ final class GrpcCall<Q, R> {
     }
 
     void send(Q message) {
-        step(now -> now == State.OPEN, open -> open.sendMessage(message));
+        runIfState(now -> now == State.OPEN, open -> open.sendMessage(message));
     }
 
     /** Half-closes the call: no more requests will be sent. */
     void halfClose() {
-        step(now -> now == State.OPEN, open -> {
+        runIfState(now -> now == State.OPEN, open -> {
             state = State.FINISHED;
             open.halfClose();
         });
@@ -138,27 +138,27 @@ final class GrpcCall<Q, R> {
 
     /** Tells gRPC's flow control that the listener is ready for one more response. */
     void requestNext() {
-        step(now -> now != State.LEFT, open -> open.request(1));
+        runIfState(now -> now != State.LEFT, open -> open.request(1));
     }
 
     /**
      * Cancels the gRPC call. After this method has returned, the listener's {@code onClosed} method is called with the
      * given status instead of the status that gRPC reports.
      */
-    void end(Status status) {
-        step(now -> now != State.LEFT, open -> {
+    void cancel(Status status) {
+        runIfState(now -> now != State.LEFT, open -> {
             state = State.LEFT;
             open.cancel(status.getDescription(), status.getCause());
         });
         // Set the state to canceled in a separate task, because the task above is skipped if the gRPC call was never
         // started.
         serializer.execute(() -> state = State.LEFT);
-        events.executeLater(() -> over(status));
+        events.executeLater(() -> notifyClosed(status));
         link.schedule(0, events::drain);
     }
 
     /** Runs an operation on the gRPC call, unless the current state does not allow it. */
-    private void step(Predicate<State> allowed, Consumer<ClientCall<Q, R>> action) {
+    private void runIfState(Predicate<State> allowed, Consumer<ClientCall<Q, R>> action) {
         serializer.execute(() -> {
             ClientCall<Q, R> open = call;
             if (open != null && allowed.test(state)) {
@@ -187,25 +187,25 @@ final class GrpcCall<Q, R> {
         }
     }
 
-    private void over(Status status) {
+    private void notifyClosed(Status status) {
         if (!finished) {
             finished = true;
             listener.onClosed(status);
         }
     }
 
-    private void grpcThrew(Throwable failure) {
+    private void onGrpcException(Throwable failure) {
         state = state == State.OPEN ? State.FINISHED : state;
-        end(failed(failure));
+        cancel(failed(failure));
     }
 
-    private void listenerThrew(Throwable failure) {
+    private void onListenerException(Throwable failure) {
         log.error(
                 "a response could not be processed server={} call={}",
                 spec.server,
                 spec.method.getFullMethodName(),
                 failure);
-        end(failed(failure));
+        cancel(failed(failure));
     }
 
     private static Status failed(Throwable failure) {
@@ -241,7 +241,7 @@ final class GrpcCall<Q, R> {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            dispatch(() -> over(status));
+            dispatch(() -> notifyClosed(status));
         }
     }
 }

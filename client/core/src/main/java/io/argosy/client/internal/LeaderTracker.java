@@ -36,7 +36,7 @@ final class LeaderTracker {
 
     private static final Logger log = LoggerFactory.getLogger(LeaderTracker.class);
 
-    private static final Duration CHECK = Duration.ofSeconds(5);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
     private static final long SEARCH_FIRST_MILLIS = 20;
     private static final long SEARCH_LAST_MILLIS = 500;
     private static final Duration DESCRIBE_TIMEOUT = Duration.ofMillis(500);
@@ -44,18 +44,18 @@ final class LeaderTracker {
     private final ClusterLink link;
     private final RequestHeaderSigner signer;
     private final Map<String, BrokerGroupReplicas> groups = new ConcurrentHashMap<>();
-    private final Set<String> searching = ConcurrentHashMap.newKeySet();
+    private final Set<String> groupsInLookup = ConcurrentHashMap.newKeySet();
     /**
-     * The broker groups for which a leader lookup started by {@link #recheck} is in flight. This limits each group to
+     * The broker groups for which a leader lookup started by {@link #recheckLeader} is in flight. This limits each group to
      * one such lookup, however many requests fail at once.
      */
-    private final Set<String> rechecking = ConcurrentHashMap.newKeySet();
+    private final Set<String> groupsInRecheck = ConcurrentHashMap.newKeySet();
 
     /**
      * The broker groups that may have left the cluster: they are unreachable, and the latest cluster description does
      * not list them.
      */
-    private final Set<String> possiblyRemoved = ConcurrentHashMap.newKeySet();
+    private final Set<String> possiblyRemovedGroups = ConcurrentHashMap.newKeySet();
 
     private final UnresponsiveLeaderDetector stallDetector;
 
@@ -63,7 +63,7 @@ final class LeaderTracker {
         this.link = link;
         this.signer = signer;
         this.stallDetector = new UnresponsiveLeaderDetector(link, this);
-        link.schedulePeriodic(CHECK, () -> groups.values().forEach(group -> lookUpLeader(group, 0, false)));
+        link.schedulePeriodic(CHECK_INTERVAL, () -> groups.values().forEach(group -> lookUpLeader(group, 0, false)));
     }
 
     private BrokerGroupReplicas group(String name) {
@@ -105,7 +105,7 @@ final class LeaderTracker {
         return group(name).uuid();
     }
 
-    CompletableFuture<ByteString> uuidNow(String name, Duration timeout) {
+    CompletableFuture<ByteString> fetchGroupUuid(String name, Duration timeout) {
         return pickReplica(name, Set.of())
                 .map(server -> describe(server, timeout)
                         .thenAccept(this::updateLeaders)
@@ -135,13 +135,13 @@ final class LeaderTracker {
     }
 
     /** Rechecks the leader after a server returned a retryable error, which may mean that there is no leader. */
-    void recheck(String name) {
-        if (rechecking.add(name)) {
+    void recheckLeader(String name) {
+        if (groupsInRecheck.add(name)) {
             lookUpLeader(group(name), 0, false);
         }
     }
 
-    void connectionLost(HostPort server) {
+    void onConnectionLost(HostPort server) {
         for (BrokerGroupReplicas group : groups.values()) {
             if (group.replicas().contains(server)) {
                 log.debug("lost connection server={} group={}", server, group.name());
@@ -152,7 +152,7 @@ final class LeaderTracker {
     }
 
     /** Returns whether this client knows that the broker group's leader is a server other than {@code server}. */
-    boolean isReplaced(String group, HostPort server) {
+    boolean hasOtherLeader(String group, HostPort server) {
         Optional<HostPort> leader = leader(group);
         return leader.isPresent() && !leader.get().equals(server);
     }
@@ -164,14 +164,14 @@ final class LeaderTracker {
      */
     void queryOtherReplicas(String name, HostPort silent) {
         group(name)
-                .anyBut(Set.of(silent), link.connections())
+                .pickExcluding(Set.of(silent), link.connections())
                 .ifPresent(other -> describe(other, DESCRIBE_TIMEOUT).thenAccept(this::updateLeaders));
     }
 
     // --- Leader lookups.
 
     private void searchLeader(BrokerGroupReplicas group) {
-        if (group.leader().isEmpty() && searching.add(group.name())) {
+        if (group.leader().isEmpty() && groupsInLookup.add(group.name())) {
             lookUpLeader(group, 0, true);
         }
     }
@@ -185,7 +185,7 @@ final class LeaderTracker {
         Optional<HostPort> known =
                 group.replicas().isEmpty() ? Optional.empty() : group.pickReplica(new HashSet<>(), link.connections());
         if (link.isClosed() || known.isEmpty()) {
-            (search ? searching : rechecking).remove(group.name());
+            (search ? groupsInLookup : groupsInRecheck).remove(group.name());
             return;
         }
         // If all known replicas are unreachable, the broker group may have moved to other addresses.
@@ -205,7 +205,7 @@ final class LeaderTracker {
                     if (search) {
                         continueSearch(group, round);
                     } else {
-                        rechecking.remove(group.name());
+                        groupsInRecheck.remove(group.name());
                         searchLeader(group);
                     }
                 });
@@ -213,15 +213,15 @@ final class LeaderTracker {
 
     private void continueSearch(BrokerGroupReplicas group, int round) {
         if (group.leader().isPresent()) {
-            searching.remove(group.name());
+            groupsInLookup.remove(group.name());
             log.debug("found leader group={} leader={}", group.name(), group.leader());
         } else {
             long waitMillis = Math.min(SEARCH_LAST_MILLIS, SEARCH_FIRST_MILLIS << Math.min(round, 8));
-            link.after(waitMillis, () -> lookUpLeader(group, round + 1, true));
+            link.trySchedule(waitMillis, () -> lookUpLeader(group, round + 1, true));
         }
     }
 
-    void track(DescribeClusterResponse cluster) {
+    void trackGroups(DescribeClusterResponse cluster) {
         cluster.getGroupsList().forEach(view -> group(view.getName()));
         updateLeaders(cluster);
     }
@@ -244,7 +244,7 @@ final class LeaderTracker {
         for (GroupView view : cluster.getGroupsList()) {
             BrokerGroupReplicas group = groups.get(view.getName());
             if (group != null && group.updateLeader(view, link.connections())) {
-                learnReplicas(
+                updateReplicas(
                         view.getName(),
                         view.getReplicasList().stream()
                                 .map(ReplicaView::getClientAddress)
@@ -255,10 +255,10 @@ final class LeaderTracker {
         }
         Set<String> known =
                 cluster.getGroupsList().stream().map(GroupView::getName).collect(Collectors.toSet());
-        possiblyRemoved.removeAll(known);
+        possiblyRemovedGroups.removeAll(known);
         for (BrokerGroupReplicas group : groups.values()) {
             if (!known.contains(group.name()) && !group.replicas().isEmpty() && isDown(group.name())) {
-                handleMissing(group);
+                handleMissingGroup(group);
             }
         }
     }
@@ -268,25 +268,25 @@ final class LeaderTracker {
      * that still contains the broker group. If there is no such route, stops polling the broker group until it appears
      * in a route again.
      */
-    private void handleMissing(BrokerGroupReplicas group) {
+    private void handleMissingGroup(BrokerGroupReplicas group) {
         List<String> topics = link.routes().topicsIn(group.name());
         if (topics.isEmpty()) {
             log.info("broker group is gone group={}", group.name());
             List<HostPort> gone = group.replicas();
-            group.learnReplicas(List.of());
+            group.updateReplicas(List.of());
             gone.forEach(group::invalidateLeader);
             Set<HostPort> others = knownReplicas();
             gone.stream().filter(server -> !others.contains(server)).forEach(link.connections()::evict);
-        } else if (possiblyRemoved.add(group.name())) {
+        } else if (possiblyRemovedGroups.add(group.name())) {
             topics.forEach(link::refreshRoute);
         }
     }
 
-    void learnReplicas(String name, List<HostPort> addresses) {
+    void updateReplicas(String name, List<HostPort> addresses) {
         BrokerGroupReplicas group = group(name);
         if (!addresses.isEmpty() && !Set.copyOf(group.replicas()).equals(Set.copyOf(addresses))) {
             log.info("group={} replicas={}", name, addresses);
-            group.learnReplicas(addresses);
+            group.updateReplicas(addresses);
             addresses.forEach(link.connections()::preconnect);
             searchLeader(group);
         }
@@ -297,7 +297,7 @@ final class LeaderTracker {
         new GrpcCall<>(
                         link,
                         new GrpcCall.Spec<>(
-                                server, ClusterGrpc.getDescribeClusterMethod(), link.endingAfter(timeout), signer),
+                                server, ClusterGrpc.getDescribeClusterMethod(), link.deadlineOptions(timeout), signer),
                         new GrpcCall.Listener<DescribeClusterResponse>() {
                             private @Nullable DescribeClusterResponse response;
 

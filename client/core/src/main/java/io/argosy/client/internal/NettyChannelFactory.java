@@ -54,7 +54,7 @@ final class NettyChannelFactory implements ChannelFactory {
     private static SslContext context(ClientSettings settings) {
         try {
             SslContextBuilder ssl = GrpcSslContexts.forClient();
-            if (settings.anyCertificate()) {
+            if (settings.trustAnyCertificate()) {
                 ssl.trustManager(InsecureTrustManagerFactory.INSTANCE);
                 ssl.endpointIdentificationAlgorithm(null);
             } else if (settings.trustedCertificates().isPresent()) {
@@ -75,7 +75,8 @@ final class NettyChannelFactory implements ChannelFactory {
 
     @Override
     public ManagedChannel dial(HostPort server) {
-        NettyChannelBuilder builder = NetworkBuffers.configure(UnderscoreHostChannels.to(server.host(), server.port()))
+        NettyChannelBuilder builder = NetworkBuffers.configure(
+                        UnderscoreHostChannels.builderFor(server.host(), server.port()))
                 .directExecutor()
                 .userAgent(USER_AGENT)
                 .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)

@@ -20,7 +20,7 @@ final class OpenTelemetryPropagator implements TracePropagator {
 
     private static final W3CTraceContextPropagator FORMAT = W3CTraceContextPropagator.getInstance();
 
-    private static final TextMapGetter<Map<String, String>> PROPERTIES = new TextMapGetter<>() {
+    private static final TextMapGetter<Map<String, String>> PROPERTY_GETTER = new TextMapGetter<>() {
         @Override
         @SuppressWarnings("deprecation") // Older OpenTelemetry versions require this method.
         public Iterable<String> keys(Map<String, String> properties) {
@@ -48,12 +48,13 @@ final class OpenTelemetryPropagator implements TracePropagator {
     }
 
     @Override
-    public <T> T runIn(Supplier<Map<String, String>> of, Callable<T> work) throws Exception {
+    public <T> T runInContext(Supplier<Map<String, String>> of, Callable<T> work) throws Exception {
         Map<String, String> properties = of.get();
         if (!properties.containsKey("traceparent")) {
             return work.call();
         }
-        Scope scope = FORMAT.extract(Context.current(), properties, PROPERTIES).makeCurrent();
+        Scope scope =
+                FORMAT.extract(Context.current(), properties, PROPERTY_GETTER).makeCurrent();
         try {
             return work.call();
         } finally {

@@ -16,7 +16,7 @@ import java.util.List;
  * @param nextOffset the offset to fetch next
  */
 public record ParsedFetchResponse(
-        long correlation, int code, String message, long nextOffset, List<FetchedMessageRange> ranges) {
+        long correlationId, int code, String message, long nextOffset, List<FetchedMessageRange> ranges) {
 
     static ParsedFetchResponse parse(byte[] bytes) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(bytes);
@@ -31,14 +31,14 @@ public record ParsedFetchResponse(
                 case FetchResponse.CODE_FIELD_NUMBER -> code = in.readUInt32();
                 case FetchResponse.MESSAGE_FIELD_NUMBER -> message = in.readStringRequireUtf8();
                 case FetchResponse.NEXT_OFFSET_FIELD_NUMBER -> nextOffset = in.readUInt64();
-                case FetchResponse.RUNS_FIELD_NUMBER -> ranges.add(run(in, bytes));
+                case FetchResponse.RUNS_FIELD_NUMBER -> ranges.add(parseRange(in, bytes));
                 default -> in.skipField(tag);
             }
         }
         return new ParsedFetchResponse(correlation, code, message, nextOffset, ranges);
     }
 
-    private static FetchedMessageRange run(CodedInputStream in, byte[] bytes) throws IOException {
+    private static FetchedMessageRange parseRange(CodedInputStream in, byte[] bytes) throws IOException {
         int outer = in.pushLimit(in.readRawVarint32());
         long baseOffset = 0;
         int firstOrdinal = 0;

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * is in flight to one server at a time. If that server fails, is unresponsive or names another leader, the batch is
  * resent until its deadline. It is resent unchanged, so that brokers can deduplicate it. Thread-safe.
  *
- * <p>Each batch stays in the {@link #open} set from {@link #send} until it succeeds or fails, whether or not a stream
+ * <p>Each batch stays in the {@link #pendingBatches} set from {@link #send} until it succeeds or fails, whether or not a stream
  * is carrying it. {@link #checkBatches} periodically resends the batches in that set that are on no stream, so taking a
  * batch off its stream is enough to have it resent. All decisions are made under the lock. Calling a {@link GrpcCall}
  * under the lock is safe, because its methods run no callbacks. Results are reported outside the lock.
@@ -48,7 +48,7 @@ public final class ProduceStreams implements AutoCloseable {
 
     // The batches that have neither succeeded nor failed yet. This field and those below are guarded by this object's
     // monitor.
-    private final Set<PendingBatch> open = new LinkedHashSet<>();
+    private final Set<PendingBatch> pendingBatches = new LinkedHashSet<>();
     private final Map<HostPort, Stream> streams = new HashMap<>();
     private boolean closed;
 
@@ -72,13 +72,13 @@ public final class ProduceStreams implements AutoCloseable {
          * @param topicId the topic's ID in the broker group, for delayed and transactional messages
          * @param untouched whether the first attempt succeeded, so that no stream still reads the batch's arrays
          */
-        void stored(long baseOffset, int topicId, boolean untouched);
+        void onStored(long baseOffset, int topicId, boolean untouched);
 
         /**
          * Called after all batch results in one broker response have been reported, on the same thread as
-         * {@link #stored}. An implementation can use this to complete those batches together.
+         * {@link #onStored}. An implementation can use this to complete those batches together.
          */
-        default void responseEnded() {}
+        default void onResponseEnd() {}
 
         void failed(CallFailure failure);
 
@@ -125,7 +125,7 @@ public final class ProduceStreams implements AutoCloseable {
             return;
         }
         synchronized (this) {
-            open.addAll(deliveries);
+            pendingBatches.addAll(deliveries);
             if (!link.isClosed()) {
                 dispatch(deliveries);
             }
@@ -141,7 +141,7 @@ public final class ProduceStreams implements AutoCloseable {
     }
 
     private void finishIfDone() {
-        if (closed && open.isEmpty()) {
+        if (closed && pendingBatches.isEmpty()) {
             streams.values().forEach(stream -> stream.call.halfClose());
         }
     }
@@ -154,11 +154,11 @@ public final class ProduceStreams implements AutoCloseable {
         private final OutgoingBatch outgoing;
         private final SealedBatch batch;
         private final RequestTarget.Group target;
-        private final Set<HostPort> tried = new HashSet<>(4);
+        private final Set<HostPort> triedServers = new HashSet<>(4);
         private int attempts;
-        private int round;
-        private boolean maybeDone;
-        private @Nullable CallFailure last;
+        private int retryRound;
+        private boolean outcomeUnknown;
+        private @Nullable CallFailure lastFailure;
 
         /**
          * The gRPC stream on which the batch is in flight, or null while the batch waits to be resent at
@@ -170,7 +170,7 @@ public final class ProduceStreams implements AutoCloseable {
          * The ID that matches the broker's response to this batch. It is unique within the gRPC stream that carries the
          * batch.
          */
-        private long correlation;
+        private long correlationId;
 
         private long sentNanos;
         private long dueNanos;
@@ -195,7 +195,7 @@ public final class ProduceStreams implements AutoCloseable {
      */
     private void dispatch(List<PendingBatch> together) {
         PendingBatch first = together.get(0);
-        Optional<HostPort> server = link.pickServer(first.target, first.tried);
+        Optional<HostPort> server = link.pickServer(first.target, first.triedServers);
         if (server.isPresent()) {
             sendTo(server.get(), together);
         } else {
@@ -208,8 +208,8 @@ public final class ProduceStreams implements AutoCloseable {
     }
 
     private void backOff(PendingBatch delivery) {
-        delivery.tried.clear();
-        long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(delivery.round++));
+        delivery.triedServers.clear();
+        long waitNanos = TimeUnit.MILLISECONDS.toNanos(link.backoffMillis(delivery.retryRound++));
         delivery.dueNanos = link.nanoTime() + waitNanos;
         timeoutCheck.scheduleWithin(waitNanos);
     }
@@ -222,7 +222,7 @@ public final class ProduceStreams implements AutoCloseable {
         if (delivery.stream != null) {
             delivery.stream.detach(delivery);
         }
-        if (!open.remove(delivery)) {
+        if (!pendingBatches.remove(delivery)) {
             throw new IllegalStateException("a batch has two outcomes");
         }
         finishIfDone();
@@ -245,17 +245,20 @@ public final class ProduceStreams implements AutoCloseable {
         long timeoutNanos = link.settings().requestTimeout().toNanos();
         List<PendingBatch> due = new ArrayList<>();
         long nextNanos = CHECK_NANOS;
-        for (PendingBatch delivery : List.copyOf(open)) {
+        for (PendingBatch delivery : List.copyOf(pendingBatches)) {
             if (link.isClosed()) {
                 fail(
                         delivery,
                         new CallFailure(Kind.CLOSED, 0, delivery.description() + " ended: the client was closed"));
             } else if (now - delivery.outgoing.deadlineNanos >= 0 || delivery.outgoing.outcome.isAbandoned()) {
-                delivery.maybeDone |= delivery.stream != null;
+                delivery.outcomeUnknown |= delivery.stream != null;
                 fail(
                         delivery,
                         CallFailure.expired(
-                                delivery.description(), delivery.maybeDone, delivery.last, "no server responded"));
+                                delivery.description(),
+                                delivery.outcomeUnknown,
+                                delivery.lastFailure,
+                                "no server responded"));
             } else if (delivery.stream == null && now - delivery.dueNanos >= 0) {
                 due.add(delivery);
             } else if (delivery.stream == null) {
@@ -264,11 +267,11 @@ public final class ProduceStreams implements AutoCloseable {
         }
         for (Stream stream : streams.values()) {
             if (stream.isUnresponsive(now, timeoutNanos)) {
-                stream.call.end(Status.DEADLINE_EXCEEDED.withDescription("no response in time"));
+                stream.call.cancel(Status.DEADLINE_EXCEEDED.withDescription("no response in time"));
             }
         }
         due.forEach(delivery -> dispatch(List.of(delivery)));
-        return open.isEmpty() ? RecurringCheck.NEVER : nextNanos;
+        return pendingBatches.isEmpty() ? RecurringCheck.NEVER : nextNanos;
     }
 
     /**
@@ -293,9 +296,9 @@ public final class ProduceStreams implements AutoCloseable {
             RouteQueue queue = delivery.outgoing.queue;
             return Optional.of(() -> {
                 if (response.getQueueCount() > 0) {
-                    link.routes().hasQueues(queue.topic(), queue.group(), response.getQueueCount());
+                    link.routes().onQueueCount(queue.topic(), queue.group(), response.getQueueCount());
                 }
-                outcome.stored(response.getBaseOffset(), response.getTopicId(), untouched);
+                outcome.onStored(response.getBaseOffset(), response.getTopicId(), untouched);
             });
         }
         var status = io.argosy.proto.v2.Status.newBuilder()
@@ -305,15 +308,15 @@ public final class ProduceStreams implements AutoCloseable {
         CallFailure failure = StatusCodeClassifier.failure(status, delivery.description());
         if (!StatusCodeClassifier.isRetryable(status.getCode())) {
             BatchCallback outcome = untrack(delivery);
-            CallFailure rejection = failure.afterAttempt(delivery.maybeDone);
+            CallFailure rejection = failure.afterAttempt(delivery.outcomeUnknown);
             return Optional.of(() -> outcome.failed(rejection));
         }
-        delivery.maybeDone |= StatusCodeClassifier.isUnknownOutcome(status.getCode());
-        delivery.last = failure;
+        delivery.outcomeUnknown |= StatusCodeClassifier.isUnknownOutcome(status.getCode());
+        delivery.lastFailure = failure;
         link.recheckLeader(delivery.target);
         Optional<HostPort> leader =
                 response.getLeader().isEmpty() ? Optional.empty() : Optional.of(HostPort.parse(response.getLeader()));
-        if (leader.isPresent() && !delivery.tried.contains(leader.get())) {
+        if (leader.isPresent() && !delivery.triedServers.contains(leader.get())) {
             sendTo(leader.get(), List.of(delivery));
         } else {
             backOff(delivery);
@@ -332,9 +335,9 @@ public final class ProduceStreams implements AutoCloseable {
         CallFailure failure = link.notReachable(stream.server, status);
         for (PendingBatch delivery : carried) {
             stream.detach(delivery);
-            delivery.last = failure;
-            Kind ifRejected = delivery.maybeDone ? Kind.UNKNOWN_OUTCOME : Kind.REFUSED;
-            delivery.maybeDone |= !ErrorExplanations.neverConnected(status);
+            delivery.lastFailure = failure;
+            Kind ifRejected = delivery.outcomeUnknown ? Kind.UNKNOWN_OUTCOME : Kind.REFUSED;
+            delivery.outcomeUnknown |= !ErrorExplanations.neverConnected(status);
             switch (status.getCode()) {
                 case UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED, INVALID_ARGUMENT ->
                     fail(
@@ -355,7 +358,7 @@ public final class ProduceStreams implements AutoCloseable {
         private final HostPort server;
         private final GrpcCall<OutboundProduceRequest, ProduceResponse> call;
         private final Map<Long, PendingBatch> inFlight = new LinkedHashMap<>();
-        private long lastCorrelation;
+        private long lastCorrelationId;
 
         /**
          * The handle through which {@link UnresponsiveLeaderDetector} watches this gRPC stream. It is present while any
@@ -363,7 +366,7 @@ public final class ProduceStreams implements AutoCloseable {
          */
         private Optional<UnresponsiveLeaderDetector.WatchedCall> watchedCall = Optional.empty();
 
-        private long owedSinceNanos;
+        private long waitStartNanos;
 
         Stream(HostPort server) {
             this.server = server;
@@ -377,16 +380,16 @@ public final class ProduceStreams implements AutoCloseable {
             if (watchedCall.isEmpty()) {
                 watchedCall = Optional.of(
                         link.stallDetector().watch(together.get(0).target.name(), server, this::abandon));
-                owedSinceNanos = now;
+                waitStartNanos = now;
             }
-            long first = lastCorrelation + 1;
+            long first = lastCorrelationId + 1;
             for (PendingBatch delivery : together) {
-                delivery.tried.add(server);
+                delivery.triedServers.add(server);
                 delivery.attempts++;
                 delivery.sentNanos = now;
                 delivery.stream = this;
-                delivery.correlation = ++lastCorrelation;
-                inFlight.put(delivery.correlation, delivery);
+                delivery.correlationId = ++lastCorrelationId;
+                inFlight.put(delivery.correlationId, delivery);
             }
             List<SealedBatch> batches =
                     together.stream().map(delivery -> delivery.batch).toList();
@@ -395,13 +398,13 @@ public final class ProduceStreams implements AutoCloseable {
         }
 
         void detach(PendingBatch delivery) {
-            inFlight.remove(delivery.correlation);
+            inFlight.remove(delivery.correlationId);
             delivery.stream = null;
             delivery.dueNanos = link.nanoTime();
         }
 
         void recordResponse() {
-            owedSinceNanos = link.nanoTime();
+            waitStartNanos = link.nanoTime();
             if (inFlight.isEmpty()) {
                 stopWatching();
             }
@@ -417,13 +420,13 @@ public final class ProduceStreams implements AutoCloseable {
          * no response at all for that long while one was expected.
          */
         boolean isUnresponsive(long now, long timeoutNanos) {
-            return (watchedCall.isPresent() && now - owedSinceNanos >= timeoutNanos)
+            return (watchedCall.isPresent() && now - waitStartNanos >= timeoutNanos)
                     || inFlight.values().stream().anyMatch(delivery -> now - delivery.sentNanos >= timeoutNanos);
         }
 
         /** Abandons the stream, because the server is unresponsive and another replica has become the leader. */
         private void abandon() {
-            call.end(Status.CANCELLED.withDescription("another replica is the leader"));
+            call.cancel(Status.CANCELLED.withDescription("another replica is the leader"));
         }
 
         @Override
@@ -441,7 +444,7 @@ public final class ProduceStreams implements AutoCloseable {
                 // Report the batch results collected so far, even if processing a later result threw. Those batches are
                 // no longer tracked, so their senders would otherwise wait forever.
                 reports.forEach(Runnable::run);
-                stored.forEach(BatchCallback::responseEnded);
+                stored.forEach(BatchCallback::onResponseEnd);
             }
         }
 

@@ -33,30 +33,30 @@ public final class RequestHeaderSigner {
      * How long one request signature is reused for further requests. The signature covers only a timestamp, and servers
      * tolerate hours of clock skew, so signing each request gains nothing.
      */
-    private static final long SIGNATURE_MILLIS = 60_000;
+    private static final long SIGNATURE_TTL_MILLIS = 60_000;
 
     /**
      * The default value of the client-language request header. Brokers infer client behavior from that header: "JAVA"
      * means that the client chooses queues itself and processes the messages of a response in order.
      */
-    private static final String IN_ORDER = "JAVA";
+    private static final String DEFAULT_LANGUAGE = "JAVA";
 
     /**
      * The value of the client-language request header for a consumer that processes the messages of a response
      * concurrently. To preserve FIFO order, brokers then put at most one message of each message group into a response.
      */
-    private static final String CONCURRENT = "ARGOSY";
+    private static final String CONCURRENT_LANGUAGE = "ARGOSY";
 
     private final String clientId;
     private final String language;
     private final String namespace;
     private final Optional<AccessKey> accessKey;
     private final InstantSource clock;
-    private final Consumer<Metadata> moreHeaders;
-    private volatile Signed signed = new Signed("", "", Long.MIN_VALUE / 2);
+    private final Consumer<Metadata> extraHeaders;
+    private volatile CachedSignature cachedSignature = new CachedSignature("", "", Long.MIN_VALUE / 2);
 
     public RequestHeaderSigner(String clientId, ClientSettings settings) {
-        this(clientId, IN_ORDER, settings);
+        this(clientId, DEFAULT_LANGUAGE, settings);
     }
 
     private RequestHeaderSigner(String clientId, String language, ClientSettings settings) {
@@ -65,17 +65,17 @@ public final class RequestHeaderSigner {
         this.namespace = settings.namespace();
         this.accessKey = settings.accessKey();
         this.clock = settings.clock();
-        this.moreHeaders = headers -> {};
+        this.extraHeaders = headers -> {};
     }
 
-    private RequestHeaderSigner(RequestHeaderSigner base, Consumer<Metadata> moreHeaders) {
+    private RequestHeaderSigner(RequestHeaderSigner base, Consumer<Metadata> extraHeaders) {
         this.clientId = base.clientId;
         this.language = base.language;
         this.namespace = base.namespace;
         this.accessKey = base.accessKey;
         this.clock = base.clock;
-        this.signed = base.signed;
-        this.moreHeaders = moreHeaders;
+        this.cachedSignature = base.cachedSignature;
+        this.extraHeaders = extraHeaders;
     }
 
     /**
@@ -85,14 +85,15 @@ public final class RequestHeaderSigner {
      * @param groupUuid the UUID for which the offsets are valid; empty if unknown, which turns off the check
      */
     public RequestHeaderSigner withExpectedGroup(String brokerGroup, ByteString groupUuid) {
-        return new RequestHeaderSigner(this, headers -> GroupUuidInterceptor.expect(headers, brokerGroup, groupUuid));
+        return new RequestHeaderSigner(
+                this, headers -> GroupUuidInterceptor.setExpectedUuid(headers, brokerGroup, groupUuid));
     }
 
     /**
      * Returns a signer whose headers tell brokers that the consumer processes all messages of a response concurrently.
      */
-    public static RequestHeaderSigner concurrent(String clientId, ClientSettings settings) {
-        return new RequestHeaderSigner(clientId, CONCURRENT, settings);
+    public static RequestHeaderSigner forConcurrentConsumer(String clientId, ClientSettings settings) {
+        return new RequestHeaderSigner(clientId, CONCURRENT_LANGUAGE, settings);
     }
 
     public String clientId() {
@@ -114,17 +115,17 @@ public final class RequestHeaderSigner {
             headers.put(ClientHeaders.NAMESPACE, namespace);
         }
         accessKey.ifPresent(key -> sign(headers, key));
-        moreHeaders.accept(headers);
+        extraHeaders.accept(headers);
         return headers;
     }
 
     private void sign(Metadata headers, AccessKey key) {
-        Signed current = signed;
+        CachedSignature current = cachedSignature;
         Instant now = clock.instant();
-        if (Math.abs(now.toEpochMilli() - current.atMillis) > SIGNATURE_MILLIS) {
+        if (Math.abs(now.toEpochMilli() - current.atMillis) > SIGNATURE_TTL_MILLIS) {
             String dateTime = DATE_FORMAT.format(now);
-            current = new Signed(dateTime, signature(key.secretKey(), dateTime), now.toEpochMilli());
-            signed = current;
+            current = new CachedSignature(dateTime, signature(key.secretKey(), dateTime), now.toEpochMilli());
+            cachedSignature = current;
         }
         headers.put(ClientHeaders.DATE_TIME, current.dateTime);
         headers.put(
@@ -138,5 +139,5 @@ public final class RequestHeaderSigner {
         return HexFormat.of().withUpperCase().formatHex(code);
     }
 
-    private record Signed(String dateTime, String signature, long atMillis) {}
+    private record CachedSignature(String dateTime, String signature, long atMillis) {}
 }

@@ -75,7 +75,7 @@ final class RouteCache {
         if (others != null) {
             return others.isDone()
                     ? others
-                    : others.exceptionallyCompose(reason -> retry(topic, deadlineNanos, reason));
+                    : others.exceptionallyCompose(reason -> retryLookup(topic, deadlineNanos, reason));
         }
         fetch(topic, timeout).whenComplete((route, failure) -> {
             if (failure == null) {
@@ -92,7 +92,7 @@ final class RouteCache {
      * Starts a new route lookup after one has failed, unless this caller's deadline has passed. Concurrent callers
      * share one lookup, so the failed one may have had another caller's shorter timeout.
      */
-    private CompletableFuture<TopicRoute> retry(String topic, long deadlineNanos, Throwable failure) {
+    private CompletableFuture<TopicRoute> retryLookup(String topic, long deadlineNanos, Throwable failure) {
         Throwable cause = CallFailure.unwrap(failure);
         long leftNanos = deadlineNanos - link.nanoTime();
         boolean passes = cause instanceof CallFailure known
@@ -105,7 +105,7 @@ final class RouteCache {
         listeners.add(listener);
     }
 
-    void stopListening(Consumer<TopicRoute> listener) {
+    void removeListener(Consumer<TopicRoute> listener) {
         listeners.remove(listener);
     }
 
@@ -129,7 +129,7 @@ final class RouteCache {
      * Handles a broker group's report of how many queues it has for a topic, by refreshing the topic's route if the
      * cached route disagrees. This is cheap when the count has not changed.
      */
-    void hasQueues(String topic, String group, int count) {
+    void onQueueCount(String topic, String group, int count) {
         QueueCountKey key = new QueueCountKey(topic, group);
         ReportedQueueCount before = queueCounts.get(key);
         if (before != null && before.queues == count) {

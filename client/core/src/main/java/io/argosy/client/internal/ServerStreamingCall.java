@@ -22,7 +22,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
     private final RequestTarget.Group target;
     private final HostPort server;
     private final String description;
-    private final ResponseCallback<List<R>> reply;
+    private final ResponseCallback<List<R>> callback;
     private final GrpcCall<Q, R> call;
     private final List<R> messages = new ArrayList<>();
     private final UnresponsiveLeaderDetector.WatchedCall watched;
@@ -32,12 +32,12 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
             RequestTarget.Group target,
             Spec<Q, R> spec,
             String description,
-            ResponseCallback<List<R>> reply) {
+            ResponseCallback<List<R>> callback) {
         this.link = link;
         this.target = target;
         this.server = spec.server();
         this.description = description;
-        this.reply = reply;
+        this.callback = callback;
         this.call = new GrpcCall<>(link, spec, this);
         this.watched = link.stallDetector().watchLongPoll(target.name(), server, this::abandon);
     }
@@ -67,7 +67,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
             link.schedule(0, () -> reply.failed(failure));
             return Optional.empty();
         }
-        var spec = new Spec<>(server.get(), method, link.endingAfter(timeout), signer);
+        var spec = new Spec<>(server.get(), method, link.deadlineOptions(timeout), signer);
         ServerStreamingCall<Q, R> stream = new ServerStreamingCall<>(link, target, spec, description, reply);
         stream.call.sendOnce(request);
         return Optional.of(stream);
@@ -75,12 +75,12 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
 
     /** Cancels the RPC. The callback receives a failure, unless it has already been invoked. */
     public void cancel() {
-        call.end(CANCELLED);
+        call.cancel(CANCELLED);
     }
 
     /** Abandons the call, because the server is unresponsive and another replica has become the leader. */
     private void abandon() {
-        call.end(Status.CANCELLED.withDescription("another replica is the leader"));
+        call.cancel(Status.CANCELLED.withDescription("another replica is the leader"));
     }
 
     @Override
@@ -92,7 +92,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
     public void onClosed(Status status) {
         link.stallDetector().unwatch(watched);
         if (status.isOk() && !messages.isEmpty()) {
-            reply.onResponse(messages);
+            callback.onResponse(messages);
             return;
         }
         boolean cancelled = status.equals(CANCELLED);
@@ -100,7 +100,7 @@ public final class ServerStreamingCall<Q, R> implements GrpcCall.Listener<R> {
             link.invalidateLeader(target, server);
         }
         CallFailure failure = link.notReachable(server, status);
-        reply.failed(new CallFailure(
+        callback.failed(new CallFailure(
                 cancelled ? Kind.CLOSED : failure.kind(), 0, description + " failed: " + failure.getMessage()));
     }
 }

@@ -20,13 +20,13 @@ public final class SignedCallFactory {
         this.channels = new NettyChannelFactory(settings);
     }
 
-    /** Returns a new channel to the server. Each call on it needs a {@link #signature}. */
+    /** Returns a new channel to the server. Each call on it needs a {@link #signingInterceptor}. */
     public ManagedChannel dial(HostPort server) {
         return channels.dial(server);
     }
 
     /** Returns an interceptor that signs the next call. */
-    public ClientInterceptor signature() {
+    public ClientInterceptor signingInterceptor() {
         return MetadataUtils.newAttachHeadersInterceptor(signer.headers());
     }
 }

@@ -25,7 +25,7 @@ public final class StaleRouteRefresher {
      * The delays before the successive lookups of a topic's route. The length of the list is the maximum number of
      * lookups.
      */
-    private static final List<Integer> PAUSES_MILLIS = List.of(0, 100, 200, 400, 800, 1_600);
+    private static final List<Integer> BACKOFF_MILLIS = List.of(0, 100, 200, 400, 800, 1_600);
 
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(2);
 
@@ -37,7 +37,7 @@ public final class StaleRouteRefresher {
      */
     private final Map<String, CompletableFuture<Boolean>> lookups = new ConcurrentHashMap<>();
 
-    private final Set<String> watched = ConcurrentHashMap.newKeySet();
+    private final Set<String> watchedTopics = ConcurrentHashMap.newKeySet();
 
     StaleRouteRefresher(ClusterLink link) {
         this.link = link;
@@ -47,7 +47,7 @@ public final class StaleRouteRefresher {
      * Returns whether a failure suggests a stale route and is safe to retry: the broker reported that it does not have
      * the topic or queue, and no attempt of the request can have taken effect.
      */
-    public static boolean isIndicatedBy(CallFailure failure) {
+    public static boolean isStaleRoute(CallFailure failure) {
         return failure.isRejection() && failure.code() == Code.TOPIC_NOT_FOUND_VALUE && !failure.mayHaveTakenEffect();
     }
 
@@ -59,14 +59,14 @@ public final class StaleRouteRefresher {
      *     deadline comes first or the client is closed. The future never fails.
      */
     public CompletableFuture<Boolean> refreshForRetry(String topic, int retries, long deadlineNanos) {
-        if (retries >= PAUSES_MILLIS.size()) {
+        if (retries >= BACKOFF_MILLIS.size()) {
             return CompletableFuture.completedFuture(false);
         }
-        long pauseNanos = TimeUnit.MILLISECONDS.toNanos(PAUSES_MILLIS.get(retries));
+        long pauseNanos = TimeUnit.MILLISECONDS.toNanos(BACKOFF_MILLIS.get(retries));
         long leftNanos = deadlineNanos - link.nanoTime();
         CompletableFuture<Boolean> retry = new CompletableFuture<>();
         if (leftNanos <= pauseNanos
-                || !link.afterNanos(pauseNanos, () -> lookUp(topic).thenAccept(retry::complete))) {
+                || !link.tryScheduleNanos(pauseNanos, () -> lookUp(topic).thenAccept(retry::complete))) {
             retry.complete(false);
         } else if (leftNanos < pauseNanos + LOOKUP_TIMEOUT.toNanos()) {
             link.schedule(leftNanos, () -> retry.complete(false));
@@ -78,15 +78,15 @@ public final class StaleRouteRefresher {
      * Runs {@code request}, which picks its broker group from the cached routes. If the broker does not have one of the
      * topics, refreshes the topics' routes and runs the request again.
      */
-    public <R> CompletableFuture<R> retrying(
+    public <R> CompletableFuture<R> callWithRetry(
             Collection<String> topics, Duration timeout, Supplier<CompletableFuture<R>> request) {
-        return retrying(topics, 0, link.nanoTime() + timeout.toNanos(), request);
+        return callWithRetry(topics, 0, link.nanoTime() + timeout.toNanos(), request);
     }
 
-    private <R> CompletableFuture<R> retrying(
+    private <R> CompletableFuture<R> callWithRetry(
             Collection<String> topics, int retries, long deadlineNanos, Supplier<CompletableFuture<R>> request) {
         return request.get().exceptionallyCompose(thrown -> {
-            if (!(unwrap(thrown) instanceof CallFailure failure && isIndicatedBy(failure))) {
+            if (!(unwrap(thrown) instanceof CallFailure failure && isStaleRoute(failure))) {
                 return CompletableFuture.failedFuture(thrown);
             }
             CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
@@ -94,7 +94,7 @@ public final class StaleRouteRefresher {
                 all = all.thenCombine(refreshForRetry(topic, retries, deadlineNanos), Boolean::logicalAnd);
             }
             return all.thenCompose(retry -> retry
-                    ? retrying(topics, retries + 1, deadlineNanos, request)
+                    ? callWithRetry(topics, retries + 1, deadlineNanos, request)
                     : CompletableFuture.failedFuture(thrown));
         });
     }
@@ -107,16 +107,18 @@ public final class StaleRouteRefresher {
      * error to trigger another refresh: a broker that auto-creates topics lets the next receive request wait instead of
      * rejecting it.
      */
-    public void watch(String topic) {
-        if (watched.add(topic)) {
-            watch(topic, 0);
+    public void refreshRepeatedly(String topic) {
+        if (watchedTopics.add(topic)) {
+            refreshRepeatedly(topic, 0);
         }
     }
 
-    private void watch(String topic, int round) {
-        if (round == PAUSES_MILLIS.size()
-                || !link.after(PAUSES_MILLIS.get(round), () -> lookUp(topic).thenRun(() -> watch(topic, round + 1)))) {
-            watched.remove(topic);
+    private void refreshRepeatedly(String topic, int round) {
+        if (round == BACKOFF_MILLIS.size()
+                || !link.trySchedule(
+                        BACKOFF_MILLIS.get(round),
+                        () -> lookUp(topic).thenRun(() -> refreshRepeatedly(topic, round + 1)))) {
+            watchedTopics.remove(topic);
         }
     }
 

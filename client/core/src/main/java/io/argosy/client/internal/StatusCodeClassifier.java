@@ -46,7 +46,7 @@ public final class StatusCodeClassifier {
         } else if (!status.getMessage().isEmpty() && !status.getMessage().equals(name)) {
             text.append(" (").append(status.getMessage()).append(')');
         }
-        String remedy = ErrorExplanations.remedy(status.getCodeValue(), status.getMessage());
+        String remedy = ErrorExplanations.adviceFor(status.getCodeValue(), status.getMessage());
         if (!remedy.isEmpty()) {
             text.append("; ").append(remedy);
         }

@@ -31,8 +31,8 @@ final class TimerThread implements ClientScheduler {
 
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // The future is not needed: each task logs its own failure.
-    public void after(long delayNanos, Runnable task) {
-        timer.schedule(guarded(task), delayNanos, TimeUnit.NANOSECONDS);
+    public void schedule(long delayNanos, Runnable task) {
+        timer.schedule(loggingFailures(task), delayNanos, TimeUnit.NANOSECONDS);
     }
 
     @Override
@@ -40,7 +40,8 @@ final class TimerThread implements ClientScheduler {
         if (stopped) {
             return () -> {};
         }
-        var scheduled = timer.scheduleAtFixedRate(guarded(task), periodNanos, periodNanos, TimeUnit.NANOSECONDS);
+        var scheduled =
+                timer.scheduleAtFixedRate(loggingFailures(task), periodNanos, periodNanos, TimeUnit.NANOSECONDS);
         Runnable cancel = () -> scheduled.cancel(false);
         periodicCancels.add(cancel);
         return () -> {
@@ -53,7 +54,7 @@ final class TimerThread implements ClientScheduler {
      * Wraps a task so that its exceptions are caught and logged. An uncaught exception would go unnoticed, and would
      * cancel all further runs of a periodic task.
      */
-    private static Runnable guarded(Runnable task) {
+    private static Runnable loggingFailures(Runnable task) {
         return () -> {
             try {
                 task.run();

@@ -14,7 +14,7 @@ public record TopicRoute(String topic, List<RouteQueue> queues, List<String> gro
         groups = List.copyOf(groups);
     }
 
-    public List<RouteQueue> writable() {
+    public List<RouteQueue> writableQueues() {
         return queues.stream().filter(RouteQueue::writable).toList();
     }
 }

@@ -21,7 +21,7 @@ public interface TracePropagator {
      *
      * @param properties supplies the message's properties
      */
-    <T> T runIn(Supplier<Map<String, String>> properties, Callable<T> work) throws Exception;
+    <T> T runInContext(Supplier<Map<String, String>> properties, Callable<T> work) throws Exception;
 
     private static TracePropagator find() {
         try {
@@ -41,7 +41,7 @@ public interface TracePropagator {
         }
 
         @Override
-        public <T> T runIn(Supplier<Map<String, String>> properties, Callable<T> work) throws Exception {
+        public <T> T runInContext(Supplier<Map<String, String>> properties, Callable<T> work) throws Exception {
             return work.call();
         }
     }

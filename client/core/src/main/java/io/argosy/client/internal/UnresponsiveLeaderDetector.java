@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class UnresponsiveLeaderDetector {
 
-    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long UNRESPONSIVE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     /** The interval between checks for an unresponsive leader when the only RPCs in flight are long polls. */
     private static final long LONG_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -31,16 +31,16 @@ final class UnresponsiveLeaderDetector {
     static final class WatchedCall {
         private final String group;
         private final HostPort server;
-        private final long sinceNanos;
+        private final long startNanos;
         private final boolean longPoll;
-        private final Runnable abandon;
+        private final Runnable onAbandon;
 
-        private WatchedCall(String group, HostPort server, long sinceNanos, boolean longPoll, Runnable abandon) {
+        private WatchedCall(String group, HostPort server, long startNanos, boolean longPoll, Runnable onAbandon) {
             this.group = group;
             this.server = server;
-            this.sinceNanos = sinceNanos;
+            this.startNanos = startNanos;
             this.longPoll = longPoll;
-            this.abandon = abandon;
+            this.onAbandon = onAbandon;
         }
     }
 
@@ -49,7 +49,7 @@ final class UnresponsiveLeaderDetector {
     private final RecurringCheck timeoutCheck;
 
     // The RPCs in flight that are being watched. Guarded by this object's monitor.
-    private final Set<WatchedCall> open = new LinkedHashSet<>();
+    private final Set<WatchedCall> watchedCalls = new LinkedHashSet<>();
     private final Map<HostPort, Long> lastResponseNanos = new HashMap<>();
 
     UnresponsiveLeaderDetector(ClusterLink link, LeaderTracker leaders) {
@@ -64,7 +64,7 @@ final class UnresponsiveLeaderDetector {
      * @param abandon cancels the call, so that it is retried on another server
      */
     WatchedCall watch(String group, HostPort server, Runnable abandon) {
-        return watch(new WatchedCall(group, server, link.nanoTime(), false, abandon), SILENCE_NANOS);
+        return watch(new WatchedCall(group, server, link.nanoTime(), false, abandon), UNRESPONSIVE_NANOS);
     }
 
     /**
@@ -77,7 +77,7 @@ final class UnresponsiveLeaderDetector {
 
     private WatchedCall watch(WatchedCall call, long nanos) {
         synchronized (this) {
-            open.add(call);
+            watchedCalls.add(call);
         }
         timeoutCheck.scheduleWithin(nanos);
         return call;
@@ -88,41 +88,41 @@ final class UnresponsiveLeaderDetector {
     }
 
     synchronized void unwatch(WatchedCall call) {
-        open.remove(call);
+        watchedCalls.remove(call);
     }
 
     private long check() {
         List<WatchedCall> silent = overdueCalls();
         Set<HostPort> asked = new HashSet<>();
         for (WatchedCall call : silent) {
-            if (leaders.isReplaced(call.group, call.server)) {
-                takeAll(call.server).forEach(watchedCall -> watchedCall.abandon.run());
+            if (leaders.hasOtherLeader(call.group, call.server)) {
+                takeCalls(call.server).forEach(watchedCall -> watchedCall.onAbandon.run());
             } else if (!call.longPoll && asked.add(call.server)) {
                 leaders.queryOtherReplicas(call.group, call.server);
             }
         }
         synchronized (this) {
-            return open.isEmpty()
+            return watchedCalls.isEmpty()
                     ? RecurringCheck.NEVER
-                    : open.stream().allMatch(call -> call.longPoll) ? LONG_CHECK_NANOS : CHECK_NANOS;
+                    : watchedCalls.stream().allMatch(call -> call.longPoll) ? LONG_CHECK_NANOS : CHECK_NANOS;
         }
     }
 
     /** Returns the calls whose server has not responded for too long. */
     private synchronized List<WatchedCall> overdueCalls() {
         long now = link.nanoTime();
-        return open.stream()
+        return watchedCalls.stream()
                 .filter(call -> {
-                    long heard = lastResponseNanos.getOrDefault(call.server, call.sinceNanos);
-                    return Math.min(now - heard, now - call.sinceNanos) >= SILENCE_NANOS;
+                    long heard = lastResponseNanos.getOrDefault(call.server, call.startNanos);
+                    return Math.min(now - heard, now - call.startNanos) >= UNRESPONSIVE_NANOS;
                 })
                 .toList();
     }
 
-    private synchronized List<WatchedCall> takeAll(HostPort server) {
-        List<WatchedCall> calls = new ArrayList<>(open);
+    private synchronized List<WatchedCall> takeCalls(HostPort server) {
+        List<WatchedCall> calls = new ArrayList<>(watchedCalls);
         calls.removeIf(call -> !call.server.equals(server));
-        calls.forEach(open::remove);
+        calls.forEach(watchedCalls::remove);
         return calls;
     }
 }

@@ -8,20 +8,20 @@ import org.junit.jupiter.api.Test;
 
 class ErrorExplanationsTest {
 
-    private static String explained(String problem) {
-        return ErrorExplanations.transport(
+    private static String explanationOf(String problem) {
+        return ErrorExplanations.explainTransport(
                 HostPort.parse("broker-1:8081"), Status.UNAVAILABLE.withCause(new SSLException(problem)), true, true);
     }
 
     @Test
-    void wrongKeyOfTheClientIsNotBlamedOnTheServer() {
-        assertThat(explained("failed to set certificate and key: X509 certificate routines:KEY_VALUES_MISMATCH"))
+    void invalidClientKeyIsNotReportedAsAServerError() {
+        assertThat(explanationOf("failed to set certificate and key: X509 certificate routines:KEY_VALUES_MISMATCH"))
                 .isEqualTo("the key that this client was given does not belong to its certificate");
     }
 
     @Test
     void serverThatIsNotTrustedIsReported() {
-        assertThat(explained("unable to find valid certification path to requested target"))
+        assertThat(explanationOf("unable to find valid certification path to requested target"))
                 .startsWith("the certificate of broker-1:8081 is not trusted");
     }
 
@@ -29,7 +29,7 @@ class ErrorExplanationsTest {
     void localExceptionIsNotDescribedAsAFailedConnection() {
         Status status = Status.INTERNAL.withCause(new GrpcCall.LocalFailure(new NoSuchMethodError("parse")));
 
-        assertThat(ErrorExplanations.transport(HostPort.parse("broker-1"), status, false, true))
+        assertThat(ErrorExplanations.explainTransport(HostPort.parse("broker-1"), status, false, true))
                 .startsWith("an error in this client")
                 .endsWith("NoSuchMethodError: parse");
     }

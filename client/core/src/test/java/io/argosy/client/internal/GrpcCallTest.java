@@ -59,7 +59,7 @@ final class GrpcCallTest {
 
         call.requestNext();
         advanceTime();
-        call.end(Status.CANCELLED.withDescription("enough"));
+        call.cancel(Status.CANCELLED.withDescription("enough"));
 
         assertThat(events).containsExactly(Code.OK.name(), Code.OK.name());
         advanceTime();
@@ -97,21 +97,21 @@ final class GrpcCallTest {
         simulation.network.faults(new Faults(0, 0, 0, 0, 1, 0, 0));
         GrpcCall<TelemetryCommand, TelemetryCommand> call = call();
         call.start(1);
-        call.end(Status.CANCELLED.withDescription("left"));
+        call.cancel(Status.CANCELLED.withDescription("left"));
 
         call.send(HELLO);
         call.requestNext();
         call.halfClose();
-        call.end(Status.CANCELLED.withDescription("left again"));
+        call.cancel(Status.CANCELLED.withDescription("left again"));
         call.start(1);
 
         advanceTime();
         assertThat(events).containsExactly("ended: left");
-        assertThat(simulation.time.thrown()).isEmpty();
+        assertThat(simulation.time.taskFailures()).isEmpty();
     }
 
     @Test
-    void requestThatKeepsThrowingLocallyIsNoNetworkFailure() {
+    void repeatedLocalExceptionIsNotReportedAsANetworkFailure() {
         simulation.network.faults(new Faults(0, 1, 0, 0, 0, 0, 0));
 
         var outcome = simulation.link.route("other", Duration.ofSeconds(1)).handle((route, e) -> CallFailure.unwrap(e));

@@ -25,7 +25,7 @@ final class ProduceStreamsTest {
         return new OutgoingBatch(
                 new RouteQueue("t", "g1", queue, true, true), batch, deadline, new ProduceStreams.BatchCallback() {
                     @Override
-                    public void stored(long baseOffset, int topicId, boolean untouched) {
+                    public void onStored(long baseOffset, int topicId, boolean untouched) {
                         events.add(queue + " stored");
                     }
 
@@ -43,7 +43,7 @@ final class ProduceStreamsTest {
     }
 
     @Test
-    void batchThatCannotBeEncodedFailsAlone() {
+    void encodingFailureFailsOnlyTheAffectedBatch() {
         streams.send(List.of(
                 outgoingBatch(0, () -> {
                     throw new UnsatisfiedLinkError("no zstd in java.library.path");

@@ -22,8 +22,8 @@ final class Deliveries {
     /** When messages are visible again, by group, topic, queue and offset. */
     private final Map<String, Long> hiddenUntilNanos = new HashMap<>();
 
-    private final Map<String, Integer> firstOpen = new HashMap<>();
-    private final Set<String> done = new HashSet<>();
+    private final Map<String, Integer> firstUnackedOffsets = new HashMap<>();
+    private final Set<String> ackedKeys = new HashSet<>();
 
     /** The number of deliveries of each message. A handle is valid only for the latest one. */
     private final Map<String, Integer> attempts = new HashMap<>();
@@ -35,18 +35,18 @@ final class Deliveries {
         this.time = time;
     }
 
-    List<Delivery> take(String consumers, String topic, int queueId, int countMax, boolean renewable) {
+    List<Delivery> leaseMessages(String consumers, String topic, int queueId, int countMax, boolean renewable) {
         List<Stored> queue = log.queue(topic, queueId);
         String prefix = consumers + "/" + topic + "/" + queueId + "/";
-        int first = firstOpen.getOrDefault(prefix, 0);
-        while (first < queue.size() && done.contains(prefix + first)) {
+        int first = firstUnackedOffsets.getOrDefault(prefix, 0);
+        while (first < queue.size() && ackedKeys.contains(prefix + first)) {
             first++;
         }
-        firstOpen.put(prefix, first);
+        firstUnackedOffsets.put(prefix, first);
         List<Delivery> taken = new ArrayList<>();
         for (int offset = first; offset < queue.size() && taken.size() < countMax; offset++) {
             String key = prefix + offset;
-            if (!done.contains(key) && hiddenUntilNanos.getOrDefault(key, 0L) <= time.nanoTime()) {
+            if (!ackedKeys.contains(key) && hiddenUntilNanos.getOrDefault(key, 0L) <= time.nanoTime()) {
                 hiddenUntilNanos.put(key, time.nanoTime() + (renewable ? renewableLeaseNanos : INVISIBLE_NANOS));
                 taken.add(new Delivery(queueId, queue.get(offset), key + "#" + attempts.merge(key, 1, Integer::sum)));
             }
@@ -54,14 +54,14 @@ final class Deliveries {
         return taken;
     }
 
-    void acknowledged(String handle) {
-        done.add(key(handle));
+    void acknowledge(String handle) {
+        ackedKeys.add(key(handle));
     }
 
     /** Returns false if the lease has ended. */
     boolean renew(String handle) {
         String key = key(handle);
-        boolean valid = !done.contains(key) && handle.equals(key + "#" + attempts.get(key));
+        boolean valid = !ackedKeys.contains(key) && handle.equals(key + "#" + attempts.get(key));
         if (valid) {
             hiddenUntilNanos.put(key, time.nanoTime() + renewableLeaseNanos);
         }

@@ -11,7 +11,7 @@ public final class FaultInjector {
     /** Returns when it is over. */
     public static void runWithFaults(SimulatedGroup group, Duration time) {
         SimulatedNetwork network = group.network();
-        network.faults(Faults.draw(network.random));
+        network.faults(Faults.randomFaults(network.random));
         long endNanos = network.time.nanoTime() + time.toNanos();
         while (network.time.nanoTime() < endNanos) {
             injectFault(group, network.random);

@@ -6,7 +6,7 @@ import java.util.random.RandomGenerator;
  * How likely each thing goes wrong, per event. Each world draws its own mixture, with most faults absent: what many
  * faults at once hide, few show.
  *
- * @param endsInside a call ends before the method that caused it has returned
+ * @param inlineCloseRate a call ends before the method that caused it has returned
  * @param throwsOnSend gRPC throws when a message is given to it; the message may have left all the same
  * @param closeRate a call ends by itself
  * @param hangRate nothing comes or goes on a call any more, and neither side is told
@@ -15,7 +15,7 @@ import java.util.random.RandomGenerator;
  * @param unknownRate a batch is answered with "perhaps"
  */
 public record Faults(
-        double endsInside,
+        double inlineCloseRate,
         double throwsOnSend,
         double closeRate,
         double hangRate,
@@ -25,7 +25,7 @@ public record Faults(
 
     public static final Faults NONE = new Faults(0, 0, 0, 0, 0, 0, 0);
 
-    public static Faults draw(RandomGenerator random) {
+    public static Faults randomFaults(RandomGenerator random) {
         return new Faults(
                 randomRate(random),
                 randomRate(random),

@@ -17,7 +17,7 @@ import java.util.Optional;
 final class ProduceService implements Incoming<InboundProduceRequest> {
 
     /** For so long a replica keeps batches while it knows no leader. */
-    private static final double HOLD_MILLIS = 2_500;
+    private static final double LEADER_WAIT_MILLIS = 2_500;
 
     private final SimulatedGroup group;
     private final int id;
@@ -37,7 +37,7 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
     public void message(InboundProduceRequest request) {
         inFlight++;
         group.largestRequestBytes = Math.max(group.largestRequestBytes, request.bytes().length);
-        accept(request, HOLD_MILLIS);
+        accept(request, LEADER_WAIT_MILLIS);
     }
 
     private void accept(InboundProduceRequest request, double holdMillis) {
@@ -45,15 +45,15 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
             host.runAfter(50, () -> accept(request, holdMillis - 50));
         } else {
             // Until a majority has it.
-            host.runAfter(0.5 + group.network().latencyMillis(), () -> decide(request));
+            host.runAfter(0.5 + group.network().latencyMillis(), () -> process(request));
         }
     }
 
-    private void decide(InboundProduceRequest request) {
+    private void process(InboundProduceRequest request) {
         List<ProduceOutcome> outcomes = new ArrayList<>();
         for (int ordinal = 0; ordinal < request.batches().size(); ordinal++) {
-            outcomes.add(decide(request, request.batches().get(ordinal))
-                    .setCorrelation(request.correlation() + ordinal)
+            outcomes.add(process(request, request.batches().get(ordinal))
+                    .setCorrelation(request.correlationId() + ordinal)
                     .build());
         }
         responses.send(ProduceResponse.newBuilder().addAllOutcomes(outcomes).build());
@@ -61,20 +61,20 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
         closeIfDone();
     }
 
-    private ProduceOutcome.Builder decide(InboundProduceRequest request, InboundProduceRequest.BatchRange batch) {
+    private ProduceOutcome.Builder process(InboundProduceRequest request, InboundProduceRequest.BatchRange batch) {
         Optional<Code> chosen = group.nextCode();
         if (chosen.isPresent()) {
             return rejection(chosen.get());
         }
         SimulatedNetwork network = group.network();
-        if (network.happens(network.faults().busyRate())) {
+        if (network.withProbability(network.faults().busyRate())) {
             return rejection(Code.TOO_MANY_REQUESTS);
         }
-        if (!group.believesToLead(id)) {
+        if (!group.considersItselfLeader(id)) {
             return rejection(Code.HA_NOT_AVAILABLE);
         }
         boolean unknown =
-                !group.isLeader(id) || network.happens(network.faults().unknownRate());
+                !group.isLeader(id) || network.withProbability(network.faults().unknownRate());
         // One that was deposed on the way cannot know whether its last entries are kept.
         if (unknown && network.random.nextBoolean()) {
             return rejection(Code.PROXY_TIMEOUT);
@@ -83,8 +83,8 @@ final class ProduceService implements Incoming<InboundProduceRequest> {
         if (group.queuesMax > 0 && open.queueId() >= group.queuesMax) {
             return rejection(Code.TOPIC_NOT_FOUND);
         }
-        if (open.hasGroups()) {
-            Code code = group.sent.store(open);
+        if (open.hasMessageGroups()) {
+            Code code = group.sendLog.store(open);
             return rejection(unknown ? Code.PROXY_TIMEOUT : code);
         }
         long base = group.log.store(

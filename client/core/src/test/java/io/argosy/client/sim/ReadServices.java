@@ -45,15 +45,15 @@ final class ReadServices {
         this.host = host;
     }
 
-    void serve() {
-        host.serve(BulkGrpc.getFetchMethod(), Fetching::new);
-        host.serve(MessagingServiceGrpc.getPullMessageMethod(), Pulling::new);
-        host.serve(MessagingServiceGrpc.getReceiveMessageMethod(), Receiving::new);
-        host.serveOne(MessagingServiceGrpc.getAckMessageMethod(), request -> {
+    void registerHandlers() {
+        host.serve(BulkGrpc.getFetchMethod(), FetchHandler::new);
+        host.serve(MessagingServiceGrpc.getPullMessageMethod(), PullHandler::new);
+        host.serve(MessagingServiceGrpc.getReceiveMessageMethod(), ReceiveHandler::new);
+        host.serveUnary(MessagingServiceGrpc.getAckMessageMethod(), request -> {
             AckMessageResponse.Builder response =
                     AckMessageResponse.newBuilder().setStatus(Statuses.OK);
             request.getEntriesList().forEach(entry -> {
-                group.deliveries.acknowledged(entry.getReceiptHandle());
+                group.deliveries.acknowledge(entry.getReceiptHandle());
                 response.addEntries(AckMessageResultEntry.newBuilder()
                         .setMessageId(entry.getMessageId())
                         .setStatus(Statuses.OK));
@@ -102,10 +102,10 @@ final class ReadServices {
         }
     }
 
-    private final class Fetching extends LongPoll<FetchRequest> {
+    private final class FetchHandler extends LongPoll<FetchRequest> {
         private final Outgoing<FetchResponse> responses;
 
-        Fetching(Outgoing<FetchResponse> responses) {
+        FetchHandler(Outgoing<FetchResponse> responses) {
             this.responses = responses;
         }
 
@@ -138,10 +138,10 @@ final class ReadServices {
         }
     }
 
-    private final class Pulling extends LongPoll<PullMessageRequest> {
+    private final class PullHandler extends LongPoll<PullMessageRequest> {
         private final Outgoing<PullMessageResponse> responses;
 
-        Pulling(Outgoing<PullMessageResponse> responses) {
+        PullHandler(Outgoing<PullMessageResponse> responses) {
             this.responses = responses;
         }
 
@@ -159,7 +159,7 @@ final class ReadServices {
                         .setStatus(Statuses.of(found.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                         .build());
                 found.forEach(stored -> responses.send(PullMessageResponse.newBuilder()
-                        .setMessage(proto(topic, queueId, stored))
+                        .setMessage(toProto(topic, queueId, stored))
                         .build()));
                 responses.send(PullMessageResponse.newBuilder()
                         .setNextOffset((long) from + found.size())
@@ -169,10 +169,10 @@ final class ReadServices {
         }
     }
 
-    private final class Receiving extends LongPoll<ReceiveMessageRequest> {
+    private final class ReceiveHandler extends LongPoll<ReceiveMessageRequest> {
         private final Outgoing<ReceiveMessageResponse> responses;
 
-        Receiving(Outgoing<ReceiveMessageResponse> responses) {
+        ReceiveHandler(Outgoing<ReceiveMessageResponse> responses) {
             this.responses = responses;
         }
 
@@ -185,12 +185,12 @@ final class ReadServices {
             runWhenReady(
                     () -> {
                         for (int queue = 0; queue < QUEUES_MAX && taken.isEmpty(); queue++) {
-                            taken.addAll(group.deliveries.take(
+                            taken.addAll(group.deliveries.leaseMessages(
                                     consumers,
                                     topic,
                                     queue,
                                     request.getBatchSize(),
-                                    LeaseRenewalTerms.isAnnounced(request)));
+                                    LeaseRenewalTerms.hasRenewalFlag(request)));
                         }
                         return !taken.isEmpty() || group.lacksTopics;
                     },
@@ -211,7 +211,7 @@ final class ReadServices {
                                 .setStatus(Statuses.of(taken.isEmpty() ? Code.MESSAGE_NOT_FOUND : Code.OK))
                                 .build());
                         for (Deliveries.Delivery delivery : taken) {
-                            Message message = proto(topic, delivery.queueId(), delivery.message());
+                            Message message = toProto(topic, delivery.queueId(), delivery.message());
                             responses.send(ReceiveMessageResponse.newBuilder()
                                     .setMessage(message.toBuilder()
                                             .setSystemProperties(message.getSystemProperties().toBuilder()
@@ -226,7 +226,7 @@ final class ReadServices {
         }
     }
 
-    private static Message proto(String topic, int queueId, Stored stored) {
+    private static Message toProto(String topic, int queueId, Stored stored) {
         return Message.newBuilder()
                 .setTopic(RouteQueue.resource("", topic))
                 .setBody(ByteString.copyFromUtf8(stored.body()))

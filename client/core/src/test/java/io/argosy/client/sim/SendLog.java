@@ -22,12 +22,12 @@ public final class SendLog {
     private static final long DEDUP_WINDOW_NANOS = Duration.ofMinutes(1).toNanos();
 
     private final VirtualTime time;
-    private final List<Message> stored = new ArrayList<>();
+    private final List<Message> storedMessages = new ArrayList<>();
     private final Map<String, Long> storedNanos = new HashMap<>();
 
     private final Map<String, Long> newestBatches = new HashMap<>();
     private final Map<String, Code> outcomes = new HashMap<>();
-    private int groupQueues;
+    private int fifoQueueCount;
     private int storedInBatches;
 
     SendLog(VirtualTime time) {
@@ -35,18 +35,18 @@ public final class SendLog {
     }
 
     /** In all queues. */
-    public List<Message> stored() {
-        return stored;
+    public List<Message> storedMessages() {
+        return storedMessages;
     }
 
     /** From now on batches with message groups are taken, if these lie where so many queues put them. */
-    public void spreadGroupsOver(int queues) {
-        groupQueues = queues;
+    public void setFifoQueueCount(int queues) {
+        fifoQueueCount = queues;
     }
 
     /** 0 while the servers are older ones. */
-    int groupQueues() {
-        return groupQueues;
+    int fifoQueueCount() {
+        return fifoQueueCount;
     }
 
     public int storedInBatches() {
@@ -55,7 +55,7 @@ public final class SendLog {
 
     /** As a broker does: it looks for a repetition first. */
     Code store(CompactBatch batch) {
-        if (groupQueues == 0) {
+        if (fifoQueueCount == 0) {
             throw new AssertionError("an older server got a batch with message groups");
         }
         String producer = batch.producer() + "/" + batch.queueId();
@@ -67,20 +67,20 @@ public final class SendLog {
         List<Message> messages = messages(batch);
         for (Message message : messages) {
             int hash = BytesHash.ofTag(message.getSystemProperties().getMessageGroup());
-            if (MessageGroupPartitioner.queueOf(hash, groupQueues) != batch.queueId()) {
+            if (MessageGroupPartitioner.queueOf(hash, fifoQueueCount) != batch.queueId()) {
                 outcomes.put(producer, Code.ILLEGAL_MESSAGE_GROUP);
                 return Code.ILLEGAL_MESSAGE_GROUP;
             }
         }
         outcomes.remove(producer);
-        stored.addAll(messages);
+        storedMessages.addAll(messages);
         storedInBatches += messages.size();
         return Code.OK;
     }
 
     private static List<Message> messages(CompactBatch batch) {
         List<Message> messages = new ArrayList<>();
-        ByteBuffer bodies = batch.openBodies().orElseThrow();
+        ByteBuffer bodies = batch.decompressBodies().orElseThrow();
         for (CompactBatchCursor at = batch.cursor(); at.next(); ) {
             try {
                 messages.add(Message.newBuilder()
@@ -103,7 +103,7 @@ public final class SendLog {
         Long known = storedNanos.get(id);
         if (known == null || time.nanoTime() - known > DEDUP_WINDOW_NANOS) {
             storedNanos.put(id, time.nanoTime());
-            stored.add(message);
+            storedMessages.add(message);
         }
     }
 }

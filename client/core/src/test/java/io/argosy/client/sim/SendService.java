@@ -17,7 +17,7 @@ import java.util.Optional;
 final class SendService implements Incoming<SendMessageRequest> {
 
     /** For so long a replica keeps a request while it knows no leader. */
-    private static final double HOLD_MILLIS = 2_500;
+    private static final double LEADER_WAIT_MILLIS = 2_500;
 
     private static final int QUEUES = 3;
 
@@ -36,7 +36,7 @@ final class SendService implements Incoming<SendMessageRequest> {
 
     @Override
     public void message(SendMessageRequest request) {
-        accept(request, HOLD_MILLIS);
+        accept(request, LEADER_WAIT_MILLIS);
     }
 
     @Override
@@ -49,11 +49,11 @@ final class SendService implements Incoming<SendMessageRequest> {
             host.runAfter(50, () -> accept(request, holdMillis - 50));
         } else {
             // Until a majority has it.
-            host.runAfter(0.5 + group.network().latencyMillis(), () -> decide(request));
+            host.runAfter(0.5 + group.network().latencyMillis(), () -> process(request));
         }
     }
 
-    private void decide(SendMessageRequest request) {
+    private void process(SendMessageRequest request) {
         if (finished) {
             return;
         }
@@ -63,12 +63,12 @@ final class SendService implements Incoming<SendMessageRequest> {
             return;
         }
         SimulatedNetwork network = group.network();
-        if (!group.believesToLead(id)) {
+        if (!group.considersItselfLeader(id)) {
             respond(SendMessageResponse.newBuilder().setStatus(Statuses.of(Code.TOO_MANY_REQUESTS)));
             return;
         }
         boolean unknown =
-                !group.isLeader(id) || network.happens(network.faults().unknownRate());
+                !group.isLeader(id) || network.withProbability(network.faults().unknownRate());
         // One that was deposed on the way cannot know whether its last entries are kept.
         if (!unknown || network.random.nextBoolean()) {
             SendMessageResponse.Builder outcome = store(request);
@@ -85,7 +85,7 @@ final class SendService implements Incoming<SendMessageRequest> {
         boolean[] busy = new boolean[QUEUES];
         int busyQueues = 0;
         for (int queue = 0; queue < QUEUES; queue++) {
-            busy[queue] = network.happens(network.faults().busyRate());
+            busy[queue] = network.withProbability(network.faults().busyRate());
             busyQueues += busy[queue] ? 1 : 0;
         }
         SendMessageResponse.Builder response = SendMessageResponse.newBuilder()
@@ -97,17 +97,17 @@ final class SendService implements Incoming<SendMessageRequest> {
             int queue = Math.floorMod(
                     message.getSystemProperties().getMessageGroup().hashCode(), QUEUES);
             if (!busy[queue]) {
-                group.sent.store(message);
+                group.sendLog.store(message);
             }
             response.addEntries(SendResultEntry.newBuilder()
                     .setStatus(Statuses.of(busy[queue] ? Code.TOO_MANY_REQUESTS : Code.OK)));
         }
-        if (group.sent.groupQueues() > 0) {
+        if (group.sendLog.fifoQueueCount() > 0) {
             UnknownFieldSet.Field told = UnknownFieldSet.Field.newBuilder()
-                    .addVarint(group.sent.groupQueues())
+                    .addVarint(group.sendLog.fifoQueueCount())
                     .build();
             response.setUnknownFields(UnknownFieldSet.newBuilder()
-                    .addField(MessageGroupPartitioner.FIELD, told)
+                    .addField(MessageGroupPartitioner.FIELD_NUMBER, told)
                     .build());
         }
         return response;

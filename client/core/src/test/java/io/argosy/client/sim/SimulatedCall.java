@@ -1,8 +1,8 @@
 package io.argosy.client.sim;
 
 import io.argosy.client.sim.SimulatedHost.Incoming;
+import io.argosy.client.sim.SimulatedHost.MethodHandler;
 import io.argosy.client.sim.SimulatedHost.Outgoing;
-import io.argosy.client.sim.SimulatedHost.Served;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Deadline;
@@ -48,15 +48,15 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
     private Optional<Receiver<?, ?>> receiver = Optional.empty();
 
     private final Deque<byte[]> responses = new ArrayDeque<>();
-    private int requested;
-    private @Nullable Status last;
+    private int requestedResponses;
+    private @Nullable Status finalStatus;
 
     /** What is to be told, one after the other. */
     private final Deque<Runnable> pendingCallbacks = new ArrayDeque<>();
 
     private boolean inListener;
-    private long upNanos;
-    private long downNanos;
+    private long requestArrivalNanos;
+    private long responseArrivalNanos;
 
     SimulatedCall(
             SimulatedChannel channel, SimulatedNetwork network, MethodDescriptor<Q, R> method, CallOptions options) {
@@ -70,36 +70,36 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
 
     @Override
     public void start(Listener<R> target, Metadata headers) {
-        check(listener == null, "Already started");
-        check(!cancelled, "call was cancelled");
+        checkState(listener == null, "Already started");
+        checkState(!cancelled, "call was cancelled");
         listener = target;
         Deadline deadline = options.getDeadline();
         if (deadline != null) {
             network.time.scheduleAt(
                     network.time.nanoTime() + deadline.timeRemaining(TimeUnit.NANOSECONDS),
-                    () -> end(Status.DEADLINE_EXCEEDED.withDescription("deadline exceeded")));
+                    () -> closeCall(Status.DEADLINE_EXCEEDED.withDescription("deadline exceeded")));
         }
-        if (!endsNow()) {
+        if (!maybeCloseInline()) {
             channel.onCallStarted(this);
         }
     }
 
     @Override
     public void request(int count) {
-        check(listener != null, "Not started");
-        requested = (int) Math.min(Integer.MAX_VALUE, (long) requested + count);
+        checkState(listener != null, "Not started");
+        requestedResponses = (int) Math.min(Integer.MAX_VALUE, (long) requestedResponses + count);
         deliverResponses();
     }
 
     @Override
     public void sendMessage(Q message) {
-        check(listener != null, "Not started");
-        check(!cancelled, "call was cancelled");
-        check(!halfClosed, "call already half-closed");
-        if (ended || endsNow()) {
+        checkState(listener != null, "Not started");
+        checkState(!cancelled, "call was cancelled");
+        checkState(!halfClosed, "call already half-closed");
+        if (ended || maybeCloseInline()) {
             return;
         }
-        boolean fails = network.happens(network.faults().throwsOnSend());
+        boolean fails = network.withProbability(network.faults().throwsOnSend());
         if (!fails || network.random.nextBoolean()) {
             byte[] bytes = bytes(message);
             sendToServer(() -> receiver.ifPresent(server -> server.message(bytes)));
@@ -107,21 +107,21 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         if (fails) {
             throw new IllegalStateException("could not be sent");
         }
-        if (network.happens(network.faults().hangRate())) {
+        if (network.withProbability(network.faults().hangRate())) {
             hangs = true;
         }
-        if (network.happens(network.faults().closeRate())) {
-            network.time.afterMillis(network.random.nextDouble() * 20, () -> end(anyEnd()));
+        if (network.withProbability(network.faults().closeRate())) {
+            network.time.scheduleMillis(network.random.nextDouble() * 20, () -> closeCall(randomStatus()));
         }
     }
 
     @Override
     public void halfClose() {
-        check(listener != null, "Not started");
-        check(!cancelled, "call was cancelled");
-        check(!halfClosed, "call already half-closed");
+        checkState(listener != null, "Not started");
+        checkState(!cancelled, "call was cancelled");
+        checkState(!halfClosed, "call already half-closed");
         halfClosed = true;
-        sendToServer(() -> receiver.ifPresent(Receiver::finished));
+        sendToServer(() -> receiver.ifPresent(Receiver::onHalfClose));
     }
 
     @Override
@@ -134,30 +134,30 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
             return;
         }
         Status status = Status.CANCELLED.withDescription(message).withCause(cause);
-        if (network.happens(network.faults().lateCancelRate())) {
-            network.time.afterMillis(network.random.nextDouble() * LATE_MILLIS, () -> end(status));
+        if (network.withProbability(network.faults().lateCancelRate())) {
+            network.time.scheduleMillis(network.random.nextDouble() * LATE_MILLIS, () -> closeCall(status));
         } else if (network.random.nextBoolean()) {
-            end(status);
+            closeCall(status);
         } else {
-            network.time.afterMillis(network.latencyMillis(), () -> end(status));
+            network.time.scheduleMillis(network.latencyMillis(), () -> closeCall(status));
         }
     }
 
-    private static void check(boolean holds, String otherwise) {
+    private static void checkState(boolean holds, String otherwise) {
         if (!holds) {
             throw new IllegalStateException(otherwise);
         }
     }
 
-    private boolean endsNow() {
-        boolean now = network.happens(network.faults().endsInside());
+    private boolean maybeCloseInline() {
+        boolean now = network.withProbability(network.faults().inlineCloseRate());
         if (now) {
-            end(anyEnd());
+            closeCall(randomStatus());
         }
         return now;
     }
 
-    private Status anyEnd() {
+    private Status randomStatus() {
         return switch (network.random.nextInt(5)) {
             case 0 -> Status.OK;
             case 1 -> Status.CANCELLED.withDescription("RST_STREAM");
@@ -188,7 +188,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
             if (served.isPresent()) {
                 receiver = Optional.of(new Receiver<>(served.get()));
             } else {
-                sendToClient(() -> end(Status.UNIMPLEMENTED.withDescription(method.getFullMethodName())));
+                sendToClient(() -> closeCall(Status.UNIMPLEMENTED.withDescription(method.getFullMethodName())));
             }
         });
         queuedBeforeConnect.forEach(this::sendToServer);
@@ -199,15 +199,15 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         if (!connected) {
             queuedBeforeConnect.add(task);
         } else if (!hangs) {
-            upNanos = Math.max(upNanos, arrivalNanos());
-            network.time.scheduleAt(upNanos, () -> channel.host().run(task));
+            requestArrivalNanos = Math.max(requestArrivalNanos, arrivalNanos());
+            network.time.scheduleAt(requestArrivalNanos, () -> channel.host().run(task));
         }
     }
 
     private void sendToClient(Runnable task) {
         if (!hangs) {
-            downNanos = Math.max(downNanos, arrivalNanos());
-            network.time.scheduleAt(downNanos, task);
+            responseArrivalNanos = Math.max(responseArrivalNanos, arrivalNanos());
+            network.time.scheduleAt(responseArrivalNanos, task);
         }
     }
 
@@ -216,18 +216,18 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
     }
 
     private void deliverResponses() {
-        while (requested > 0 && !responses.isEmpty() && !ended && !cancelled) {
-            requested--;
+        while (requestedResponses > 0 && !responses.isEmpty() && !ended && !cancelled) {
+            requestedResponses--;
             byte[] bytes = responses.remove();
             notifyListener(target -> target.onMessage(method.parseResponse(new ByteArrayInputStream(bytes))));
         }
-        if (last != null && responses.isEmpty()) {
-            end(last);
+        if (finalStatus != null && responses.isEmpty()) {
+            closeCall(finalStatus);
         }
     }
 
     /** The only end there is. */
-    void end(Status status) {
+    void closeCall(Status status) {
         if (ended) {
             return;
         }
@@ -238,7 +238,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
     }
 
     private interface Callback<R> {
-        void to(Listener<R> listener);
+        void invoke(Listener<R> listener);
     }
 
     private void notifyListener(Callback<R> what) {
@@ -246,7 +246,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
         if (target == null) {
             return;
         }
-        pendingCallbacks.add(() -> what.to(target));
+        pendingCallbacks.add(() -> what.invoke(target));
         if (inListener) {
             return;
         }
@@ -258,8 +258,8 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
                     next.run();
                 } catch (RuntimeException e) {
                     // gRPC ends a call whose listener throws, and only writes down what the end itself threw.
-                    network.time.thrown().add(e);
-                    end(Status.CANCELLED
+                    network.time.taskFailures().add(e);
+                    closeCall(Status.CANCELLED
                             .withDescription("Failed to read message.")
                             .withCause(e));
                 }
@@ -271,11 +271,11 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
 
     /** The server's side of it. */
     private final class Receiver<S, A> implements Outgoing<A> {
-        private final Served<S, A> served;
+        private final MethodHandler<S, A> served;
         private final Incoming<S> service;
         private boolean closed;
 
-        Receiver(Served<S, A> served) {
+        Receiver(MethodHandler<S, A> served) {
             this.served = served;
             this.service = served.service().startCall(this);
         }
@@ -286,7 +286,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
             }
         }
 
-        void finished() {
+        void onHalfClose() {
             if (!closed) {
                 service.onHalfClose();
             }
@@ -321,7 +321,7 @@ final class SimulatedCall<Q, R> extends ClientCall<Q, R> {
                 closed = true;
                 service.onClosed();
                 sendToClient(() -> {
-                    last = status;
+                    finalStatus = status;
                     deliverResponses();
                 });
             }

@@ -22,7 +22,7 @@ final class SimulatedChannel extends ManagedChannel {
 
     private final SimulatedHost host;
     private final SimulatedNetwork network;
-    private final List<SimulatedCall<?, ?>> open = new ArrayList<>();
+    private final List<SimulatedCall<?, ?>> openCalls = new ArrayList<>();
     private final List<Runnable> watchers = new ArrayList<>();
     private ConnectivityState state = ConnectivityState.IDLE;
 
@@ -31,7 +31,7 @@ final class SimulatedChannel extends ManagedChannel {
         this.network = network;
     }
 
-    boolean leadsTo(SimulatedHost other) {
+    boolean connectsTo(SimulatedHost other) {
         return host == other;
     }
 
@@ -49,7 +49,7 @@ final class SimulatedChannel extends ManagedChannel {
 
     private void connect() {
         setState(ConnectivityState.CONNECTING);
-        network.time.afterMillis(network.latencyMillis(), () -> {
+        network.time.scheduleMillis(network.latencyMillis(), () -> {
             if (host.isDown()) {
                 refuse();
             } else {
@@ -61,22 +61,22 @@ final class SimulatedChannel extends ManagedChannel {
     private void refuse() {
         if (state == ConnectivityState.CONNECTING) {
             setState(ConnectivityState.TRANSIENT_FAILURE);
-            end(refused());
+            closeCalls(refusedStatus());
         }
     }
 
     private void accept() {
         if (state == ConnectivityState.CONNECTING) {
             setState(ConnectivityState.READY);
-            List.copyOf(open).forEach(SimulatedCall::connected);
-            watchForSilence();
+            List.copyOf(openCalls).forEach(SimulatedCall::connected);
+            checkKeepAlive();
         }
     }
 
-    private void watchForSilence() {
-        network.time.afterMillis(SILENCE_MAX_MILLIS / 2, () -> {
+    private void checkKeepAlive() {
+        network.time.scheduleMillis(SILENCE_MAX_MILLIS / 2, () -> {
             if (state == ConnectivityState.READY && host.isFrozen()) {
-                network.time.afterMillis(SILENCE_MAX_MILLIS / 2, () -> {
+                network.time.scheduleMillis(SILENCE_MAX_MILLIS / 2, () -> {
                     if (state == ConnectivityState.READY && host.isFrozen()) {
                         onConnectionLost(
                                 Status.UNAVAILABLE.withDescription("Keepalive failed. The connection is likely gone"));
@@ -84,26 +84,26 @@ final class SimulatedChannel extends ManagedChannel {
                 });
             }
             if (state == ConnectivityState.READY) {
-                watchForSilence();
+                checkKeepAlive();
             }
         });
     }
 
-    private static Status refused() {
+    private static Status refusedStatus() {
         return Status.UNAVAILABLE.withDescription("io exception").withCause(new ConnectException("Connection refused"));
     }
 
     void onConnectionLost(Status status) {
         if (state != ConnectivityState.SHUTDOWN) {
             setState(host.isDown() ? ConnectivityState.TRANSIENT_FAILURE : ConnectivityState.IDLE);
-            end(status);
+            closeCalls(status);
         }
     }
 
-    private void end(Status status) {
-        List<SimulatedCall<?, ?>> ending = new ArrayList<>(open);
+    private void closeCalls(Status status) {
+        List<SimulatedCall<?, ?>> ending = new ArrayList<>(openCalls);
         while (!ending.isEmpty()) {
-            ending.remove(network.random.nextInt(ending.size())).end(status);
+            ending.remove(network.random.nextInt(ending.size())).closeCall(status);
         }
     }
 
@@ -119,7 +119,7 @@ final class SimulatedChannel extends ManagedChannel {
     @Override
     public void notifyWhenStateChanged(ConnectivityState source, Runnable callback) {
         if (state != source) {
-            network.time.afterMillis(0, callback);
+            network.time.scheduleMillis(0, callback);
         } else {
             watchers.add(callback);
         }
@@ -141,22 +141,22 @@ final class SimulatedChannel extends ManagedChannel {
     void onCallStarted(SimulatedCall<?, ?> call) {
         switch (state) {
             case READY -> {
-                open.add(call);
+                openCalls.add(call);
                 call.connected();
             }
             case IDLE -> {
-                open.add(call);
+                openCalls.add(call);
                 connect();
             }
-            case CONNECTING -> open.add(call);
+            case CONNECTING -> openCalls.add(call);
             // gRPC tells it before start returns.
-            case TRANSIENT_FAILURE -> call.end(refused());
-            case SHUTDOWN -> call.end(Status.UNAVAILABLE.withDescription("Channel shutdown invoked"));
+            case TRANSIENT_FAILURE -> call.closeCall(refusedStatus());
+            case SHUTDOWN -> call.closeCall(Status.UNAVAILABLE.withDescription("Channel shutdown invoked"));
         }
     }
 
     void onCallFinished(SimulatedCall<?, ?> call) {
-        open.remove(call);
+        openCalls.remove(call);
     }
 
     @Override
@@ -173,7 +173,7 @@ final class SimulatedChannel extends ManagedChannel {
     @Override
     public ManagedChannel shutdownNow() {
         setState(ConnectivityState.SHUTDOWN);
-        end(Status.UNAVAILABLE.withDescription("Channel shutdownNow invoked"));
+        closeCalls(Status.UNAVAILABLE.withDescription("Channel shutdownNow invoked"));
         return this;
     }
 

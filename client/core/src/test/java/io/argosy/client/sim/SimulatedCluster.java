@@ -25,7 +25,7 @@ public final class SimulatedCluster {
     /** Number of queues in each group, by topic. */
     private final Map<String, Integer> topics = new LinkedHashMap<>();
 
-    private List<SimulatedGroup> draining = List.of();
+    private List<SimulatedGroup> drainingGroups = List.of();
 
     public SimulatedCluster(SimulatedNetwork network) {
         this.network = network;
@@ -60,8 +60,8 @@ public final class SimulatedCluster {
     }
 
     /** Routes call the queues of these groups read-only. */
-    public void leaving(SimulatedGroup... some) {
-        draining = List.of(some);
+    public void setDraining(SimulatedGroup... some) {
+        drainingGroups = List.of(some);
     }
 
     List<SimulatedGroup> groups() {
@@ -85,7 +85,7 @@ public final class SimulatedCluster {
                 route.addMessageQueues(MessageQueue.newBuilder()
                         .setTopic(RouteQueue.resource("", request.getTopic().getName()))
                         .setId(queue)
-                        .setPermission(draining.contains(group) ? Permission.READ : Permission.READ_WRITE)
+                        .setPermission(drainingGroups.contains(group) ? Permission.READ : Permission.READ_WRITE)
                         .setBroker(Broker.newBuilder().setName(group.name()).setEndpoints(endpoints)));
             }
         }

@@ -11,7 +11,7 @@ public final class SimulatedExecutor extends AbstractExecutorService {
 
     private final VirtualTime time;
     private final LongSupplier delayNanos;
-    private Duration termination = Duration.ZERO;
+    private Duration terminationDelay = Duration.ZERO;
 
     public SimulatedExecutor(VirtualTime time, LongSupplier delayNanos) {
         this.time = time;
@@ -29,13 +29,13 @@ public final class SimulatedExecutor extends AbstractExecutorService {
 
     /** Lets {@link #awaitTermination} take the given time, as if a task were still running. */
     public SimulatedExecutor terminatingAfter(Duration duration) {
-        termination = duration;
+        terminationDelay = duration;
         return this;
     }
 
     @Override
     public void execute(Runnable task) {
-        time.after(delayNanos.getAsLong(), task);
+        time.schedule(delayNanos.getAsLong(), task);
     }
 
     @Override
@@ -58,8 +58,8 @@ public final class SimulatedExecutor extends AbstractExecutorService {
 
     @Override
     public boolean awaitTermination(long timeout, TimeUnit unit) {
-        if (!termination.isZero()) {
-            time.advance(termination);
+        if (!terminationDelay.isZero()) {
+            time.advance(terminationDelay);
         }
         return true;
     }

@@ -32,9 +32,9 @@ public final class SimulatedGroup {
     private final String name;
     private final List<SimulatedHost> hosts;
     private final SimulatedCluster cluster;
-    private final List<LeaderView> beliefs = new ArrayList<>();
+    private final List<LeaderView> leaderViews = new ArrayList<>();
     final StoredLog log = new StoredLog();
-    final SendLog sent;
+    final SendLog sendLog;
     final Deliveries deliveries;
     int queuesMax;
 
@@ -57,11 +57,11 @@ public final class SimulatedGroup {
         this.name = name;
         this.hosts = hosts;
         this.cluster = cluster;
-        this.sent = new SendLog(cluster.network.time);
+        this.sendLog = new SendLog(cluster.network.time);
         this.deliveries = new Deliveries(log, cluster.network.time);
         for (int id = 1; id <= hosts.size(); id++) {
-            beliefs.add(new LeaderView());
-            serve(id, hosts.get(id - 1));
+            leaderViews.add(new LeaderView());
+            registerHandlers(id, hosts.get(id - 1));
         }
         setLeader(1);
     }
@@ -89,7 +89,7 @@ public final class SimulatedGroup {
     }
 
     /** Whatever routes say, batches for other queues are refused. */
-    public void hasOnlyQueues(int count) {
+    public void limitQueues(int count) {
         queuesMax = count;
     }
 
@@ -106,7 +106,7 @@ public final class SimulatedGroup {
 
     /** Grants three-hour leases to push consumers, as brokers without lease renewal do. */
     public void grantLongLeases() {
-        deliveries.renewableLeaseNanos = LeaseRenewalTerms.TOTAL_MAX.toNanos();
+        deliveries.renewableLeaseNanos = LeaseRenewalTerms.TOTAL_LEASE_MAX.toNanos();
     }
 
     /** Leases the messages of the next receives, but never sends the responses. */
@@ -127,8 +127,8 @@ public final class SimulatedGroup {
         return lacksTopics ? Optional.of(Code.TOPIC_NOT_FOUND) : Optional.ofNullable(nextCodes.poll());
     }
 
-    public SendLog sent() {
-        return sent;
+    public SendLog sendLog() {
+        return sendLog;
     }
 
     /** From now on its replicas tell that they take messages that wait in compact batches. */
@@ -142,7 +142,7 @@ public final class SimulatedGroup {
         term++;
         long now = term;
         for (int each = 1; each <= hosts.size(); each++) {
-            LeaderView belief = beliefs.get(each - 1);
+            LeaderView belief = leaderViews.get(each - 1);
             hosts.get(each - 1).runAfter(each == id ? 0 : cluster.network.latencyMillis(), () -> {
                 if (now > belief.term) {
                     belief.leader = id;
@@ -165,16 +165,16 @@ public final class SimulatedGroup {
 
     /** Whether what this replica proposes now is committed. */
     boolean isLeader(int id) {
-        return leader == id && beliefs.get(id - 1).leader == id;
+        return leader == id && leaderViews.get(id - 1).leader == id;
     }
 
-    boolean believesToLead(int id) {
-        return beliefs.get(id - 1).leader == id;
+    boolean considersItselfLeader(int id) {
+        return leaderViews.get(id - 1).leader == id;
     }
 
     /** As the replica knows it. */
     Optional<SimulatedHost> leaderFor(int id) {
-        int known = beliefs.get(id - 1).leader;
+        int known = leaderViews.get(id - 1).leader;
         return known == 0 ? Optional.empty() : Optional.of(hosts.get(known - 1));
     }
 
@@ -182,13 +182,13 @@ public final class SimulatedGroup {
         return cluster.network;
     }
 
-    private void serve(int id, SimulatedHost host) {
-        host.serveOne(MessagingServiceGrpc.getQueryRouteMethod(), cluster::route);
-        host.serveOne(ClusterGrpc.getDescribeClusterMethod(), request -> describe(id));
-        host.serveOne(
+    private void registerHandlers(int id, SimulatedHost host) {
+        host.serveUnary(MessagingServiceGrpc.getQueryRouteMethod(), cluster::route);
+        host.serveUnary(ClusterGrpc.getDescribeClusterMethod(), request -> describe(id));
+        host.serveUnary(
                 MessagingServiceGrpc.getHeartbeatMethod(),
                 request -> HeartbeatResponse.newBuilder().setStatus(Statuses.OK).build());
-        host.serveOne(
+        host.serveUnary(
                 MessagingServiceGrpc.getNotifyClientTerminationMethod(),
                 request -> NotifyClientTerminationResponse.newBuilder()
                         .setStatus(Statuses.OK)
@@ -205,8 +205,8 @@ public final class SimulatedGroup {
                 MessagingServiceGrpc.getSendMessageMethod(), responses -> new SendService(this, id, host, responses));
         host.serve(
                 ProduceFetchRpcDescriptors.PRODUCE_SERVER, responses -> new ProduceService(this, id, host, responses));
-        host.serveOne(CallsGrpc.getSendTogetherMethod(), this::sendTogether);
-        new ReadServices(this, host).serve();
+        host.serveUnary(CallsGrpc.getSendTogetherMethod(), this::sendTogether);
+        new ReadServices(this, host).registerHandlers();
     }
 
     /** Confirms the messages without storing them. */
@@ -222,9 +222,9 @@ public final class SimulatedGroup {
         GroupView.Builder view = GroupView.newBuilder()
                 .setName(name)
                 .setGroupUuid(ByteString.copyFromUtf8(name))
-                .setTerm(beliefs.get(id - 1).term)
+                .setTerm(leaderViews.get(id - 1).term)
                 .setBatchVersion(batchVersion)
-                .setLeaderId(beliefs.get(id - 1).leader);
+                .setLeaderId(leaderViews.get(id - 1).leader);
         for (int each = 1; each <= hosts.size(); each++) {
             view.addReplicas(ReplicaView.newBuilder()
                     .setReplicaId(each)

@@ -14,13 +14,13 @@ public final class SimulatedHost {
 
     final HostPort address;
     private final SimulatedNetwork network;
-    private final Map<String, Served<?, ?>> methods = new HashMap<>();
-    private final List<Runnable> backlog = new ArrayList<>();
+    private final Map<String, MethodHandler<?, ?>> methods = new HashMap<>();
+    private final List<Runnable> deferredTasks = new ArrayList<>();
     private boolean frozen;
     private boolean down;
 
     /** A method as the server knows it. */
-    record Served<Q, R>(MethodDescriptor<Q, R> method, Service<Q, R> service) {}
+    record MethodHandler<Q, R>(MethodDescriptor<Q, R> method, Service<Q, R> service) {}
 
     public interface Service<Q, R> {
         Incoming<Q> startCall(Outgoing<R> responses);
@@ -55,17 +55,17 @@ public final class SimulatedHost {
     }
 
     public <Q, R> void serve(MethodDescriptor<Q, R> method, Service<Q, R> service) {
-        methods.put(method.getFullMethodName(), new Served<>(method, service));
+        methods.put(method.getFullMethodName(), new MethodHandler<>(method, service));
     }
 
-    public <Q, R> void serveOne(MethodDescriptor<Q, R> method, Unary<Q, R> service) {
+    public <Q, R> void serveUnary(MethodDescriptor<Q, R> method, Unary<Q, R> service) {
         serve(method, responses -> request -> {
             responses.send(service.respond(request));
             responses.close(Status.OK);
         });
     }
 
-    Optional<Served<?, ?>> method(String name) {
+    Optional<MethodHandler<?, ?>> method(String name) {
         return Optional.ofNullable(methods.get(name));
     }
 
@@ -80,14 +80,14 @@ public final class SimulatedHost {
     /** Runs it on this machine: later, if it is frozen, and never, if it is down. */
     public void run(Runnable task) {
         if (frozen) {
-            backlog.add(task);
+            deferredTasks.add(task);
         } else if (!down) {
             task.run();
         }
     }
 
     public void runAfter(double millis, Runnable task) {
-        network.time.afterMillis(millis, () -> run(task));
+        network.time.scheduleMillis(millis, () -> run(task));
     }
 
     public void freeze() {
@@ -96,15 +96,15 @@ public final class SimulatedHost {
 
     public void thaw() {
         frozen = false;
-        List<Runnable> missed = List.copyOf(backlog);
-        backlog.clear();
+        List<Runnable> missed = List.copyOf(deferredTasks);
+        deferredTasks.clear();
         missed.forEach(this::run);
     }
 
     public void kill() {
         down = true;
         frozen = false;
-        backlog.clear();
+        deferredTasks.clear();
         network.disconnect(this);
     }
 

@@ -36,7 +36,7 @@ public final class SimulatedNetwork implements ChannelFactory {
         return faults;
     }
 
-    boolean happens(double probability) {
+    boolean withProbability(double probability) {
         return probability > 0 && random.nextDouble() < probability;
     }
 
@@ -55,7 +55,7 @@ public final class SimulatedNetwork implements ChannelFactory {
     /** Cuts the connections to the host: calls on them end in any order. */
     public void disconnect(SimulatedHost host) {
         channels.stream()
-                .filter(channel -> channel.leadsTo(host))
+                .filter(channel -> channel.connectsTo(host))
                 .forEach(channel -> channel.onConnectionLost(unavailable()));
     }
 

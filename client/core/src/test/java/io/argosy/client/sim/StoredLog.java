@@ -22,10 +22,10 @@ public final class StoredLog {
     /** Of all topics. Offsets stand for tickets. */
     public static final int TOPIC_ID = 7;
 
-    private record Newest(long sequence, long baseOffset) {}
+    private record LastBatch(long sequence, long baseOffset) {}
 
     private final Map<String, List<Stored>> queues = new HashMap<>();
-    private final Map<String, Newest> producers = new HashMap<>();
+    private final Map<String, LastBatch> lastBatchByProducer = new HashMap<>();
 
     public List<Stored> queue(String topic, int queueId) {
         return queues.computeIfAbsent(topic + "/" + queueId, name -> new ArrayList<>());
@@ -35,14 +35,14 @@ public final class StoredLog {
     long store(String topic, ByteBuffer bytes) {
         CompactBatch batch = ((CompactBatch.CheckResult.Valid) CompactBatch.check(bytes)).batch();
         String producer = batch.producer() + "/" + topic + "/" + batch.queueId();
-        Newest newest = producers.get(producer);
+        LastBatch newest = lastBatchByProducer.get(producer);
         if (newest != null && batch.sequence() <= newest.sequence) {
             return batch.sequence() == newest.sequence ? newest.baseOffset : -1;
         }
         List<Stored> queue = queue(topic, batch.queueId());
         long base = queue.size();
-        producers.put(producer, new Newest(batch.sequence(), base));
-        ByteBuffer bodies = batch.openBodies().orElseThrow();
+        lastBatchByProducer.put(producer, new LastBatch(batch.sequence(), base));
+        ByteBuffer bodies = batch.decompressBodies().orElseThrow();
         CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
             byte[] body = new byte[cursor.bodyLength()];

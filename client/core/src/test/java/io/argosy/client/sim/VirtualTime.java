@@ -25,10 +25,10 @@ public final class VirtualTime extends Deadline.Ticker implements ClientSchedule
 
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     /** What tasks threw, since no caller is there to catch it. */
-    private final List<RuntimeException> thrown = new ArrayList<>();
+    private final List<RuntimeException> taskFailures = new ArrayList<>();
 
     private long nowNanos = 1;
-    private long scheduled;
+    private long scheduledCount;
     private boolean stopped;
 
     @Override
@@ -42,7 +42,7 @@ public final class VirtualTime extends Deadline.Ticker implements ClientSchedule
     }
 
     @Override
-    public void after(long delayNanos, Runnable task) {
+    public void schedule(long delayNanos, Runnable task) {
         scheduleAt(nowNanos + Math.max(0, delayNanos), task);
     }
 
@@ -68,15 +68,15 @@ public final class VirtualTime extends Deadline.Ticker implements ClientSchedule
 
     /** For the world around the client, which goes on when that stops. */
     void scheduleAt(long atNanos, Runnable task) {
-        events.add(new Event(atNanos, scheduled++, task));
+        events.add(new Event(atNanos, scheduledCount++, task));
     }
 
-    void afterMillis(double millis, Runnable task) {
+    void scheduleMillis(double millis, Runnable task) {
         scheduleAt(nowNanos + (long) (millis * 1_000_000), task);
     }
 
-    public List<RuntimeException> thrown() {
-        return thrown;
+    public List<RuntimeException> taskFailures() {
+        return taskFailures;
     }
 
     public void advance(Duration time) {
@@ -97,7 +97,7 @@ public final class VirtualTime extends Deadline.Ticker implements ClientSchedule
             try {
                 next.task.run();
             } catch (RuntimeException e) {
-                thrown.add(e);
+                taskFailures.add(e);
             }
         }
         return true;

@@ -21,7 +21,7 @@ import org.slf4j.spi.SLF4JServiceProvider;
  */
 public final class ServerLog implements SLF4JServiceProvider {
 
-    private static final String FILE = "argosy.test.log";
+    private static final String FILE_PROPERTY = "argosy.test.log";
 
     private final IMarkerFactory markers = new BasicMarkerFactory();
     private final MDCAdapter context = new NOPMDCAdapter();
@@ -29,13 +29,13 @@ public final class ServerLog implements SLF4JServiceProvider {
 
     @Override
     public void initialize() {
-        String file = System.getProperty(FILE, usualFile().toString());
+        String file = System.getProperty(FILE_PROPERTY, defaultFile().toString());
         try {
             // The stream is unbuffered, and stays open until the process ends.
             out = new PrintStream(new FileOutputStream(file, true), false, UTF_8);
         } catch (IOException e) {
             out.println("argosy-test: the servers log here, because their file cannot be written: " + e.getMessage()
-                    + "; -D" + FILE + "=FILE names another one");
+                    + "; -D" + FILE_PROPERTY + "=FILE names another one");
         }
     }
 
@@ -43,7 +43,7 @@ public final class ServerLog implements SLF4JServiceProvider {
      * Returns the default log file, in Maven's or Gradle's build directory if one exists. The name contains the process
      * ID, because tests may run in several forked JVMs.
      */
-    private static Path usualFile() {
+    private static Path defaultFile() {
         return Stream.of(Path.of("target"), Path.of("build"))
                 .filter(Files::isDirectory)
                 .findFirst()

@@ -30,7 +30,7 @@ public final class S3ProxyServer implements AutoCloseable {
 
     private static final String ACCESS_KEY = "test-access-key";
     private static final String SECRET_KEY = "test-secret-key";
-    private static final Pattern LISTENING = Pattern.compile("Started .*\\{127\\.0\\.0\\.1:(\\d+)}");
+    private static final Pattern STARTED_LOG_LINE = Pattern.compile("Started .*\\{127\\.0\\.0\\.1:(\\d+)}");
 
     private final Path directory;
     private final Process process;
@@ -150,8 +150,9 @@ public final class S3ProxyServer implements AutoCloseable {
 
     private void awaitPort() throws IOException {
         await().atMost(Duration.ofSeconds(60))
-                .until(() -> !process.isAlive() || LISTENING.matcher(log()).find());
-        Matcher listening = LISTENING.matcher(log());
+                .until(() ->
+                        !process.isAlive() || STARTED_LOG_LINE.matcher(log()).find());
+        Matcher listening = STARTED_LOG_LINE.matcher(log());
         if (!listening.find()) {
             throw new IOException("S3Proxy did not start:\n" + log());
         }

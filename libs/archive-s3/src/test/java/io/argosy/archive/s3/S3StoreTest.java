@@ -34,10 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 class S3StoreTest extends ObjectStoreContract {
 
-    private static final AtomicInteger TESTS = new AtomicInteger();
+    private static final AtomicInteger TEST_COUNTER = new AtomicInteger();
     private static @Nullable S3ProxyServer server;
 
-    private final String url = "s3://" + S3ProxyServer.BUCKET + "/test " + TESTS.incrementAndGet() + "/prod+eu";
+    private final String url = "s3://" + S3ProxyServer.BUCKET + "/test " + TEST_COUNTER.incrementAndGet() + "/prod+eu";
     private final List<String> warnings = new ArrayList<>();
     private final ObjectStore store;
 

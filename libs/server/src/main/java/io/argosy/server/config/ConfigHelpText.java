@@ -15,11 +15,11 @@ public final class ConfigHelpText {
                     .append("=  ")
                     .append(key.doc())
                     .append('\n');
-            text.append("      ").append(key.type().allowed());
+            text.append("      ").append(key.type().allowedValues());
             text.append(key.defaultText()
                     .map(value -> value.isEmpty() ? "; default none" : "; default " + value)
                     .orElse("; required"));
-            text.append("; ").append(key.variable()).append('\n');
+            text.append("; ").append(key.envVariable()).append('\n');
         }
         return text.toString();
     }

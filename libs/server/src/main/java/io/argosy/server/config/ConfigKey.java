@@ -33,17 +33,17 @@ public record ConfigKey<T>(
         return new ConfigKey<>(name, type, Optional.empty(), doc, Optional.empty());
     }
 
-    public ConfigKey<T> formerly(String former) {
+    public ConfigKey<T> withFormerName(String former) {
         return new ConfigKey<>(name, type, defaultValue, doc, Optional.of(former));
     }
 
     /** Returns the environment variable name, such as {@code ARGOSY_RAFT_ELECTION_MIN} for {@code raft.electionMin}. */
-    public String variable() {
-        return variable(name);
+    public String envVariable() {
+        return envVariable(name);
     }
 
-    static String variable(String name) {
-        return ConfigSources.VARIABLE_PREFIX
+    static String envVariable(String name) {
+        return ConfigSources.ENV_PREFIX
                 + CAMEL_CASE_BOUNDARY
                         .matcher(name)
                         .replaceAll("$1_$2")

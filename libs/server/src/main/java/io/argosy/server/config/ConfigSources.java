@@ -16,12 +16,12 @@ import java.util.stream.Collectors;
  * under both its name and its former name, in any sources, the two values must be equal.
  *
  * @param file the parsed YAML file, if any
- * @param environment the process environment; only variables that start with {@link #VARIABLE_PREFIX} are used
+ * @param environment the process environment; only variables that start with {@link #ENV_PREFIX} are used
  * @param flags the {@code key=value} flags in command-line order; the last flag for a key wins
  */
 public record ConfigSources(Optional<YamlFile> file, Map<String, String> environment, List<String> flags) {
 
-    public static final String VARIABLE_PREFIX = "ARGOSY_";
+    public static final String ENV_PREFIX = "ARGOSY_";
 
     static final String DEFAULT_ORIGIN = "default";
 
@@ -42,7 +42,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
      * @throws ConfigException listing every unknown key and invalid value
      */
     public ResolvedConfig load(List<ConfigKey<?>> keys) {
-        return new KeyResolver(keys).bind();
+        return new KeyResolver(keys).resolveAll();
     }
 
     /** An unparsed value and the location where it was set. */
@@ -67,7 +67,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             }
         }
 
-        ResolvedConfig bind() {
+        ResolvedConfig resolveAll() {
             file.ifPresent(yaml -> problems.addAll(yaml.flatten(currentNames.keySet(), this::acceptValue)));
             readEnvironment();
             flags.forEach(this::readFlag);
@@ -83,7 +83,7 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
             if (currentNames.containsKey(name)) {
                 rawByName.put(name, raw);
             } else {
-                problems.add(raw.origin() + ": unknown key '" + name + "'" + hint(name));
+                problems.add(raw.origin() + ": unknown key '" + name + "'" + spellingHint(name));
             }
         }
 
@@ -94,20 +94,20 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
          */
         private void readEnvironment() {
             Map<String, String> namesByVariable = currentNames.keySet().stream()
-                    .collect(Collectors.toMap(name -> ConfigKey.variable(name), name -> name));
+                    .collect(Collectors.toMap(name -> ConfigKey.envVariable(name), name -> name));
             new TreeMap<>(environment).forEach((variable, text) -> {
-                if (!variable.startsWith(VARIABLE_PREFIX) || InjectedEnvVarDetector.matches(variable, text)) {
+                if (!variable.startsWith(ENV_PREFIX) || InjectedEnvVarDetector.matches(variable, text)) {
                     return;
                 }
                 String name = namesByVariable.get(variable);
                 if (name != null) {
                     rawByName.put(name, new RawValue(text, variable));
                 } else if (!variable.equals(COMPOSE_HOST)) {
-                    nearest(variable, namesByVariable.keySet(), 2)
+                    closestName(variable, namesByVariable.keySet(), 2)
                             .map(namesByVariable::get)
                             .map(currentNames::get)
                             .ifPresent(similar -> problems.add("environment: unknown variable '" + variable
-                                    + "'; did you mean '" + ConfigKey.variable(similar) + "'?"));
+                                    + "'; did you mean '" + ConfigKey.envVariable(similar) + "'?"));
                 }
             });
         }
@@ -137,8 +137,9 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                 return current.or(() -> former);
             }
             if (key.defaultValue().isEmpty()) {
-                problems.add("key '" + key.name() + "' must be set, in the file, as " + key.variable() + " or with --"
-                        + key.name() + "=... (allowed: " + key.type().allowed() + ")");
+                problems.add(
+                        "key '" + key.name() + "' must be set, in the file, as " + key.envVariable() + " or with --"
+                                + key.name() + "=... (allowed: " + key.type().allowedValues() + ")");
             }
             return key.defaultValue().map(value -> new Setting(value, key.type().write(value), DEFAULT_ORIGIN));
         }
@@ -152,26 +153,26 @@ public record ConfigSources(Optional<YamlFile> file, Map<String, String> environ
                 return Optional.of(new Setting(key.type().read(raw.text()), raw.text(), raw.origin()));
             } catch (IllegalArgumentException e) {
                 problems.add(raw.origin() + ": " + name + ": " + e.getMessage() + " (allowed: "
-                        + key.type().allowed() + ")");
+                        + key.type().allowedValues() + ")");
                 return Optional.empty();
             }
         }
 
-        private String hint(String name) {
-            return nearest(name, currentNames.keySet(), Math.max(2, name.length() / 3))
+        private String spellingHint(String name) {
+            return closestName(name, currentNames.keySet(), Math.max(2, name.length() / 3))
                     .map(similar -> "; did you mean '" + currentNames.get(similar) + "'?")
                     .orElse("");
         }
     }
 
-    private static Optional<String> nearest(String name, Set<String> candidates, int distanceMax) {
+    private static Optional<String> closestName(String name, Set<String> candidates, int distanceMax) {
         return candidates.stream()
-                .filter(candidate -> distance(name, candidate) <= distanceMax)
-                .min(Comparator.comparingInt((String candidate) -> distance(name, candidate)));
+                .filter(candidate -> editDistance(name, candidate) <= distanceMax)
+                .min(Comparator.comparingInt((String candidate) -> editDistance(name, candidate)));
     }
 
     /** Levenshtein's edit distance, ignoring case. */
-    static int distance(String left, String right) {
+    static int editDistance(String left, String right) {
         int[] row = new int[right.length() + 1];
         for (int j = 0; j <= right.length(); j++) {
             row[j] = j;

@@ -22,11 +22,12 @@ import java.util.stream.Collectors;
  * Parses, validates and formats one type of configuration value. Lists are comma-separated, and maps are lists of
  * {@code key=value}. A YAML file may use native lists and maps instead.
  *
- * @param allowed a human-readable description of the allowed values, such as {@code 10ms to 10s}
+ * @param allowedValues a human-readable description of the allowed values, such as {@code 10ms to 10s}
  * @param reader parses a value, or throws an IllegalArgumentException that says what is wrong
  * @param writer formats a value so that {@code reader} accepts it
  */
-public record ConfigValueType<T>(String name, String allowed, Function<String, T> reader, Function<T, String> writer) {
+public record ConfigValueType<T>(
+        String name, String allowedValues, Function<String, T> reader, Function<T, String> writer) {
 
     private static final Pattern NUMBER_AND_UNIT = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)\\s*([a-zA-Z]*)");
     private static final Map<String, Long> NANOS_BY_UNIT = units(Map.of(
@@ -59,8 +60,8 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
                 "size",
                 min,
                 max,
-                text -> readScaled(text, BYTES_BY_UNIT, "a size such as 64MiB"),
-                v -> writeScaled(v, BYTES_BY_UNIT));
+                text -> parseWithUnit(text, BYTES_BY_UNIT, "a size such as 64MiB"),
+                v -> formatWithUnit(v, BYTES_BY_UNIT));
     }
 
     public static ConfigValueType<Integer> integer(int min, int max) {
@@ -132,8 +133,8 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
     public static <T> ConfigValueType<List<T>> listOf(ConfigValueType<T> element) {
         return new ConfigValueType<>(
                 "list of " + element.name,
-                element.allowed + ", ...",
-                text -> parts(text).stream().map(element::read).toList(),
+                element.allowedValues + ", ...",
+                text -> splitOnCommas(text).stream().map(element::read).toList(),
                 values -> values.stream().map(element::write).collect(Collectors.joining(",")));
     }
 
@@ -141,7 +142,7 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
             ConfigValueType<K> key, ConfigValueType<V> value) {
         return new ConfigValueType<>(
                 "map",
-                key.name + " (" + key.allowed + ") = " + value.allowed + ", ...",
+                key.name + " (" + key.allowedValues + ") = " + value.allowedValues + ", ...",
                 text -> readMap(text, key, value),
                 values -> values.entrySet().stream()
                         .map(e -> key.write(e.getKey()) + "=" + value.write(e.getValue()))
@@ -152,7 +153,7 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
     public static <T> ConfigValueType<Optional<T>> optional(ConfigValueType<T> type) {
         return new ConfigValueType<>(
                 type.name,
-                type.allowed,
+                type.allowedValues,
                 text -> text.isEmpty() ? Optional.empty() : Optional.of(type.read(text)),
                 value -> value.map(type::write).orElse(""));
     }
@@ -195,16 +196,16 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
     }
 
     private static Duration readDuration(String text) {
-        return Duration.ofNanos(readScaled(text, NANOS_BY_UNIT, "a length of time such as 50ms"));
+        return Duration.ofNanos(parseWithUnit(text, NANOS_BY_UNIT, "a length of time such as 50ms"));
     }
 
     private static String writeDuration(Duration value) {
         long nanos = value.toNanos();
-        return nanos == 0 ? "0s" : writeScaled(nanos, NANOS_BY_UNIT);
+        return nanos == 0 ? "0s" : formatWithUnit(nanos, NANOS_BY_UNIT);
     }
 
     /** Parses a number with a unit. Only 0 may omit the unit, because guessing a unit invites misconfiguration. */
-    private static long readScaled(String text, Map<String, Long> unitsByName, String expected) {
+    private static long parseWithUnit(String text, Map<String, Long> unitsByName, String expected) {
         Matcher matcher = NUMBER_AND_UNIT.matcher(text);
         if (!matcher.matches()) {
             throw new IllegalArgumentException("'" + text + "' is not " + expected);
@@ -227,7 +228,7 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
         }
     }
 
-    private static String writeScaled(long value, Map<String, Long> unitsByName) {
+    private static String formatWithUnit(long value, Map<String, Long> unitsByName) {
         String best = "";
         for (Map.Entry<String, Long> unit : unitsByName.entrySet()) {
             if (value % unit.getValue() == 0 && (value != 0 || best.isEmpty())) {
@@ -240,7 +241,7 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
     private static <K extends Comparable<K>, V> SortedMap<K, V> readMap(
             String text, ConfigValueType<K> key, ConfigValueType<V> value) {
         SortedMap<K, V> values = new TreeMap<>();
-        for (String part : parts(text)) {
+        for (String part : splitOnCommas(text)) {
             int equals = part.indexOf('=');
             if (equals < 0) {
                 throw new IllegalArgumentException("'" + part + "' is not key=value");
@@ -254,7 +255,7 @@ public record ConfigValueType<T>(String name, String allowed, Function<String, T
     }
 
     /** Splits a comma-separated list or map and trims each element. */
-    public static List<String> parts(String text) {
+    public static List<String> splitOnCommas(String text) {
         return text.isBlank()
                 ? List.of()
                 : Arrays.stream(text.split(",", -1)).map(String::strip).toList();

@@ -8,10 +8,10 @@ import java.util.Set;
 public record ListenAddressKeys(ConfigKey<String> host, ConfigKey<Integer> port) {
 
     /** The wildcard hosts, which bind a port on all interfaces. */
-    private static final Set<String> ALL_ADDRESSES = Set.of("0.0.0.0", "::", "[::]", "*");
+    private static final Set<String> WILDCARD_HOSTS = Set.of("0.0.0.0", "::", "[::]", "*");
 
     /** Returns an error for each pair of listeners that would bind the same port. Port 0 never conflicts. */
-    public static List<String> conflicts(ResolvedConfig config, List<ListenAddressKeys> listeners) {
+    public static List<String> portConflicts(ResolvedConfig config, List<ListenAddressKeys> listeners) {
         List<String> conflicts = new ArrayList<>();
         for (int i = 0; i < listeners.size(); i++) {
             for (int j = i + 1; j < listeners.size(); j++) {
@@ -19,7 +19,7 @@ public record ListenAddressKeys(ConfigKey<String> host, ConfigKey<Integer> port)
                 ListenAddressKeys other = listeners.get(j);
                 int port = config.get(one.port);
                 if (port != 0 && port == config.get(other.port) && sameAddress(config, one, other)) {
-                    conflicts.add(config.conflict(
+                    conflicts.add(config.conflictMessage(
                             one.port.name() + " and " + other.port.name() + " must be two ports, and both are " + port,
                             other.port,
                             one.port));
@@ -32,6 +32,6 @@ public record ListenAddressKeys(ConfigKey<String> host, ConfigKey<Integer> port)
     private static boolean sameAddress(ResolvedConfig config, ListenAddressKeys one, ListenAddressKeys other) {
         String host = config.get(one.host);
         String otherHost = config.get(other.host);
-        return host.equals(otherHost) || ALL_ADDRESSES.contains(host) || ALL_ADDRESSES.contains(otherHost);
+        return host.equals(otherHost) || WILDCARD_HOSTS.contains(host) || WILDCARD_HOSTS.contains(otherHost);
     }
 }

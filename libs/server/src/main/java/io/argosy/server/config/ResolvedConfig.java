@@ -40,13 +40,13 @@ public final class ResolvedConfig {
     public List<String> explicitSettings() {
         return settings.keySet().stream()
                 .filter(key -> !isDefault(key))
-                .map(this::described)
+                .map(this::formatSetting)
                 .toList();
     }
 
     /** Returns every key as {@code key=value (origin)}. */
-    public List<String> all() {
-        return settings.keySet().stream().map(this::described).toList();
+    public List<String> allSettings() {
+        return settings.keySet().stream().map(this::formatSetting).toList();
     }
 
     /**
@@ -56,11 +56,11 @@ public final class ResolvedConfig {
      * @param rule the violated constraint, including the key names
      * @param keys the keys that the constraint covers
      */
-    public String conflict(String rule, ConfigKey<?>... keys) {
+    public String conflictMessage(String rule, ConfigKey<?>... keys) {
         ConfigKey<?> culprit =
                 Stream.of(keys).filter(key -> !isDefault(key)).findFirst().orElse(keys[0]);
         return origin(culprit) + ": " + culprit.name() + ": " + rule + "; there are "
-                + Stream.of(keys).map(this::described).collect(Collectors.joining(", "));
+                + Stream.of(keys).map(this::formatSetting).collect(Collectors.joining(", "));
     }
 
     /** Returns the file paths that are configured under the keys whose names satisfy the predicate. */
@@ -79,7 +79,7 @@ public final class ResolvedConfig {
         return origin(key).equals(ConfigSources.DEFAULT_ORIGIN);
     }
 
-    private String described(ConfigKey<?> key) {
+    private String formatSetting(ConfigKey<?> key) {
         return key.name() + "=" + setting(key).text() + " (" + origin(key) + ")";
     }
 

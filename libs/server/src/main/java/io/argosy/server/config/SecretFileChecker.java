@@ -24,7 +24,8 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
     /**
      * The files that Docker and Podman create inside a container, whose presence shows that this process runs in one.
      */
-    private static final List<Path> CONTAINER_MARKS = List.of(Path.of("/.dockerenv"), Path.of("/run/.containerenv"));
+    private static final List<Path> CONTAINER_MARKER_FILES =
+            List.of(Path.of("/.dockerenv"), Path.of("/run/.containerenv"));
 
     private static final String IN_KUBERNETES = "KUBERNETES_SERVICE_HOST";
 
@@ -44,20 +45,20 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
      */
     public Optional<String> permissionError() {
         boolean inContainer = environment.containsKey(IN_KUBERNETES)
-                || CONTAINER_MARKS.stream().anyMatch(Files::exists);
-        return inContainer ? Optional.empty() : openToAll();
+                || CONTAINER_MARKER_FILES.stream().anyMatch(Files::exists);
+        return inContainer ? Optional.empty() : worldReadableError();
     }
 
     /**
      * Returns an error if the file is world-readable, or empty if it is not or the file system has no POSIX
      * permissions.
      */
-    Optional<String> openToAll() {
+    Optional<String> worldReadableError() {
         try {
             Path real = file.toRealPath();
-            boolean open = othersMay(real, PosixFilePermission.OTHERS_READ);
+            boolean open = hasPermission(real, PosixFilePermission.OTHERS_READ);
             for (Path directory = real.getParent(); directory != null; directory = directory.getParent()) {
-                open &= othersMay(directory, PosixFilePermission.OTHERS_EXECUTE);
+                open &= hasPermission(directory, PosixFilePermission.OTHERS_EXECUTE);
             }
             return open
                     ? Optional.of(
@@ -69,7 +70,7 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
         }
     }
 
-    private static boolean othersMay(Path path, PosixFilePermission what) throws IOException {
+    private static boolean hasPermission(Path path, PosixFilePermission what) throws IOException {
         PosixFileAttributeView view = Files.getFileAttributeView(path, PosixFileAttributeView.class);
         return view != null && view.readAttributes().permissions().contains(what);
     }
@@ -78,7 +79,7 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
      * Returns a warning if the cluster secret is easy to guess. Also warns if the secret file starts with a byte order
      * mark, because older Argosy versions treat that mark as part of the secret.
      */
-    public Optional<String> warning() {
+    public Optional<String> weakSecretWarning() {
         byte[] secret;
         try {
             secret = Files.readAllBytes(file);

@@ -11,7 +11,7 @@ import java.util.Optional;
  * key=value]...}.
  */
 public record ServerArguments(
-        Optional<Path> configFile, List<String> flags, boolean check, boolean help, boolean version) {
+        Optional<Path> configFile, List<String> flags, boolean checkOnly, boolean help, boolean version) {
 
     public ServerArguments {
         flags = List.copyOf(flags);

@@ -39,7 +39,7 @@ public final class ServerConfigKeys {
                     ConfigValueType.bool(),
                     true,
                     "Whether the client port also accepts RocketMQ remoting clients (rocketmq-client)")
-            .formerly("client.classic");
+            .withFormerName("client.classic");
     public static final ConfigKey<Optional<Path>> PEER_TLS_CERTIFICATE = file(
             "peer.tlsCertificate",
             "PEM certificate chain for connections between servers. It must allow server and client"
@@ -51,7 +51,7 @@ public final class ServerConfigKeys {
                     "peer.tlsCa",
                     "PEM certificate of the CA that must have signed the certificates of other servers and of the"
                             + " CLI")
-            .formerly("peer.tlsAuthority");
+            .withFormerName("peer.tlsAuthority");
     public static final ConfigKey<String> OPS_HOST = ConfigKey.of(
             "ops.host",
             HOST,
@@ -74,7 +74,7 @@ public final class ServerConfigKeys {
     private ServerConfigKeys() {}
 
     /** Builds the server's TLS settings from the {@code client.tls*} and {@code peer.tls*} configuration keys. */
-    public static ServerTlsConfig encryption(ResolvedConfig config) {
+    public static ServerTlsConfig tlsConfig(ResolvedConfig config) {
         Optional<Path> authority = config.get(PEER_TLS_AUTHORITY);
         return new ServerTlsConfig(
                 PemFiles.of(config.get(CLIENT_TLS_CERTIFICATE), config.get(CLIENT_TLS_KEY)),
@@ -94,22 +94,22 @@ public final class ServerConfigKeys {
      * Returns an error for each incomplete TLS setting, such as a certificate without its private key. Also returns an
      * error for each pair of listeners on the same port.
      */
-    public static List<String> conflicts(ResolvedConfig config, List<ListenAddressKeys> listeners) {
+    public static List<String> tlsErrors(ResolvedConfig config, List<ListenAddressKeys> listeners) {
         List<String> conflicts = new ArrayList<>();
         if (isPartlySet(config, List.of(CLIENT_TLS_CERTIFICATE, CLIENT_TLS_KEY))) {
-            conflicts.add(config.conflict(
+            conflicts.add(config.conflictMessage(
                     "client.tlsCertificate and client.tlsKey must be set together",
                     CLIENT_TLS_CERTIFICATE,
                     CLIENT_TLS_KEY));
         }
         if (isPartlySet(config, List.of(PEER_TLS_CERTIFICATE, PEER_TLS_KEY, PEER_TLS_AUTHORITY))) {
-            conflicts.add(config.conflict(
+            conflicts.add(config.conflictMessage(
                     "peer.tlsCertificate, peer.tlsKey and peer.tlsCa must be set together",
                     PEER_TLS_CERTIFICATE,
                     PEER_TLS_KEY,
                     PEER_TLS_AUTHORITY));
         }
-        conflicts.addAll(ListenAddressKeys.conflicts(config, listeners));
+        conflicts.addAll(ListenAddressKeys.portConflicts(config, listeners));
         return conflicts;
     }
 

@@ -130,7 +130,7 @@ public final class YamlFile {
      *
      * @throws ConfigException if the file has an unknown key or an invalid structure
      */
-    public Map<String, String> texts(List<String> keys) {
+    public Map<String, String> valuesByKey(List<String> keys) {
         Map<String, String> texts = new HashMap<>();
         List<String> problems = new ArrayList<>();
         problems.addAll(flatten(Set.copyOf(keys), (key, raw) -> {

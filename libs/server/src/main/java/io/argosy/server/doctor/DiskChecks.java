@@ -25,19 +25,19 @@ public final class DiskChecks {
 
     public static final String FSYNC = "fsync";
 
-    private static final int FSYNCS = 200;
+    private static final int FSYNC_SAMPLES = 200;
     private static final int FSYNC_BYTES = 4 << 10;
-    private static final Duration FSYNC_GOOD = Duration.ofMillis(10);
+    private static final Duration GOOD_FSYNC_LATENCY = Duration.ofMillis(10);
 
     /**
      * The time limit for measuring the fsync latency. When it is reached, the result is based on the samples taken so
      * far.
      */
-    private static final Duration FSYNCS_MAX = Duration.ofSeconds(5);
+    private static final Duration MEASUREMENT_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Set<String> RECOMMENDED_TYPES = Set.of("ext4", "xfs");
-    private static final Set<String> IN_MEMORY = Set.of("tmpfs", "ramfs");
-    private static final Pattern DOUBTFUL_TYPES = Pattern.compile("overlay|nfs.*|cifs|smb.*|9p|virtiofs|fuse.*");
+    private static final Set<String> IN_MEMORY_TYPES = Set.of("tmpfs", "ramfs");
+    private static final Pattern DISCOURAGED_TYPES = Pattern.compile("overlay|nfs.*|cifs|smb.*|9p|virtiofs|fuse.*");
     private static final Pattern NO_BARRIER = Pattern.compile("\\b(nobarrier|barrier=0)\\b");
     private static final String MOVE_HINT = "set dataDir to a directory on a local disk with ext4 or xfs";
 
@@ -45,7 +45,7 @@ public final class DiskChecks {
     private final Path directory;
 
     /** The real path of the data directory, or of its nearest existing ancestor. */
-    private final Path existing;
+    private final Path existingPath;
 
     public DiskChecks(LinuxSystemInfo machine, Path directory) {
         this.machine = machine;
@@ -54,10 +54,10 @@ public final class DiskChecks {
         while (!Files.exists(nearest) && nearest.getParent() != null) {
             nearest = nearest.getParent();
         }
-        this.existing = real(nearest);
+        this.existingPath = realPath(nearest);
     }
 
-    private static Path real(Path path) {
+    private static Path realPath(Path path) {
         try {
             return path.toRealPath();
         } catch (IOException e) {
@@ -70,7 +70,7 @@ public final class DiskChecks {
      *
      * @param device the device number as {@code major:minor}
      */
-    private record Mount(String device, String point, String type, String options) {}
+    private record Mount(String device, String mountPoint, String type, String options) {}
 
     /**
      * Returns the mounted file system that contains the data directory. If several are mounted at the same mount point,
@@ -86,31 +86,32 @@ public final class DiskChecks {
                         fields.get(4).replace("\\040", " "),
                         fields.get(fields.indexOf("-") + 1),
                         fields.get(fields.indexOf("-") + 3)))
-                .filter(mount -> (existing + "/").startsWith(mount.point.equals("/") ? "/" : mount.point + "/"))
-                .reduce((mount, later) -> later.point.length() >= mount.point.length() ? later : mount);
+                .filter(mount ->
+                        (existingPath + "/").startsWith(mount.mountPoint.equals("/") ? "/" : mount.mountPoint + "/"))
+                .reduce((mount, later) -> later.mountPoint.length() >= mount.mountPoint.length() ? later : mount);
     }
 
-    public SystemCheckResult fileSystem() {
+    public SystemCheckResult checkFileSystem() {
         String check = "file system";
         String wanted = "ext4 or xfs";
         return mount().map(mount -> SystemCheckResult.ok(check, mount.type + " at " + directory, wanted)
                         .problemIf(
-                                IN_MEMORY.contains(mount.type),
+                                IN_MEMORY_TYPES.contains(mount.type),
                                 "it is held in memory, and a restart empties it",
                                 MOVE_HINT)
                         .problemIf(
-                                DOUBTFUL_TYPES.matcher(mount.type).matches(),
+                                DISCOURAGED_TYPES.matcher(mount.type).matches(),
                                 "an fsync may not be durable there",
                                 MOVE_HINT)
                         .problemIf(
                                 NO_BARRIER.matcher(mount.options).find(),
                                 "without barriers an fsync ends in the cache of the disk",
-                                "sudo mount -o remount,barrier " + mount.point)
+                                "sudo mount -o remount,barrier " + mount.mountPoint)
                         .adviceIf(!RECOMMENDED_TYPES.contains(mount.type), "Argosy is not tested on it", MOVE_HINT))
                 .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
-    public SystemCheckResult scheduler() {
+    public SystemCheckResult checkScheduler() {
         String check = "disk scheduler";
         String wanted = "none or mq-deadline";
         // A disk partition has no I/O scheduler of its own, so also look at its parent disk.
@@ -133,9 +134,9 @@ public final class DiskChecks {
      *
      * @param logBytesMax the maximum log size, or 0 if the log may use all free space
      */
-    public SystemCheckResult freeSpace(long logBytesMax, long segmentBytes) {
+    public SystemCheckResult checkFreeSpace(long logBytesMax, long segmentBytes) {
         String check = "free disk";
-        File disk = existing.toFile();
+        File disk = existingPath.toFile();
         Optional<Long> used = logBytesMax == 0 ? Optional.of(0L) : bytesIn(directory.toFile());
         if (disk.getTotalSpace() == 0 || used.isEmpty()) {
             return SystemCheckResult.unknown(
@@ -173,15 +174,15 @@ public final class DiskChecks {
      *
      * @param harmful the latency at which slow fsyncs cause leader elections
      */
-    public SystemCheckResult fsync(Duration harmful, LongSupplier nanoClock) {
-        String wanted = "p99 of " + FSYNC_GOOD.toMillis() + " ms at most";
+    public SystemCheckResult checkFsyncLatency(Duration harmful, LongSupplier nanoClock) {
+        String wanted = "p99 of " + GOOD_FSYNC_LATENCY.toMillis() + " ms at most";
         List<Long> nanos = new ArrayList<>();
         try (FileChannel file = FileChannel.open(
-                existing.resolve(".argosy-doctor-" + ProcessHandle.current().pid()),
+                existingPath.resolve(".argosy-doctor-" + ProcessHandle.current().pid()),
                 StandardOpenOption.CREATE_NEW,
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
-            for (long sum = 0; nanos.size() < FSYNCS && sum < FSYNCS_MAX.toNanos(); ) {
+            for (long sum = 0; nanos.size() < FSYNC_SAMPLES && sum < MEASUREMENT_TIMEOUT.toNanos(); ) {
                 long startNanos = nanoClock.getAsLong();
                 file.write(ByteBuffer.allocate(FSYNC_BYTES));
                 file.force(false);
@@ -190,7 +191,7 @@ public final class DiskChecks {
                 sum += tookNanos;
             }
         } catch (IOException e) {
-            return SystemCheckResult.unknown(FSYNC, "this user cannot write to " + existing, wanted);
+            return SystemCheckResult.unknown(FSYNC, "this user cannot write to " + existingPath, wanted);
         }
         Collections.sort(nanos);
         long p99 = nanos.get((int) Math.ceil(nanos.size() * 0.99) - 1);
@@ -198,6 +199,6 @@ public final class DiskChecks {
         return SystemCheckResult.ok(FSYNC, String.format(Locale.ROOT, "p99 of %.1f ms", p99 / 1e6), wanted)
                 .problemIf(
                         p99 >= harmful.toNanos(), "above half of raft.electionMin, the leader changes under load", fix)
-                .adviceIf(p99 > FSYNC_GOOD.toNanos(), "each send waits for an fsync", fix);
+                .adviceIf(p99 > GOOD_FSYNC_LATENCY.toNanos(), "each send waits for an fsync", fix);
     }
 }

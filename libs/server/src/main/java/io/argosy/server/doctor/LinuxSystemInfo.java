@@ -38,7 +38,7 @@ public record LinuxSystemInfo(Path root, String process) {
      * @param starts command-line fragments, one of which identifies a server process
      */
     public LinuxSystemInfo ofServer(List<String> starts, Path configFile) {
-        return processes().stream()
+        return processIds().stream()
                 .map(id -> new LinuxSystemInfo(root, id))
                 .filter(other -> other.isRunning(starts, configFile))
                 .findFirst()
@@ -59,7 +59,7 @@ public record LinuxSystemInfo(Path root, String process) {
         }
     }
 
-    boolean serverRuns() {
+    boolean isServerProcess() {
         return !process.equals(SELF);
     }
 
@@ -74,7 +74,7 @@ public record LinuxSystemInfo(Path root, String process) {
     }
 
     /** Returns the IDs of all processes, or an empty list if they cannot be listed. */
-    List<String> processes() {
+    List<String> processIds() {
         try (Stream<Path> entries = Files.list(root.resolve("proc"))) {
             return entries.map(entry -> entry.getFileName().toString())
                     .filter(name -> name.matches("\\d+"))
@@ -84,7 +84,7 @@ public record LinuxSystemInfo(Path root, String process) {
         }
     }
 
-    boolean has(String file) {
+    boolean fileExists(String file) {
         return Files.exists(root.resolve(file));
     }
 

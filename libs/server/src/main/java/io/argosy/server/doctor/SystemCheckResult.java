@@ -36,7 +36,7 @@ public record SystemCheckResult(
      * fix. A result that is already a PROBLEM keeps its earlier reason.
      */
     public SystemCheckResult problemIf(boolean so, String reason, String step) {
-        return worseIf(so, Verdict.PROBLEM, reason, step);
+        return escalateIf(so, Verdict.PROBLEM, reason, step);
     }
 
     /**
@@ -44,10 +44,10 @@ public record SystemCheckResult(
      * fix. A result that is already ADVICE or a PROBLEM is returned unchanged.
      */
     public SystemCheckResult adviceIf(boolean so, String reason, String step) {
-        return worseIf(so, Verdict.ADVICE, reason, step);
+        return escalateIf(so, Verdict.ADVICE, reason, step);
     }
 
-    private SystemCheckResult worseIf(boolean so, Verdict worse, String reason, String step) {
+    private SystemCheckResult escalateIf(boolean so, Verdict worse, String reason, String step) {
         return so && worse.compareTo(verdict) < 0
                 ? new SystemCheckResult(check, worse, found, expected, reason, step)
                 : this;

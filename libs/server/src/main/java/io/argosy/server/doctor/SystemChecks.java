@@ -17,24 +17,24 @@ import java.util.regex.Pattern;
 public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
 
     private static final String HUGE_PAGES = "sys/kernel/mm/transparent_hugepage/enabled";
-    private static final Pattern HEAP = Pattern.compile("-Xmx(\\d{1,12})([kKmMgG]?)(?!\\S)");
+    private static final Pattern MAX_HEAP_OPTION = Pattern.compile("-Xmx(\\d{1,12})([kKmMgG]?)(?!\\S)");
 
     /** The process names of time synchronization daemons, truncated to 15 characters as the kernel reports them. */
-    private static final Set<String> TIME_KEEPERS = Set.of("chronyd", "ntpd", "systemd-timesyn", "phc2sys");
+    private static final Set<String> TIME_SYNC_DAEMONS = Set.of("chronyd", "ntpd", "systemd-timesyn", "phc2sys");
 
-    public List<SystemCheckResult> all() {
+    public List<SystemCheckResult> runAll() {
         return List.of(
-                overcommit(),
-                mappings(),
-                swappiness(),
-                swapped(),
-                hugePages(),
+                checkOvercommit(),
+                checkMaxMapCount(),
+                checkSwappiness(),
+                checkSwapUsage(),
+                checkHugePages(),
                 limit("open files", "Max open files", 65_536, "clients are rejected", "LimitNOFILE", "nofile"),
                 limit("threads", "Max processes", 4_096, "threads cannot be started", "LimitNPROC", "nproc"),
-                heap(),
+                checkHeap(),
                 clock(),
-                backlog(),
-                sendBuffer());
+                checkListenBacklog(),
+                checkSendBuffer());
     }
 
     /**
@@ -53,7 +53,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
         return "sudo sysctl -w " + setting.check() + "=" + value;
     }
 
-    private SystemCheckResult overcommit() {
+    private SystemCheckResult checkOvercommit() {
         return sysctl(
                 "vm.overcommit_memory",
                 "0 or 1",
@@ -63,7 +63,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                         sysctlCommand(it, "0")));
     }
 
-    private SystemCheckResult mappings() {
+    private SystemCheckResult checkMaxMapCount() {
         return sysctl(
                 "vm.max_map_count",
                 "65530 or more",
@@ -71,7 +71,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                         count < 65_530, "threads and network buffers run out of mappings", sysctlCommand(it, "65530")));
     }
 
-    private SystemCheckResult swappiness() {
+    private SystemCheckResult checkSwappiness() {
         boolean hasSwap = memoryInfo("SwapTotal").orElse(1L) > 0;
         return sysctl(
                 "vm.swappiness",
@@ -81,10 +81,10 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                         : SystemCheckResult.ok(it.check(), "no swap", it.expected()));
     }
 
-    private SystemCheckResult swapped() {
+    private SystemCheckResult checkSwapUsage() {
         String check = "swap in use";
         String wanted = "none by the broker";
-        if (!machine.serverRuns()) {
+        if (!machine.isServerProcess()) {
             return SystemCheckResult.unknown(check, "no running broker is seen", wanted);
         }
         return machine.number(machine.processFile("status"), "^VmSwap:\\s+(\\d+)")
@@ -93,7 +93,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                 .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
-    private SystemCheckResult hugePages() {
+    private SystemCheckResult checkHugePages() {
         String check = "huge pages";
         String wanted = "madvise or never";
         return machine.find(HUGE_PAGES, "\\[(\\w+)]")
@@ -113,7 +113,8 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
             String check, String row, long least, String otherwise, String inUnit, String inLimits) {
         String wanted = least + " or more";
         return machine.find(machine.processFile("limits"), "^" + row + "\\s+(\\d{1,18}|unlimited)\\s")
-                .map(soft -> SystemCheckResult.ok(check, soft + (machine.serverRuns() ? "" : " in this shell"), wanted)
+                .map(soft -> SystemCheckResult.ok(
+                                check, soft + (machine.isServerProcess() ? "" : " in this shell"), wanted)
                         .problemIf(
                                 !soft.equals("unlimited") && Long.parseLong(soft) < least,
                                 "under load " + otherwise,
@@ -122,14 +123,15 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                 .orElseGet(() -> SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted));
     }
 
-    private SystemCheckResult heap() {
+    private SystemCheckResult checkHeap() {
         String check = "heap";
         Optional<Long> memory = memoryBytes();
         if (memory.isEmpty()) {
             return SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, "half of the memory at most");
         }
         String wanted = "half of " + LinuxSystemInfo.size(memory.get()) + " at most";
-        return HEAP.matcher(machine.serverRuns() ? String.join(" ", machine.commandLine()) : javaOptions)
+        return MAX_HEAP_OPTION
+                .matcher(machine.isServerProcess() ? String.join(" ", machine.commandLine()) : javaOptions)
                 .results()
                 .reduce((earlier, later) -> later)
                 .map(flag -> (long) (Long.parseLong(flag.group(1)) * Math.pow(1024, unitExponent(flag.group(2)))))
@@ -154,12 +156,12 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
     private Optional<Long> memoryBytes() {
         List<Long> limits = new ArrayList<>();
         memoryInfo("MemTotal").ifPresent(limits::add);
-        addLimits(limits, "sys/fs/cgroup", "memory.max", "^\\d+::(.*)");
-        addLimits(limits, "sys/fs/cgroup/memory", "memory.limit_in_bytes", "^\\d+:[^:]*\\bmemory\\b[^:]*:(.*)");
+        addCgroupLimits(limits, "sys/fs/cgroup", "memory.max", "^\\d+::(.*)");
+        addCgroupLimits(limits, "sys/fs/cgroup/memory", "memory.limit_in_bytes", "^\\d+:[^:]*\\bmemory\\b[^:]*:(.*)");
         return limits.stream().min(Long::compare);
     }
 
-    private void addLimits(List<Long> limits, String directory, String file, String groupPattern) {
+    private void addCgroupLimits(List<Long> limits, String directory, String file, String groupPattern) {
         StringBuilder group = new StringBuilder(directory);
         for (String part : machine.find(machine.processFile("cgroup"), groupPattern)
                 .orElse("")
@@ -172,22 +174,22 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
     private SystemCheckResult clock() {
         String check = "clock";
         String wanted = "kept by the system";
-        Optional<String> keeper = machine.processes().stream()
+        Optional<String> keeper = machine.processIds().stream()
                 .flatMap(id -> machine.text("proc/" + id + "/comm").stream())
-                .filter(TIME_KEEPERS::contains)
+                .filter(TIME_SYNC_DAEMONS::contains)
                 .findFirst();
         if (keeper.isPresent()) {
             return SystemCheckResult.ok(check, "kept by " + keeper.get().replace("timesyn", "timesyncd"), wanted);
         }
         // A time synchronization daemon may run without being visible, for example outside this container. So report it
         // as missing only on a systemd host where all processes are visible.
-        return machine.has("run/systemd/system") && machine.has("proc/1/comm")
+        return machine.fileExists("run/systemd/system") && machine.fileExists("proc/1/comm")
                 ? SystemCheckResult.ok(check, "kept by no service", wanted)
                         .adviceIf(true, "replicas ignore a clock that is 5 s off", "sudo timedatectl set-ntp true")
                 : SystemCheckResult.unknown(check, LinuxSystemInfo.NOT_REPORTED, wanted);
     }
 
-    private SystemCheckResult backlog() {
+    private SystemCheckResult checkListenBacklog() {
         return sysctl(
                 "net.core.somaxconn",
                 "1024 or more",
@@ -197,7 +199,7 @@ public record SystemChecks(LinuxSystemInfo machine, String javaOptions) {
                         sysctlCommand(it, "4096")));
     }
 
-    private SystemCheckResult sendBuffer() {
+    private SystemCheckResult checkSendBuffer() {
         return sysctl(
                 "net.ipv4.tcp_wmem",
                 "up to 4194304 or more",

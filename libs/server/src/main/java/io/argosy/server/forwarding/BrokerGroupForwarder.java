@@ -55,7 +55,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      * One attempt to forward a call may take a third of the call's remaining time, which leaves time to try another
      * replica. This applies only to calls that this server can answer itself as a last resort.
      */
-    private static final int TRY_PARTS = 3;
+    private static final int ATTEMPT_TIMEOUT_DIVISOR = 3;
 
     private static final Executor DELAYED_EXECUTOR =
             CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
@@ -67,9 +67,9 @@ public final class BrokerGroupForwarder implements AutoCloseable {
      * Limits the number of forwarded calls in flight. The {@code ByteBudget} serves as a plain counter here, with one
      * unit per call. Topic route lookups have a separate limit, so that long polls cannot block them.
      */
-    private final ByteBudget slots = new ByteBudget(IN_FLIGHT_MAX, 0);
+    private final ByteBudget callPermits = new ByteBudget(IN_FLIGHT_MAX, 0);
 
-    private final ByteBudget routeSlots = new ByteBudget(IN_FLIGHT_MAX, 0);
+    private final ByteBudget routePermits = new ByteBudget(IN_FLIGHT_MAX, 0);
 
     /**
      * Creates a forwarder.
@@ -90,14 +90,14 @@ public final class BrokerGroupForwarder implements AutoCloseable {
 
     /** Forwards a call to a broker group, trying the leader first and then the other connected replicas. */
     public void forward(IncomingCall call, BrokerGroup group) {
-        if (!slotsOf(call).tryReserve(1)) {
+        if (!permitsOf(call).tryReserve(1)) {
             reject(
                     call,
                     Code.TOO_MANY_REQUESTS,
                     "this server is forwarding too many requests to broker group " + group.name()
                             + "; use the address of one of its brokers");
         } else {
-            new ForwardedCall(call, replicas(group).iterator(), Optional.empty(), false).next();
+            new ForwardedCall(call, replicas(group).iterator(), Optional.empty(), false).tryNextReplica();
         }
     }
 
@@ -124,18 +124,18 @@ public final class BrokerGroupForwarder implements AutoCloseable {
     }
 
     private void forward(IncomingCall call, BrokerGroup group, Runnable fallback, boolean hurries) {
-        if (!slotsOf(call).tryReserve(1)) {
+        if (!permitsOf(call).tryReserve(1)) {
             fallback.run();
         } else {
-            new ForwardedCall(call, replicas(group).iterator(), Optional.of(fallback), hurries).next();
+            new ForwardedCall(call, replicas(group).iterator(), Optional.of(fallback), hurries).tryNextReplica();
         }
     }
 
-    private ByteBudget slotsOf(IncomingCall call) {
+    private ByteBudget permitsOf(IncomingCall call) {
         boolean route =
                 call.method() == ClientRpcMethod.QUERY_ROUTE || call.method() == ClientRpcMethod.QUERY_ASSIGNMENT;
         return call.connection()
-                .shareOf(route ? routeSlots : slots, call.identity().user());
+                .shareOf(route ? routePermits : callPermits, call.identity().user());
     }
 
     /**
@@ -183,17 +183,18 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         }
 
         /** Forwards the call to the broker group's next replica that has not been tried. */
-        void next() {
+        void tryNextReplica() {
             long leftNanos = call.deadlineNanos() - nanoClock.getAsLong();
             ClientCall<ByteString, ByteString> upstreamCall = channel(replicas.next())
                     .newCall(
                             methods.get(call.method()),
                             CallOptions.DEFAULT.withDeadlineAfter(
-                                    splitsDeadline ? leftNanos / TRY_PARTS : leftNanos, TimeUnit.NANOSECONDS));
+                                    splitsDeadline ? leftNanos / ATTEMPT_TIMEOUT_DIVISOR : leftNanos,
+                                    TimeUnit.NANOSECONDS));
             ResponseRelay responses = new ResponseRelay(this, upstreamCall);
             upstreamCall.start(responses, call.headers().toMetadata(call.encrypted()));
             call.onCancel(() -> upstreamCall.cancel("the client is gone", null));
-            call.onReady(responses::readOn);
+            call.onReady(responses::resumeReading);
             upstreamCall.request(1);
             upstreamCall.sendMessage(call.request());
             upstreamCall.halfClose();
@@ -204,10 +205,10 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                     && !call.cancelled()
                     && (splitsDeadline ? !status.isOk() : status.getCode() == Status.Code.UNAVAILABLE);
             if (isSilent && replicas.hasNext()) {
-                next();
+                tryNextReplica();
                 return;
             }
-            slotsOf(call).release(1);
+            permitsOf(call).release(1);
             if (isSilent && fallback.isPresent()) {
                 fallback.get().run();
             } else if (status.isOk()) {
@@ -230,8 +231,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         private final ForwardedCall forwarded;
         private final ClientCall<ByteString, ByteString> upstreamCall;
         // Guarded by this, because the client connection and the broker connection run on different threads.
-        private boolean answered;
-        private boolean waiting;
+        private boolean hasResponded;
+        private boolean readPaused;
         private boolean closed;
         private long reservedBytes;
 
@@ -242,25 +243,25 @@ public final class BrokerGroupForwarder implements AutoCloseable {
 
         @Override
         public void onMessage(ByteString response) {
-            forwarded.call.next(response);
+            forwarded.call.sendResponse(response);
             releaseMemory();
             synchronized (this) {
-                answered = true;
-                waiting = true;
+                hasResponded = true;
+                readPaused = true;
             }
             if (forwarded.call.isReady()) {
-                readOn();
+                resumeReading();
             }
         }
 
-        void readOn() {
+        void resumeReading() {
             synchronized (this) {
-                if (!waiting) {
+                if (!readPaused) {
                     return;
                 }
-                waiting = false;
+                readPaused = false;
             }
-            var unused = responseBudget().await(ClientListenerFactory.REQUEST_BYTES_MAX, this::readNext);
+            var unused = responseBudget().reserveAsync(ClientListenerFactory.REQUEST_BYTES_MAX, this::readNext);
         }
 
         private void readNext() {
@@ -291,8 +292,8 @@ public final class BrokerGroupForwarder implements AutoCloseable {
         public void onClose(Status status, Metadata trailers) {
             boolean any;
             synchronized (this) {
-                any = answered;
-                waiting = false;
+                any = hasResponded;
+                readPaused = false;
                 closed = true;
             }
             releaseMemory();

@@ -46,7 +46,7 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerMat
         try {
             return method == ClientRpcMethod.SEND_MESSAGE
                     ? new RequestOwnerGroupResolver(RequestNamespaceResolver.topicOfSend(request), group -> false)
-                    : of(method.read(request));
+                    : of(method.parseRequest(request));
         } catch (IOException e) {
             return UNKNOWN;
         }
@@ -102,18 +102,18 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerMat
     }
 
     private static RequestOwnerGroupResolver ofReceiptHandle(Resource topic, String handle) {
-        int mark = HandleBrokerGroupParser.ofReceipt(handle);
+        int mark = HandleBrokerGroupParser.groupHashOfReceipt(handle);
         return new RequestOwnerGroupResolver(
                 topic.getName(), group -> mark != 0 && mark == HandleBrokerGroupParser.groupHash(group));
     }
 
     private static RequestOwnerGroupResolver ofPendingHandle(Resource topic, String handle) {
-        Optional<String> origin = HandleBrokerGroupParser.ofPending(handle);
+        Optional<String> origin = HandleBrokerGroupParser.groupOfPendingHandle(handle);
         return new RequestOwnerGroupResolver(topic.getName(), group -> origin.equals(Optional.of(group)));
     }
 
     /** Returns the broker group that the request refers to, or empty if there is none or it no longer exists. */
-    public Optional<BrokerGroup> named(List<BrokerGroup> groups) {
+    public Optional<BrokerGroup> referencedGroup(List<BrokerGroup> groups) {
         return groups.stream().filter(group -> ownerMatcher.test(group.name())).findFirst();
     }
 
@@ -122,12 +122,12 @@ public record RequestOwnerGroupResolver(String topic, Predicate<String> ownerMat
      * preference, that is the one that the request names, one that hosts the topic, the one that would create the
      * topic, or any other.
      */
-    public Optional<BrokerGroup> in(RouteSource routes) {
+    public Optional<BrokerGroup> resolve(RouteSource routes) {
         List<BrokerGroup> groups = routes.groups();
         if (groups.size() <= 1) {
             return groups.stream().findFirst();
         }
-        return named(groups)
+        return referencedGroup(groups)
                 .or(() -> preferredGroup(routes.placements(topic).stream()
                         .map(TopicQueues::group)
                         .toList()))

@@ -33,35 +33,35 @@ public final class ByteBudget {
     public static final int SMALL_BYTES_MAX = 64 << 10;
 
     private final Pool pool;
-    private final boolean isShare;
+    private final boolean isPerCaller;
     /**
      * The bytes currently reserved by the user or connection that this instance represents. Stays 0 in the instance
      * that represents the overall limit.
      */
-    private final AtomicLong ownBytes = new AtomicLong();
+    private final AtomicLong callerBytes = new AtomicLong();
     /**
      * The number of memory reservations made through this instance that are waiting for free space. Guarded by
      * {@code pool.waiting}.
      */
-    private int ownWaiters;
+    private int callerWaiters;
 
     /**
      * The overall memory limit and its total usage, shared by the {@code ByteBudget} instances of all users and
      * connections.
      */
     private static final class Pool {
-        final long max;
-        final int waitingMax;
+        final long bytesMax;
+        final int waitersMax;
         final AtomicLong usedBytes = new AtomicLong();
-        final Map<String, ByteBudget> ofUsers = new ConcurrentHashMap<>();
+        final Map<String, ByteBudget> budgetsByUser = new ConcurrentHashMap<>();
         /** The waiting reservations in arrival order. Guarded by the set itself. */
         final Set<PendingReservation> waiters = new LinkedHashSet<>();
 
-        volatile boolean anythingWaits;
+        volatile boolean hasWaiters;
 
-        Pool(long max, int waitingMax) {
-            this.max = max;
-            this.waitingMax = waitingMax;
+        Pool(long bytesMax, int waitersMax) {
+            this.bytesMax = bytesMax;
+            this.waitersMax = waitersMax;
         }
     }
 
@@ -74,9 +74,9 @@ public final class ByteBudget {
         this(new Pool(max, waitingMax), false);
     }
 
-    private ByteBudget(Pool pool, boolean isShare) {
+    private ByteBudget(Pool pool, boolean isPerCaller) {
         this.pool = pool;
-        this.isShare = isShare;
+        this.isPerCaller = isPerCaller;
     }
 
     /**
@@ -93,12 +93,12 @@ public final class ByteBudget {
      *
      * @param user the user name, or empty to get this object itself
      */
-    public ByteBudget of(String user) {
+    public ByteBudget forUser(String user) {
         if (user.isEmpty()) {
             return this;
         }
-        ByteBudget known = pool.ofUsers.get(user);
-        return known != null ? known : pool.ofUsers.computeIfAbsent(user, first -> newShare());
+        ByteBudget known = pool.budgetsByUser.get(user);
+        return known != null ? known : pool.budgetsByUser.computeIfAbsent(user, first -> newShare());
     }
 
     /**
@@ -112,20 +112,22 @@ public final class ByteBudget {
         long now;
         do {
             now = pool.usedBytes.get();
-            long limit = bytes <= SMALL_BYTES_MAX ? pool.max : pool.max - pool.max / 4;
+            long limit = bytes <= SMALL_BYTES_MAX ? pool.bytesMax : pool.bytesMax - pool.bytesMax / 4;
             if ((now > 0 && now + bytes > limit) || exceedsShare(bytes, now)) {
                 return false;
             }
         } while (!pool.usedBytes.compareAndSet(now, now + bytes));
-        addHeld(bytes);
+        addCallerBytes(bytes);
         return true;
     }
 
     private boolean exceedsShare(long bytes, long usedBytes) {
-        long own = ownBytes.get();
-        long free = pool.max - usedBytes - bytes;
-        long allowed = bytes > SMALL_BYTES_MAX ? free : Math.min(free + pool.max / 4, pool.max / 2 + pool.max / 16);
-        return isShare && own > 0 && own + bytes > allowed;
+        long own = callerBytes.get();
+        long free = pool.bytesMax - usedBytes - bytes;
+        long allowed = bytes > SMALL_BYTES_MAX
+                ? free
+                : Math.min(free + pool.bytesMax / 4, pool.bytesMax / 2 + pool.bytesMax / 16);
+        return isPerCaller && own > 0 && own + bytes > allowed;
     }
 
     /**
@@ -135,8 +137,8 @@ public final class ByteBudget {
      * @return false if the data still does not fit, in which case the call must be aborted
      */
     boolean reserveUnsolicited(long bytes) {
-        long tolerated = pool.max + pool.max / 4;
-        if (pool.usedBytes.get() + bytes > tolerated || ownBytes.get() + bytes > tolerated / 2) {
+        long tolerated = pool.bytesMax + pool.bytesMax / 4;
+        if (pool.usedBytes.get() + bytes > tolerated || callerBytes.get() + bytes > tolerated / 2) {
             return false;
         }
         forceReserve(bytes);
@@ -146,26 +148,26 @@ public final class ByteBudget {
     /** Reserves bytes even if that exceeds the limit. Use this for data that is already in memory. */
     public void forceReserve(long bytes) {
         pool.usedBytes.addAndGet(bytes);
-        addHeld(bytes);
+        addCallerBytes(bytes);
     }
 
     public void release(long bytes) {
         forceReserve(-bytes);
-        if (pool.anythingWaits) {
-            admit();
+        if (pool.hasWaiters) {
+            admitWaiters();
         }
     }
 
-    private void addHeld(long bytes) {
-        if (isShare) {
-            ownBytes.addAndGet(bytes);
+    private void addCallerBytes(long bytes) {
+        if (isPerCaller) {
+            callerBytes.addAndGet(bytes);
         }
     }
 
     /** Returns whether the overall memory limit or this caller's own limit is reached. */
     public boolean isFull() {
         long usedBytes = pool.usedBytes.get();
-        return usedBytes >= pool.max || exceedsShare(1, usedBytes);
+        return usedBytes >= pool.bytesMax || exceedsShare(1, usedBytes);
     }
 
     /**
@@ -181,7 +183,8 @@ public final class ByteBudget {
      * capped at the free memory divided by {@code parts}. That cap is at least {@link #SMALL_BYTES_MAX}.
      */
     public long suggestedBytes(long wanted, int parts) {
-        return Math.max(Math.min(wanted, SMALL_BYTES_MAX), Math.min(wanted, (pool.max - pool.usedBytes.get()) / parts));
+        return Math.max(
+                Math.min(wanted, SMALL_BYTES_MAX), Math.min(wanted, (pool.bytesMax - pool.usedBytes.get()) / parts));
     }
 
     /** Returns the number of bytes that all users and connections together have reserved. */
@@ -191,7 +194,7 @@ public final class ByteBudget {
 
     /** Returns the maximum number of bytes that all users and connections together may reserve. */
     public long max() {
-        return pool.max;
+        return pool.bytesMax;
     }
 
     /**
@@ -202,32 +205,32 @@ public final class ByteBudget {
      *     the space; must not block
      * @return the waiting reservation, or empty if the wait queue has no room for this caller
      */
-    public Optional<PendingReservation> await(long bytes, Runnable onAdmitted) {
+    public Optional<PendingReservation> reserveAsync(long bytes, Runnable onAdmitted) {
         PendingReservation last = new PendingReservation(bytes, onAdmitted);
         synchronized (pool.waiters) {
-            int free = pool.waitingMax - pool.waiters.size();
-            if (free <= 0 || (isShare && ownWaiters >= free)) {
+            int free = pool.waitersMax - pool.waiters.size();
+            if (free <= 0 || (isPerCaller && callerWaiters >= free)) {
                 return Optional.empty();
             }
             pool.waiters.add(last);
-            ownWaiters++;
-            pool.anythingWaits = true;
+            callerWaiters++;
+            pool.hasWaiters = true;
         }
-        admit(); // Space may have been freed since the caller last checked.
+        admitWaiters(); // Space may have been freed since the caller last checked.
         return Optional.of(last);
     }
 
-    private void admit() {
+    private void admitWaiters() {
         List<PendingReservation> fitting = new ArrayList<>();
         synchronized (pool.waiters) {
             for (Iterator<PendingReservation> all = pool.waiters.iterator(); all.hasNext(); ) {
                 PendingReservation next = all.next();
-                if (next.tryTake()) {
+                if (next.tryAdmit()) {
                     all.remove();
                     fitting.add(next);
                 }
             }
-            pool.anythingWaits = !pool.waiters.isEmpty();
+            pool.hasWaiters = !pool.waiters.isEmpty();
         }
         fitting.forEach(next -> next.onAdmitted.run());
     }
@@ -242,9 +245,9 @@ public final class ByteBudget {
             this.onAdmitted = onAdmitted;
         }
 
-        private boolean tryTake() {
+        private boolean tryAdmit() {
             boolean fits = tryReserve(bytes);
-            ownWaiters -= fits ? 1 : 0;
+            callerWaiters -= fits ? 1 : 0;
             return fits;
         }
 
@@ -255,8 +258,8 @@ public final class ByteBudget {
         public boolean cancel() {
             synchronized (pool.waiters) {
                 boolean waited = pool.waiters.remove(this);
-                ownWaiters -= waited ? 1 : 0;
-                pool.anythingWaits = !pool.waiters.isEmpty();
+                callerWaiters -= waited ? 1 : 0;
+                pool.hasWaiters = !pool.waiters.isEmpty();
                 return waited;
             }
         }

@@ -20,11 +20,11 @@ final class CertificateUserInterceptor implements ServerInterceptor {
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         ClientConnection connection = ClientConnection.of(call);
         if (!connection.isServer()) {
-            headers.discardAll(ClientHeaders.CERTIFIED_USER);
-            headers.discardAll(ClientHeaders.CERTIFIED_MILLIS);
+            headers.discardAll(ClientHeaders.CERTIFICATE_USER);
+            headers.discardAll(ClientHeaders.CERT_ISSUED_MILLIS);
             if (!connection.user().isEmpty()) {
-                headers.put(ClientHeaders.CERTIFIED_USER, connection.user());
-                headers.put(ClientHeaders.CERTIFIED_MILLIS, connection.userSinceMillis());
+                headers.put(ClientHeaders.CERTIFICATE_USER, connection.user());
+                headers.put(ClientHeaders.CERT_ISSUED_MILLIS, connection.userSinceMillis());
             }
         }
         // Older servers forward calls without saying whether the original client is on another machine, so assume that

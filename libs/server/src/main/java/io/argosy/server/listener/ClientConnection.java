@@ -32,7 +32,7 @@ public final class ClientConnection {
 
     private final UnreadResponseCounter unread;
     private final @Nullable RequestFlowController flowController;
-    private final List<Runnable> whenClosed = new ArrayList<>();
+    private final List<Runnable> closeCallbacks = new ArrayList<>();
     private final Runnable enableLargeFrames;
     private boolean hasLargeFrames;
     private boolean closed;
@@ -54,10 +54,10 @@ public final class ClientConnection {
     ClientConnection(ClientLimits limits, @Nullable RequestFlowController flowController, Runnable enableLargeFrames) {
         this.enableLargeFrames = enableLargeFrames;
         this.limits = limits;
-        this.unread = new UnreadResponseCounter(limits.endedStreams());
+        this.unread = new UnreadResponseCounter(limits.endedStreamBudget());
         this.flowController = flowController;
         if (flowController != null) {
-            budgetShares.put(limits.requests(), flowController.connectionShare());
+            budgetShares.put(limits.requestBudget(), flowController.connectionBudget());
         }
     }
 
@@ -100,7 +100,7 @@ public final class ClientConnection {
      * Returns whether a client is on another machine. A local client connects from loopback or from the server's own
      * address.
      */
-    static boolean isElsewhere(@Nullable SocketAddress client, @Nullable SocketAddress server) {
+    static boolean isRemote(@Nullable SocketAddress client, @Nullable SocketAddress server) {
         return !(client instanceof InetSocketAddress from
                 && server instanceof InetSocketAddress to
                 && (from.getAddress().isLoopbackAddress() || from.getAddress().equals(to.getAddress())));
@@ -152,7 +152,7 @@ public final class ClientConnection {
     }
 
     /** Records the peer's identity after the TLS handshake. */
-    void identify(String whose, long sinceMillis, boolean isServer, boolean isMaybeServer) {
+    void recordPeerIdentity(String whose, long sinceMillis, boolean isServer, boolean isMaybeServer) {
         encrypted = true;
         user = whose;
         userSinceMillis = sinceMillis;
@@ -185,7 +185,7 @@ public final class ClientConnection {
      * user's decompression rate limit. Call this only while the call is starting.
      */
     public void allowDecompression(String caller) {
-        GzipRequestDecompressor.admit(caller, this);
+        GzipRequestDecompressor.liftSizeLimit(caller, this);
     }
 
     public UnreadResponseCounter unreadResponses() {
@@ -197,40 +197,40 @@ public final class ClientConnection {
      * If the name is empty, usage is tracked for this connection instead.
      */
     public ByteBudget shareOf(ByteBudget budget, String caller) {
-        return caller.isEmpty() ? budgetShares.computeIfAbsent(budget, ByteBudget::newShare) : budget.of(caller);
+        return caller.isEmpty() ? budgetShares.computeIfAbsent(budget, ByteBudget::newShare) : budget.forUser(caller);
     }
 
     /**
      * Counts the stream's partly received messages against the given user's memory limit. Call this only while the
      * stream is starting.
      */
-    public void chargeTo(String caller) {
+    public void chargeMemoryTo(String caller) {
         allowDecompression(caller);
         if (flowController != null) {
-            flowController.chargeTo(shareOf(limits.requests(), caller));
+            flowController.chargeMemoryTo(shareOf(limits.requestBudget(), caller));
         }
     }
 
     /**
      * Sets a time limit for receiving each message of the current gRPC stream. The stream may stay open between
-     * messages, but is {@link #putOnProbation aborted} if a message stays partly received for too long. Call this only
+     * messages, but is {@link #startAbortTimer aborted} if a message stays partly received for too long. Call this only
      * while the stream is starting.
      */
-    public void expectPromptMessages() {
+    public void enableMessageTimeout() {
         allowDecompression("");
         if (flowController != null) {
-            flowController.expectPromptMessages();
+            flowController.enableMessageTimeout();
         }
     }
 
     /**
      * Restricts the current gRPC stream, whose caller is unauthenticated: no message may be larger than the initial
-     * HTTP/2 flow-control window, and the stream is {@link #putOnProbation aborted} after a time limit. Call this only
+     * HTTP/2 flow-control window, and the stream is {@link #startAbortTimer aborted} after a time limit. Call this only
      * while the stream is starting.
      */
-    public void keepSmall() {
+    public void restrictStream() {
         if (flowController != null) {
-            flowController.keepSmall(UNAUTHENTICATED_STREAM_MAX);
+            flowController.restrictStream(UNAUTHENTICATED_STREAM_MAX);
         }
     }
 
@@ -241,8 +241,8 @@ public final class ClientConnection {
      * @param stream the stream ID that {@link #watchRequestSize} returned
      * @return the action that removes the time limit; both it and this method must run on the connection's thread
      */
-    public Runnable putOnProbation(int stream, Duration time) {
-        return flowController == null ? () -> {} : flowController.putOnProbation(stream, time);
+    public Runnable startAbortTimer(int stream, Duration time) {
+        return flowController == null ? () -> {} : flowController.startAbortTimer(stream, time);
     }
 
     /** Resets a call's stream and discards any data in flight. Does nothing if the call has ended. */
@@ -258,12 +258,12 @@ public final class ClientConnection {
      *
      * @param windowBytes the number of bytes that the client may send ahead
      */
-    public void widenWindow(int windowBytes) {
+    public void enlargeFlowWindow(int windowBytes) {
         if (flowController == null) {
             throw new IllegalStateException("a connection without HTTP/2 has no windows");
         }
         try {
-            flowController.widenWindow(windowBytes);
+            flowController.enlargeFlowWindow(windowBytes);
         } catch (Http2Exception e) {
             throw new IllegalArgumentException("a window of " + windowBytes + " bytes is not possible", e);
         }
@@ -278,7 +278,7 @@ public final class ClientConnection {
         if (hasLargeFrames || sizeBytes <= RequestFlowController.WINDOW_BYTES) {
             return;
         }
-        ByteBudget share = shareOf(limits.largeFrames(), caller);
+        ByteBudget share = shareOf(limits.largeFrameBudget(), caller);
         if (share.tryReserve(Http2FrameSizeUpgrade.RETAINED_BYTES_MAX)) {
             hasLargeFrames = true;
             onClosed(() -> share.release(Http2FrameSizeUpgrade.RETAINED_BYTES_MAX));
@@ -288,9 +288,9 @@ public final class ClientConnection {
 
     /** Runs the action once when the connection closes, or immediately if it is already closed. */
     public void onClosed(Runnable action) {
-        synchronized (whenClosed) {
+        synchronized (closeCallbacks) {
             if (!closed) {
-                whenClosed.add(action);
+                closeCallbacks.add(action);
                 return;
             }
         }
@@ -299,12 +299,12 @@ public final class ClientConnection {
 
     void onReady(@Nullable SocketAddress client, @Nullable SocketAddress here) {
         address = client instanceof InetSocketAddress from ? HostPortFormat.text(from) : "";
-        remote = isElsewhere(client, here);
+        remote = isRemote(client, here);
         if (flowController == null) {
             return;
         }
         try {
-            flowController.open();
+            flowController.enlargeConnectionWindow();
         } catch (Http2Exception e) {
             throw new IllegalStateException("a new connection has no window", e);
         }
@@ -313,10 +313,10 @@ public final class ClientConnection {
     /** Runs the actions that wait for the end of this connection. */
     public void close() {
         List<Runnable> actions;
-        synchronized (whenClosed) {
+        synchronized (closeCallbacks) {
             closed = true;
-            actions = List.copyOf(whenClosed);
-            whenClosed.clear();
+            actions = List.copyOf(closeCallbacks);
+            closeCallbacks.clear();
         }
         actions.forEach(Runnable::run);
     }

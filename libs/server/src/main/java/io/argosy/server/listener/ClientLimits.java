@@ -15,7 +15,7 @@ public final class ClientLimits {
      * memory limit, whichever is smaller. The fraction is small because real usage is several times higher. Data is
      * copied during processing, and other replicas forward requests too.
      */
-    private static final int MEMORY_PARTS = 8;
+    private static final int MEMORY_DIVISOR = 8;
 
     /**
      * The lower bound of the memory limits for requests and for responses, which is enough for two requests of the
@@ -29,29 +29,29 @@ public final class ClientLimits {
      */
     private static final int REQUESTS_WAITING_MAX = 256;
 
-    private final ByteBudget requests;
+    private final ByteBudget requestBudget;
     private final ByteBudget responses;
-    private final ByteBudget unauthenticatedRequests;
-    private final ByteBudget sessions;
-    private final ByteBudget anonymousSessions;
-    private final ByteBudget endedStreams;
-    private final ByteBudget largeFrames;
+    private final ByteBudget unauthenticatedBudget;
+    private final ByteBudget sessionBudget;
+    private final ByteBudget anonymousSessionBudget;
+    private final ByteBudget endedStreamBudget;
+    private final ByteBudget largeFrameBudget;
     private final IncompleteRequestLimiter callsOnProbation = new IncompleteRequestLimiter();
     private final ConnectionLimit connections;
     private final PerAddressConnectionLimit addresses;
-    private volatile BiConsumer<String, String> rejectedSends = (method, reason) -> {};
+    private volatile BiConsumer<String, String> rejectedSendCounter = (method, reason) -> {};
 
     private ClientLimits(
             long requestBytesMax,
             long responseBytesMax,
             ConnectionLimit connections,
             PerAddressConnectionLimit addresses) {
-        this.requests = new ByteBudget(requestBytesMax, REQUESTS_WAITING_MAX);
-        this.unauthenticatedRequests = requests.newShare();
-        this.sessions = new ByteBudget(requestBytesMax, 0);
-        this.anonymousSessions = sessions.newShare();
-        this.endedStreams = new ByteBudget(responseBytesMax, 0);
-        this.largeFrames = new ByteBudget(requestBytesMax / 2, 0);
+        this.requestBudget = new ByteBudget(requestBytesMax, REQUESTS_WAITING_MAX);
+        this.unauthenticatedBudget = requestBudget.newShare();
+        this.sessionBudget = new ByteBudget(requestBytesMax, 0);
+        this.anonymousSessionBudget = sessionBudget.newShare();
+        this.endedStreamBudget = new ByteBudget(responseBytesMax, 0);
+        this.largeFrameBudget = new ByteBudget(requestBytesMax / 2, 0);
         this.responses = new ByteBudget(responseBytesMax, Integer.MAX_VALUE);
         this.connections = connections;
         this.addresses = addresses;
@@ -74,7 +74,7 @@ public final class ClientLimits {
      */
     public static ClientLimits ofProcess(int connectionBytes, int connectionsPerAddress) {
         long heapBytes = Runtime.getRuntime().maxMemory();
-        long bytes = Math.min(heapBytes, PlatformDependent.estimateMaxDirectMemory()) / MEMORY_PARTS;
+        long bytes = Math.min(heapBytes, PlatformDependent.estimateMaxDirectMemory()) / MEMORY_DIVISOR;
         int connections = (int) Math.min(Integer.MAX_VALUE, heapBytes / connectionBytes);
         return new ClientLimits(
                 Math.max(BYTES_MIN, bytes),
@@ -96,8 +96,8 @@ public final class ClientLimits {
      * Returns the limit on the memory of client requests. A request counts against it from its first bytes until its
      * response is sent.
      */
-    public ByteBudget requests() {
-        return requests;
+    public ByteBudget requestBudget() {
+        return requestBudget;
     }
 
     /**
@@ -109,43 +109,43 @@ public final class ClientLimits {
     }
 
     /**
-     * Returns the part of the request memory ({@link #requests}) that all unauthenticated callers share. A caller is
+     * Returns the part of the request memory ({@link #requestBudget}) that all unauthenticated callers share. A caller is
      * unauthenticated if it needs an access key and has not presented a valid one.
      */
-    public ByteBudget unauthenticatedRequests() {
-        return unauthenticatedRequests;
+    public ByteBudget unauthenticatedBudget() {
+        return unauthenticatedBudget;
     }
 
     /**
      * Returns the limit on the memory for the long-lived state of clients: subscriptions, open streams and fetch
      * requests that wait for messages.
      */
-    public ByteBudget sessions() {
-        return sessions;
+    public ByteBudget sessionBudget() {
+        return sessionBudget;
     }
 
     /**
      * Returns the memory limit that all anonymous callers share for their waiting fetch requests. It is a part of the
-     * limit for long-lived client state ({@link #sessions}).
+     * limit for long-lived client state ({@link #sessionBudget}).
      */
-    public ByteBudget anonymousSessions() {
-        return anonymousSessions;
+    public ByteBudget anonymousSessionBudget() {
+        return anonymousSessionBudget;
     }
 
     /**
      * Returns the memory limit for finished calls whose response the client has not read yet. Each such call keeps its
      * HTTP/2 stream in memory; see {@link UnreadResponseCounter}.
      */
-    ByteBudget endedStreams() {
-        return endedStreams;
+    ByteBudget endedStreamBudget() {
+        return endedStreamBudget;
     }
 
     /**
      * Returns the limit on the memory for partly received HTTP/2 frames, on connections whose maximum frame size was
      * raised.
      */
-    ByteBudget largeFrames() {
-        return largeFrames;
+    ByteBudget largeFrameBudget() {
+        return largeFrameBudget;
     }
 
     IncompleteRequestLimiter callsOnProbation() {
@@ -168,29 +168,29 @@ public final class ClientLimits {
         connections.enforce();
     }
 
-    /** Sets the counter that receives the method and the reason from {@link #countIfSend}. */
+    /** Sets the counter that receives the method and the reason from {@link #countRejectedSend}. */
     public void onRejectedSend(BiConsumer<String, String> counter) {
-        rejectedSends = counter;
+        rejectedSendCounter = counter;
     }
 
     /** Counts a send that was rejected outside the leader's handler, which counts only its own rejections. */
-    public void countIfSend(String method, String reason) {
+    public void countRejectedSend(String method, String reason) {
         if (method.equals("SendMessage") || method.equals("SendTogether")) {
-            rejectedSends.accept(method, reason);
+            rejectedSendCounter.accept(method, reason);
         }
     }
 
-    public void describeTo(GaugeRegistry gauges) {
-        gauges.add("argosy.client.connections", "Open client connections", connections::open);
+    public void registerGauges(GaugeRegistry gauges) {
+        gauges.add("argosy.client.connections", "Open client connections", connections::openCount);
         gauges.add("argosy.client.connections.max", "Current limit on client connections", connections::max);
         gauges.add(
                 "argosy.client.request.bytes",
                 "Memory used by client requests that are in flight",
-                requests::usedBytes);
+                requestBudget::usedBytes);
         gauges.add(
                 "argosy.client.request.bytes.max",
                 "Memory limit for client requests in flight: an eighth of the heap",
-                requests::max);
+                requestBudget::max);
         gauges.add(
                 "argosy.client.answer.bytes",
                 "Memory used by responses that clients have not read yet",

@@ -67,14 +67,14 @@ public final class ClientListenerFactory {
      * The gRPC logger that prints a stack trace for every broken connection. It is silenced because anyone can send
      * garbage to an open port. The field keeps a strong reference, without which the logger would lose its level.
      */
-    private static final Logger BROKEN_CONNECTIONS =
+    private static final Logger CONNECTION_LOGGER =
             Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerTransport.connections");
 
     /**
      * The gRPC logger that prints a stack trace whenever a client disconnects before reading its response. A filter
      * drops those records, because any client can cause them.
      */
-    private static final Logger SERVER_HANDLER =
+    private static final Logger HANDLER_LOGGER =
             Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerHandler");
 
     /** The HTTP/2 stream errors that are not logged: the client disconnected, or its message was too large. */
@@ -102,7 +102,7 @@ public final class ClientListenerFactory {
             @Override
             public <Q, A> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-                ClientConnection.of(call).keepSmall();
+                ClientConnection.of(call).restrictStream();
                 return next.startCall(call, headers);
             }
         });
@@ -115,8 +115,8 @@ public final class ClientListenerFactory {
      */
     public static NettyServerBuilder builder(
             InetSocketAddress listen, ClientPortTls tls, ClientLimits limits, Optional<NonGrpcProtocol> second) {
-        BROKEN_CONNECTIONS.setLevel(Level.WARNING);
-        SERVER_HANDLER.setFilter(record -> !(record.getThrown() instanceof Http2Exception.StreamException ended)
+        CONNECTION_LOGGER.setLevel(Level.WARNING);
+        HANDLER_LOGGER.setFilter(record -> !(record.getThrown() instanceof Http2Exception.StreamException ended)
                 || !UNLOGGED_ERRORS.contains(ended.error()));
         NettyServerBuilder builder = ClientEventLoops.configure(NettyServerBuilder.forAddress(listen));
         return GzipRequestDecompressor.install(NetworkBuffers.configure(builder))

@@ -39,7 +39,7 @@ public final class ClientPortTls {
     private final PeerTls peers;
     private final Optional<SelfSignedCertificate> selfSigned;
     private volatile ActiveCertificate active;
-    private List<String> read;
+    private List<String> loadedFiles;
 
     /** The error from the last attempt to reload the certificate files, or empty if that attempt succeeded. */
     private String problem = "";
@@ -48,29 +48,29 @@ public final class ClientPortTls {
      * How long before its expiry a certificate is reported as due for renewal, which leaves time to fix a failing
      * renewal. A short-lived certificate uses a shorter period.
      */
-    private static final Duration RENEWED_BEFORE = Duration.ofDays(14);
+    private static final Duration RENEWAL_LEAD_TIME = Duration.ofDays(14);
 
     /**
      * A short-lived certificate is reported as due for renewal in the last fifth of its lifetime. Renewal tools
      * normally replace it before then.
      */
-    private static final int LAST_PART = 5;
+    private static final int RENEWAL_DIVISOR = 5;
 
     /**
      * The TLS context that new connections use, with the expiry and renewal times of its certificate chain.
      *
-     * @param renewAt the earliest time at which a certificate in the chain is due for renewal; likewise, {@code end} is
+     * @param renewAt the earliest time at which a certificate in the chain is due for renewal; likewise, {@code expiresAt} is
      *     the earliest expiry
      */
-    private record ActiveCertificate(SslContext context, Instant end, Instant renewAt) {}
+    private record ActiveCertificate(SslContext context, Instant expiresAt, Instant renewAt) {}
 
     private ClientPortTls(ServerTlsConfig tlsConfig, PeerTls peers, Optional<SelfSignedCertificate> selfSigned)
             throws IOException {
         this.tlsConfig = tlsConfig;
         this.peers = peers;
         this.selfSigned = selfSigned;
-        this.read = read();
-        this.active = active(read);
+        this.loadedFiles = loadedFiles();
+        this.active = active(loadedFiles);
     }
 
     /**
@@ -112,11 +112,11 @@ public final class ClientPortTls {
      */
     public synchronized void reload() {
         try {
-            List<String> now = read();
-            if (!now.equals(read)) {
-                read = now;
+            List<String> now = loadedFiles();
+            if (!now.equals(loadedFiles)) {
+                loadedFiles = now;
                 active = active(now);
-                log.info("loaded the changed certificates for clients, the first one expires at={}", active.end);
+                log.info("loaded the changed certificates for clients, the first one expires at={}", active.expiresAt);
             }
             problem = "";
         } catch (IOException e) {
@@ -128,7 +128,7 @@ public final class ClientPortTls {
     }
 
     /** Reads the certificate, key and CA files that are configured, in that order. */
-    private List<String> read() throws IOException {
+    private List<String> loadedFiles() throws IOException {
         List<String> texts = new ArrayList<>();
         if (tlsConfig.files().isPresent()) {
             texts.add(PemFiles.text(tlsConfig.files().get().certificateChain()));
@@ -147,19 +147,22 @@ public final class ClientPortTls {
                     : selfSigned
                             .map(made -> new PemFiles.Content(List.of(made.certificate()), made.key()))
                             .orElseThrow();
-            SslContextBuilder ssl = peers.clientPort(content);
+            SslContextBuilder ssl = peers.clientPortContext(content);
             GrpcSslContexts.configure(ssl).protocols(PROTOCOLS);
             if (tlsConfig.caFile().isPresent()) {
-                peers.trustUsers(ssl, PemCodec.certificates(tlsConfig.caFile().get(), texts.get(texts.size() - 1)));
+                peers.requestClientCerts(
+                        ssl, PemCodec.certificates(tlsConfig.caFile().get(), texts.get(texts.size() - 1)));
             }
             return new ActiveCertificate(
-                    ssl.build(), first(content, ClientPortTls::end), first(content, ClientPortTls::renew));
+                    ssl.build(),
+                    earliestTime(content, ClientPortTls::end),
+                    earliestTime(content, ClientPortTls::renewalTime));
         } catch (GeneralSecurityException e) {
             throw new SSLException(e.getMessage(), e);
         }
     }
 
-    private static Instant first(PemFiles.Content content, Function<X509Certificate, Instant> time) {
+    private static Instant earliestTime(PemFiles.Content content, Function<X509Certificate, Instant> time) {
         return content.chain().stream().map(time).min(Instant::compareTo).orElseThrow();
     }
 
@@ -167,11 +170,11 @@ public final class ClientPortTls {
         return certificate.getNotAfter().toInstant();
     }
 
-    private static Instant renew(X509Certificate certificate) {
+    private static Instant renewalTime(X509Certificate certificate) {
         Instant end = end(certificate);
         Duration lastPart =
-                Duration.between(certificate.getNotBefore().toInstant(), end).dividedBy(LAST_PART);
-        return end.minus(lastPart.compareTo(RENEWED_BEFORE) < 0 ? lastPart : RENEWED_BEFORE);
+                Duration.between(certificate.getNotBefore().toInstant(), end).dividedBy(RENEWAL_DIVISOR);
+        return end.minus(lastPart.compareTo(RENEWAL_LEAD_TIME) < 0 ? lastPart : RENEWAL_LEAD_TIME);
     }
 
     /** Returns the TLS context for a new connection. */
@@ -189,17 +192,17 @@ public final class ClientPortTls {
         return EncryptionInfo.newBuilder()
                 .setPeersRequired(tlsConfig.peers() == TlsUse.REQUIRED)
                 .setClientsRequired(isRequired())
-                .setCertificateSeconds(seconds(now, active.end))
+                .setCertificateSeconds(seconds(now, active.expiresAt))
                 .setRenewSeconds(seconds(now, active.renewAt))
-                .addAllClusterSecrets(peers.secretNames())
+                .addAllClusterSecrets(peers.secretFingerprints())
                 .build();
     }
 
-    public void describeTo(GaugeRegistry gauges, InstantSource clock) {
+    public void registerGauges(GaugeRegistry gauges, InstantSource clock) {
         gauges.add(
                 "argosy.client.certificate.seconds",
                 "Time until the certificate of the client port expires; negative once it has expired",
-                () -> seconds(clock.instant(), active.end));
+                () -> seconds(clock.instant(), active.expiresAt));
         gauges.add(
                 "argosy.client.certificate.renew.seconds",
                 "Time until that certificate is due for renewal; negative once it is overdue",
@@ -219,7 +222,7 @@ public final class ClientPortTls {
      * Returns whether the client port requests a TLS certificate from its callers. If it does not, other servers that
      * connect to this port cannot identify themselves with a certificate either.
      */
-    boolean asksForCertificates() {
+    boolean requestsClientCerts() {
         return tlsConfig.caFile().isPresent();
     }
 
@@ -233,6 +236,6 @@ public final class ClientPortTls {
 
     /** Configures TLS on a channel to another server's client port. */
     public void configureChannel(NettyChannelBuilder channel) {
-        peers.onClientPort(channel);
+        peers.applyToClientPortChannel(channel);
     }
 }

@@ -32,23 +32,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientProtocolNegotiator implements ProtocolNegotiator {
 
-    private static final String TLS_ONLY =
+    private static final String TLS_REQUIRED_TEXT =
             "this port accepts only TLS: switch TLS on in the client. client.tls is 'required' on the server";
 
     private final ClientPortTls serverTls;
     private final ClientLimits limits;
-    private final Optional<NonGrpcProtocol> second;
+    private final Optional<NonGrpcProtocol> nonGrpcProtocol;
     private final ProtocolNegotiator plaintext = InternalProtocolNegotiators.serverPlaintext();
 
     /**
      * Creates a negotiator for one client port.
      *
-     * @param second the protocol for clients that do not use gRPC
+     * @param nonGrpcProtocol the protocol for clients that do not use gRPC
      */
-    ClientProtocolNegotiator(ClientPortTls serverTls, ClientLimits limits, Optional<NonGrpcProtocol> second) {
+    ClientProtocolNegotiator(ClientPortTls serverTls, ClientLimits limits, Optional<NonGrpcProtocol> nonGrpcProtocol) {
         this.serverTls = serverTls;
         this.limits = limits;
-        this.second = second;
+        this.nonGrpcProtocol = nonGrpcProtocol;
     }
 
     @Override
@@ -70,7 +70,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
 
         private final Channel channel;
         private final Http2Connection http2;
-        private volatile NonGrpcProtocol.@Nullable Handler otherCalls;
+        private volatile NonGrpcProtocol.@Nullable Handler nonGrpcHandler;
 
         TrackedConnection(Channel channel, Http2Connection http2) {
             this.channel = channel;
@@ -78,19 +78,19 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
         }
 
         @Override
-        public int newestCall() {
-            NonGrpcProtocol.Handler others = otherCalls;
-            return others == null ? http2.remote().lastStreamCreated() : others.newestCall();
+        public int lastCallId() {
+            NonGrpcProtocol.Handler others = nonGrpcHandler;
+            return others == null ? http2.remote().lastStreamCreated() : others.lastCallId();
         }
 
         @Override
         public boolean hasCalls() {
-            NonGrpcProtocol.Handler others = otherCalls;
+            NonGrpcProtocol.Handler others = nonGrpcHandler;
             return others == null ? http2.numActiveStreams() > 0 : others.hasCalls();
         }
 
         @Override
-        public void end() {
+        public void disconnect() {
             var unused = channel.close();
         }
     }
@@ -119,11 +119,11 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             connections.markChecked();
             if (rejection.isEmpty()) {
                 var unused = channel.channel().closeFuture().addListener(over -> connections.closed(come));
-            } else if (connections.mayNotify(channel.channel().remoteAddress())) {
-                var unused = channel.channel().closeFuture().addListener(over -> connections.onNotified());
+            } else if (connections.maySendRejection(channel.channel().remoteAddress())) {
+                var unused = channel.channel().closeFuture().addListener(over -> connections.onRejectionSent());
                 closeLater(channel);
             } else {
-                come.end();
+                come.disconnect();
             }
         }
 
@@ -144,11 +144,11 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             if (rejection.isPresent()) {
                 reject(channel, encrypted, serverTls.context(), rejection.get());
             } else if (!encrypted && serverTls.isRequired()) {
-                reject(channel, false, serverTls.context(), TLS_ONLY);
+                reject(channel, false, serverTls.context(), TLS_REQUIRED_TEXT);
             } else {
                 ProtocolNegotiator way =
                         encrypted ? InternalProtocolNegotiators.serverTls(serverTls.context()) : plaintext;
-                if (encrypted && second.isPresent()) {
+                if (encrypted && nonGrpcProtocol.isPresent()) {
                     channel.pipeline().addAfter(channel.name(), null, new ClientHelloInspector(way));
                 } else {
                     accept(channel, way.newHandler(grpcHandler));
@@ -158,11 +158,12 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
 
         @Override
         protected boolean acceptRemoting(ChannelHandlerContext channel) {
-            if (second.isEmpty()) {
+            if (nonGrpcProtocol.isEmpty()) {
                 return false;
             }
             switchToRemoting(
-                    channel, rejection.or(() -> serverTls.isRequired() ? Optional.of(TLS_ONLY) : Optional.empty()));
+                    channel,
+                    rejection.or(() -> serverTls.isRequired() ? Optional.of(TLS_REQUIRED_TEXT) : Optional.empty()));
             return true;
         }
 
@@ -178,9 +179,9 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             ClientConnection connection = new ClientConnection(limits, null, () -> {});
             connection.onReady(
                     channel.channel().remoteAddress(), channel.channel().localAddress());
-            NonGrpcProtocol.Handler handler = second.orElseThrow().handler(connection, reason);
+            NonGrpcProtocol.Handler handler = nonGrpcProtocol.orElseThrow().handler(connection, reason);
             if (tracked != null) {
-                tracked.otherCalls = handler;
+                tracked.nonGrpcHandler = handler;
             }
             pipeline.addLast(handler);
             var unused = channel.channel().closeFuture().addListener(over -> connection.close());
@@ -216,7 +217,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
                         if (done.isSuccess()) {
                             SSLSession session = tls.engine().getSession();
                             String certificateUser = serverTls.user(session).orElse("");
-                            connection.identify(certificateUser, issuedMillis(session), false, false);
+                            connection.recordPeerIdentity(certificateUser, issuedMillis(session), false, false);
                         }
                     });
                 }

@@ -21,9 +21,10 @@ import java.util.function.LongSupplier;
  */
 final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
 
-    static final int AHEAD_MAX = 16;
+    static final int UNCHECKED_MAX = 16;
 
-    private static final Executor PAUSE = CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS, Runnable::run);
+    private static final Executor DELAYED_EXECUTOR =
+            CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS, Runnable::run);
 
     /**
      * The maximum number of consecutive 5 ms pauses in accepting connections. The listener pauses while too many
@@ -52,7 +53,7 @@ final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
     private final class ThrottlingHandle extends DelegatingHandle implements ExtendedHandle {
 
         private final ExtendedHandle handle;
-        private final AtomicLong accepted = new AtomicLong(checkedCount.getAsLong());
+        private final AtomicLong acceptedCount = new AtomicLong(checkedCount.getAsLong());
 
         ThrottlingHandle(ExtendedHandle handle) {
             super(handle);
@@ -62,7 +63,7 @@ final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
         @Override
         public void reset(ChannelConfig port) {
             super.reset(port);
-            if (isAhead()) {
+            if (shouldThrottle()) {
                 port.setAutoRead(false);
                 resumeLater(port, 0);
             }
@@ -71,31 +72,31 @@ final class ConnectionAcceptThrottle implements RecvByteBufAllocator {
         @Override
         public void incMessagesRead(int connections) {
             super.incMessagesRead(connections);
-            accepted.addAndGet(connections);
+            acceptedCount.addAndGet(connections);
         }
 
         @Override
         public boolean continueReading() {
-            return !isAhead() && handle.continueReading();
+            return !shouldThrottle() && handle.continueReading();
         }
 
         @Override
         public boolean continueReading(UncheckedBooleanSupplier moreToRead) {
-            return !isAhead() && handle.continueReading(moreToRead);
+            return !shouldThrottle() && handle.continueReading(moreToRead);
         }
 
-        private boolean isAhead() {
-            return accepted.get() - checkedCount.getAsLong() >= AHEAD_MAX;
+        private boolean shouldThrottle() {
+            return acceptedCount.get() - checkedCount.getAsLong() >= UNCHECKED_MAX;
         }
 
         private void resumeLater(ChannelConfig port, int pauses) {
-            PAUSE.execute(() -> {
-                if (isAhead() && pauses < PAUSES_MAX) {
+            DELAYED_EXECUTOR.execute(() -> {
+                if (shouldThrottle() && pauses < PAUSES_MAX) {
                     resumeLater(port, pauses + 1);
                     return;
                 }
-                if (isAhead()) {
-                    accepted.set(checkedCount.getAsLong());
+                if (shouldThrottle()) {
+                    acceptedCount.set(checkedCount.getAsLong());
                 }
                 port.setAutoRead(true);
             });

@@ -19,7 +19,7 @@ final class ConnectionLifecycleFilter extends ServerTransportFilter {
      */
     private static final String ARGOSY_CA_NAME = "CN=Argosy";
 
-    private static final Duration OWN_BACKDATED = Duration.ofDays(1);
+    private static final Duration CERTIFICATE_BACKDATING = Duration.ofDays(1);
 
     private final ClientPortTls tls;
 
@@ -34,11 +34,11 @@ final class ConnectionLifecycleFilter extends ServerTransportFilter {
             SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
             if (session != null) {
                 boolean isServer = tls.isServer(session);
-                connection.identify(
+                connection.recordPeerIdentity(
                         tls.user(session).orElse(""),
                         issuedMillis(session),
                         isServer,
-                        isServer || !tls.asksForCertificates());
+                        isServer || !tls.requestsClientCerts());
             }
             connection.onReady(
                     attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), attributes.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR));
@@ -58,7 +58,7 @@ final class ConnectionLifecycleFilter extends ServerTransportFilter {
     static Instant issuedAt(X509Certificate certificate) {
         Instant validFrom = certificate.getNotBefore().toInstant();
         return certificate.getIssuerX500Principal().getName().equals(ARGOSY_CA_NAME)
-                ? validFrom.plus(OWN_BACKDATED)
+                ? validFrom.plus(CERTIFICATE_BACKDATING)
                 : validFrom;
     }
 

@@ -25,9 +25,9 @@ final class ConnectionLimit {
      * The minimum interval between two counts of the process's open file descriptors, because counting is expensive.
      * Between counts, this class only tracks the client connections that open and close.
      */
-    private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long RECOUNT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
      * Connections that exceed the limit may stay open briefly to receive an error message. Together they may use at
@@ -36,10 +36,10 @@ final class ConnectionLimit {
     private static final int NOTIFY_DIVISOR = 40;
 
     /**
-     * The maximum number of client addresses in {@code closedSilently}. That set remembers which clients were rejected
+     * The maximum number of client addresses in {@code unnotifiedHosts}. That set remembers which clients were rejected
      * without an error message, so that their next attempt gets one.
      */
-    private static final int MACHINES_MAX = 10_000;
+    private static final int TRACKED_HOSTS_MAX = 10_000;
 
     private final int memoryMax;
     private final FileDescriptorCounter descriptors;
@@ -48,13 +48,13 @@ final class ConnectionLimit {
     private final AtomicInteger pendingRejections = new AtomicInteger();
 
     /** The addresses whose last rejected connection was closed without an error message. Guarded by the set itself. */
-    private final Set<Object> closedSilently = new HashSet<>();
+    private final Set<Object> unnotifiedHosts = new HashSet<>();
 
     // Guarded by this.
     private final IdleConnectionTracker connections = new IdleConnectionTracker();
     private int descriptorsMax;
-    private long countedNanos;
-    private long loggedNanos;
+    private long lastCountNanos;
+    private long lastLogNanos;
     private long rejectedSinceLine;
     private long brokenOffSinceLine;
 
@@ -67,11 +67,11 @@ final class ConnectionLimit {
         this.memoryMax = memoryMax;
         this.descriptors = descriptors;
         this.nanoClock = nanoClock;
-        this.countedNanos = nanoClock.getAsLong() - COUNT_NANOS;
-        this.loggedNanos = nanoClock.getAsLong() - LOG_NANOS;
+        this.lastCountNanos = nanoClock.getAsLong() - RECOUNT_INTERVAL_NANOS;
+        this.lastLogNanos = nanoClock.getAsLong() - LOG_INTERVAL_NANOS;
     }
 
-    synchronized int open() {
+    synchronized int openCount() {
         return connections.size();
     }
 
@@ -93,10 +93,10 @@ final class ConnectionLimit {
 
     synchronized int max() {
         long nowNanos = nanoClock.getAsLong();
-        if (nowNanos - countedNanos >= COUNT_NANOS) {
-            countedNanos = nowNanos;
+        if (nowNanos - lastCountNanos >= RECOUNT_INTERVAL_NANOS) {
+            lastCountNanos = nowNanos;
             long max = descriptors.max();
-            long others = Math.max(0, descriptors.open() - connections.size() - pendingRejections.get());
+            long others = Math.max(0, descriptors.openCount() - connections.size() - pendingRejections.get());
             descriptorsMax = (int) Math.max(0, Math.min(Integer.MAX_VALUE, max - max / 10 - others));
         }
         return Math.min(memoryMax, descriptorsMax);
@@ -114,7 +114,7 @@ final class ConnectionLimit {
                 logRejection(max);
                 return false;
             }
-            idle.get().end();
+            idle.get().disconnect();
         }
         connections.add(connection, nanoClock.getAsLong());
         return true;
@@ -131,8 +131,8 @@ final class ConnectionLimit {
     synchronized void enforce() {
         int max = max();
         connections.scan(nanoClock.getAsLong());
-        List<IdleConnectionTracker.Connection> tooMany = connections.removeQuietest(connections.size() - max);
-        tooMany.forEach(IdleConnectionTracker.Connection::end);
+        List<IdleConnectionTracker.Connection> tooMany = connections.removeLongestIdle(connections.size() - max);
+        tooMany.forEach(IdleConnectionTracker.Connection::disconnect);
         brokenOffSinceLine += tooMany.size();
         if (brokenOffSinceLine > 0 && isTimeForLine()) {
             log.warn(
@@ -140,12 +140,12 @@ final class ConnectionLimit {
                             + " files: connections={} brokenOff={}. {}",
                     max,
                     brokenOffSinceLine,
-                    moreDescriptors());
+                    descriptorLimitHint());
             brokenOffSinceLine = 0;
         }
     }
 
-    private String moreDescriptors() {
+    private String descriptorLimitHint() {
         return "A tenth of the " + descriptors.max()
                 + " file descriptors is kept for the log and for other replicas: raise"
                 + " the limit (ulimit -n, or LimitNOFILE of systemd) and restart";
@@ -153,27 +153,27 @@ final class ConnectionLimit {
 
     private boolean isTimeForLine() {
         long nowNanos = nanoClock.getAsLong();
-        boolean isTime = nowNanos - loggedNanos >= LOG_NANOS;
-        loggedNanos = isTime ? nowNanos : loggedNanos;
+        boolean isTime = nowNanos - lastLogNanos >= LOG_INTERVAL_NANOS;
+        lastLogNanos = isTime ? nowNanos : lastLogNanos;
         return isTime;
     }
 
     /**
      * Returns whether a rejected connection may stay open to receive an error message. If so, it is counted until
-     * {@link #onNotified} is called.
+     * {@link #onRejectionSent} is called.
      *
      * <p>A gRPC client tries its next server address only if the connection fails. So a client's first rejected
      * connection is closed without a message. If the client comes back, it is told the reason. The two treatments then
      * alternate.
      */
-    boolean mayNotify(SocketAddress client) {
-        synchronized (closedSilently) {
+    boolean maySendRejection(SocketAddress client) {
+        synchronized (unnotifiedHosts) {
             Object machine = client instanceof InetSocketAddress address ? address.getAddress() : client;
-            if (!closedSilently.remove(machine)) {
-                if (closedSilently.size() >= MACHINES_MAX) {
-                    closedSilently.clear();
+            if (!unnotifiedHosts.remove(machine)) {
+                if (unnotifiedHosts.size() >= TRACKED_HOSTS_MAX) {
+                    unnotifiedHosts.clear();
                 }
-                closedSilently.add(machine);
+                unnotifiedHosts.add(machine);
                 return false;
             }
         }
@@ -184,7 +184,7 @@ final class ConnectionLimit {
         return false;
     }
 
-    void onNotified() {
+    void onRejectionSent() {
         pendingRejections.decrementAndGet();
     }
 
@@ -204,7 +204,7 @@ final class ConnectionLimit {
                 max,
                 rejectedSinceLine,
                 max < memoryMax
-                        ? moreDescriptors()
+                        ? descriptorLimitHint()
                         : "There is no memory for more: give the process a larger heap (-Xmx)");
         rejectedSinceLine = 0;
     }

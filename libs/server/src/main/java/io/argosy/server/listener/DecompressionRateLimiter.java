@@ -21,10 +21,10 @@ public final class DecompressionRateLimiter {
     public static final int BYTES_PER_SECOND = 128 << 20;
 
     /** The error message for a request that exceeds the decompression rate limit. The client can retry the request. */
-    public static final String EXCEEDED = "the requests of this caller expand to more than " + (BYTES_PER_SECOND >> 20)
-            + " MiB per second when they are unpacked; nothing was stored, send again";
+    public static final String LIMIT_EXCEEDED_TEXT = "the requests of this caller expand to more than "
+            + (BYTES_PER_SECOND >> 20) + " MiB per second when they are unpacked; nothing was stored, send again";
 
-    private static final int FREE_FACTOR = 16;
+    private static final int EXEMPT_RATIO = 16;
     private static final int FREE_BYTES_MIN = 64 << 10;
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -34,7 +34,7 @@ public final class DecompressionRateLimiter {
      * For each user or anonymous connection, the time by which the rate limit would have allowed all bytes that it has
      * decompressed so far. If that time is in the future, the caller has exceeded the limit.
      */
-    private final Map<Object, Long> paidNanos = new ConcurrentHashMap<>();
+    private final Map<Object, Long> refillNanosByCaller = new ConcurrentHashMap<>();
 
     public DecompressionRateLimiter(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
@@ -47,25 +47,27 @@ public final class DecompressionRateLimiter {
      * @return {@link Long#MAX_VALUE} unless the caller has exceeded its rate
      */
     public long allowedBytes(String user, ClientConnection connection, long requestBytes) {
-        Long paid = paidNanos.get(user.isEmpty() ? connection : user);
-        return paid != null && debtNanos(paid, nanoClock.getAsLong()) > 0 ? freeBytes(requestBytes) : Long.MAX_VALUE;
+        Long paid = refillNanosByCaller.get(user.isEmpty() ? connection : user);
+        return paid != null && throttleNanos(paid, nanoClock.getAsLong()) > 0
+                ? exemptBytes(requestBytes)
+                : Long.MAX_VALUE;
     }
 
     /** Counts a request's decompressed size against the caller's rate limit. */
     public void charge(String user, ClientConnection connection, long requestBytes, long expandedBytes) {
-        long chargedBytes = expandedBytes - freeBytes(requestBytes);
+        long chargedBytes = expandedBytes - exemptBytes(requestBytes);
         if (chargedBytes <= 0) {
             return;
         }
         long nowNanos = nanoClock.getAsLong();
         long costNanos = (long) ((double) chargedBytes / BYTES_PER_SECOND * SECOND_NANOS);
-        boolean newConnection = user.isEmpty() && !paidNanos.containsKey(connection);
-        paidNanos.compute(user.isEmpty() ? connection : user, (caller, paid) -> {
-            long debt = paid == null ? -SECOND_NANOS : debtNanos(paid, nowNanos);
+        boolean newConnection = user.isEmpty() && !refillNanosByCaller.containsKey(connection);
+        refillNanosByCaller.compute(user.isEmpty() ? connection : user, (caller, paid) -> {
+            long debt = paid == null ? -SECOND_NANOS : throttleNanos(paid, nowNanos);
             return nowNanos + Math.min(SECOND_NANOS, debt + costNanos);
         });
         if (newConnection) {
-            connection.onClosed(() -> paidNanos.remove(connection));
+            connection.onClosed(() -> refillNanosByCaller.remove(connection));
         }
     }
 
@@ -74,12 +76,12 @@ public final class DecompressionRateLimiter {
      * that is below the limit gets a negative result, down to minus one second. Waits never exceed one second, so a
      * longer one means that the clock was set back, and is ignored.
      */
-    private static long debtNanos(long paidNanos, long nowNanos) {
+    private static long throttleNanos(long paidNanos, long nowNanos) {
         long debt = paidNanos - nowNanos;
         return debt > SECOND_NANOS ? 0 : Math.max(-SECOND_NANOS, debt);
     }
 
-    private static long freeBytes(long requestBytes) {
-        return Math.max(FREE_BYTES_MIN, FREE_FACTOR * requestBytes);
+    private static long exemptBytes(long requestBytes) {
+        return Math.max(FREE_BYTES_MIN, EXEMPT_RATIO * requestBytes);
     }
 }

@@ -13,7 +13,7 @@ interface FileDescriptorCounter {
     Logger log = LoggerFactory.getLogger(FileDescriptorCounter.class);
 
     /** Returns the number of open file descriptors. The cost grows with that number. */
-    long open();
+    long openCount();
 
     long max();
 
@@ -21,11 +21,11 @@ interface FileDescriptorCounter {
      * Wraps the suppliers of the open file descriptor count and of its limit. If counting fails, the previous count is
      * returned. That happens when descriptors run out, because counting needs one itself.
      */
-    static FileDescriptorCounter counted(LongSupplier open, LongSupplier max) {
+    static FileDescriptorCounter of(LongSupplier open, LongSupplier max) {
         AtomicLong last = new AtomicLong();
         return new FileDescriptorCounter() {
             @Override
-            public long open() {
+            public long openCount() {
                 try {
                     last.set(open.getAsLong());
                 } catch (InternalError e) {
@@ -47,8 +47,8 @@ interface FileDescriptorCounter {
      */
     static FileDescriptorCounter ofProcess() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
-            return counted(system::getOpenFileDescriptorCount, system::getMaxFileDescriptorCount);
+            return of(system::getOpenFileDescriptorCount, system::getMaxFileDescriptorCount);
         }
-        return counted(() -> 0, () -> Integer.MAX_VALUE);
+        return of(() -> 0, () -> Integer.MAX_VALUE);
     }
 }

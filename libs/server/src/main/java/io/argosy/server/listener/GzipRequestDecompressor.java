@@ -34,7 +34,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
 
     private static final class CallerSlot extends ServerStreamTracer {
 
-        volatile Optional<Caller> admitted = Optional.empty();
+        volatile Optional<Caller> admittedCaller = Optional.empty();
 
         @Override
         public Context filterContext(Context context) {
@@ -52,10 +52,10 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
      * Lifts the 64 KiB limit on the decompressed size of the current gRPC call's requests. A rate limit applies
      * instead: that of the user, or of the connection if the user is empty. Call this only while the call is starting.
      */
-    static void admit(String user, ClientConnection connection) {
+    static void liftSizeLimit(String user, ClientConnection connection) {
         CallerSlot slot = SLOT.get();
         if (slot != null) {
-            slot.admitted = Optional.of(new Caller(user, connection));
+            slot.admittedCaller = Optional.of(new Caller(user, connection));
         }
     }
 
@@ -97,7 +97,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
         public int read(byte[] target, int offset, int length) throws IOException {
             if (bytesMax == 0) {
                 caller = Optional.ofNullable(SLOT.get())
-                        .flatMap(slot -> slot.admitted)
+                        .flatMap(slot -> slot.admittedCaller)
                         .orElse(null);
                 bytesMax = caller == null
                         ? ClientListenerFactory.UNSOLICITED_BYTES_MAX
@@ -110,7 +110,7 @@ final class GzipRequestDecompressor extends ServerStreamTracer.Factory implement
                         .withDescription(
                                 caller == null
                                         ? "a request of this size needs a valid access key"
-                                        : DecompressionRateLimiter.EXCEEDED)
+                                        : DecompressionRateLimiter.LIMIT_EXCEEDED_TEXT)
                         .asRuntimeException();
             }
             return read;

@@ -27,58 +27,58 @@ final class IdleConnectionTracker {
          * Returns a number that changes whenever a call starts on this connection. Comparing two readings shows whether
          * the connection was used in between.
          */
-        int newestCall();
+        int lastCallId();
 
         boolean hasCalls();
 
-        void end();
+        void disconnect();
     }
 
     private static final class Activity {
-        int newestCall;
+        int lastCallId;
         long quietSinceNanos;
 
         Activity(Connection connection, long nowNanos) {
-            this.newestCall = connection.newestCall();
+            this.lastCallId = connection.lastCallId();
             this.quietSinceNanos = nowNanos;
         }
 
-        boolean isQuiet(Connection connection) {
-            return !connection.hasCalls() && connection.newestCall() == newestCall;
+        boolean isIdle(Connection connection) {
+            return !connection.hasCalls() && connection.lastCallId() == lastCallId;
         }
     }
 
-    private final Map<Connection, Activity> open = new HashMap<>();
+    private final Map<Connection, Activity> activityByConnection = new HashMap<>();
 
     /** The connections that were idle at the last scan, longest idle first. */
-    private final Deque<Connection> idle = new ArrayDeque<>();
+    private final Deque<Connection> idleConnections = new ArrayDeque<>();
 
     int size() {
-        return open.size();
+        return activityByConnection.size();
     }
 
     void add(Connection connection, long nowNanos) {
-        open.put(connection, new Activity(connection, nowNanos));
+        activityByConnection.put(connection, new Activity(connection, nowNanos));
     }
 
     void remove(Connection connection) {
-        open.remove(connection);
+        activityByConnection.remove(connection);
     }
 
     /** Scans all connections and updates their idle times. */
     void scan(long nowNanos) {
-        open.forEach((connection, use) -> {
-            if (!use.isQuiet(connection)) {
-                use.newestCall = connection.newestCall();
+        activityByConnection.forEach((connection, use) -> {
+            if (!use.isIdle(connection)) {
+                use.lastCallId = connection.lastCallId();
                 use.quietSinceNanos = nowNanos;
             }
         });
-        idle.clear();
-        quietestFirst(use -> nowNanos - use.quietSinceNanos >= IDLE_NANOS).forEach(idle::add);
+        idleConnections.clear();
+        longestIdleFirst(use -> nowNanos - use.quietSinceNanos >= IDLE_NANOS).forEach(idleConnections::add);
     }
 
-    private Stream<Connection> quietestFirst(Predicate<Activity> included) {
-        return open.entrySet().stream()
+    private Stream<Connection> longestIdleFirst(Predicate<Activity> included) {
+        return activityByConnection.entrySet().stream()
                 .filter(entry -> included.test(entry.getValue()))
                 .sorted(Comparator.comparingLong(entry -> entry.getValue().quietSinceNanos))
                 .map(Map.Entry::getKey);
@@ -87,23 +87,24 @@ final class IdleConnectionTracker {
     /** Removes and returns an idle connection, if there is one. */
     Optional<Connection> removeIdle() {
         while (true) {
-            Connection next = idle.poll();
+            Connection next = idleConnections.poll();
             if (next == null) {
                 return Optional.empty();
             }
-            Activity use = open.get(next);
-            if (use != null && use.isQuiet(next)) {
-                open.remove(next);
+            Activity use = activityByConnection.get(next);
+            if (use != null && use.isIdle(next)) {
+                activityByConnection.remove(next);
                 return Optional.of(next);
             }
         }
     }
 
     /** Removes and returns the given number of connections, longest idle first. */
-    List<Connection> removeQuietest(int count) {
-        List<Connection> removed =
-                count <= 0 ? List.of() : quietestFirst(use -> true).limit(count).toList();
-        removed.forEach(open::remove);
+    List<Connection> removeLongestIdle(int count) {
+        List<Connection> removed = count <= 0
+                ? List.of()
+                : longestIdleFirst(use -> true).limit(count).toList();
+        removed.forEach(activityByConnection::remove);
         return removed;
     }
 }

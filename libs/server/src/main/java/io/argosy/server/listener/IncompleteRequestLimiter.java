@@ -19,7 +19,7 @@ final class IncompleteRequestLimiter {
     static final int CALLS_MAX = 128;
 
     /** For each tracked call, the action that aborts it, oldest call first. Guarded by this. */
-    private final Set<Runnable> aborts = new LinkedHashSet<>();
+    private final Set<Runnable> abortActions = new LinkedHashSet<>();
 
     /**
      * Starts tracking a call whose request is incomplete, and aborts the oldest tracked call if there are now too many.
@@ -29,17 +29,17 @@ final class IncompleteRequestLimiter {
     void add(Runnable abort) {
         Runnable oldest;
         synchronized (this) {
-            aborts.add(abort);
-            if (aborts.size() <= CALLS_MAX) {
+            abortActions.add(abort);
+            if (abortActions.size() <= CALLS_MAX) {
                 return;
             }
-            oldest = aborts.iterator().next();
-            aborts.remove(oldest);
+            oldest = abortActions.iterator().next();
+            abortActions.remove(oldest);
         }
         oldest.run();
     }
 
     synchronized void remove(Runnable abort) {
-        aborts.remove(abort);
+        abortActions.remove(abort);
     }
 }

@@ -16,7 +16,7 @@ public interface NonGrpcProtocol {
          * Returns a number that changes whenever a request arrives on this connection. Comparing two readings shows
          * whether the connection was used in between.
          */
-        int newestCall();
+        int lastCallId();
 
         boolean hasCalls();
     }

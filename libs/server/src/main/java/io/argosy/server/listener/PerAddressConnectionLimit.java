@@ -14,14 +14,14 @@ final class PerAddressConnectionLimit {
 
     private static final Logger log = LoggerFactory.getLogger(PerAddressConnectionLimit.class);
 
-    private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final int max;
     private final LongSupplier nanoClock;
 
     // Guarded by this.
-    private final Map<Object, Integer> open = new HashMap<>();
-    private long loggedNanos;
+    private final Map<Object, Integer> connectionsByHost = new HashMap<>();
+    private long lastLogNanos;
     private long rejectedSinceLine;
 
     /**
@@ -32,7 +32,7 @@ final class PerAddressConnectionLimit {
     PerAddressConnectionLimit(int max, LongSupplier nanoClock) {
         this.max = max;
         this.nanoClock = nanoClock;
-        this.loggedNanos = nanoClock.getAsLong() - LOG_NANOS;
+        this.lastLogNanos = nanoClock.getAsLong() - LOG_INTERVAL_NANOS;
     }
 
     /** Returns whether the address may open another connection, and if so counts it until {@link #closed} is called. */
@@ -41,16 +41,16 @@ final class PerAddressConnectionLimit {
             return true;
         }
         Object machine = hostKey(client);
-        if (open.getOrDefault(machine, 0) >= max) {
+        if (connectionsByHost.getOrDefault(machine, 0) >= max) {
             logRejection(machine);
             return false;
         }
-        open.merge(machine, 1, Integer::sum);
+        connectionsByHost.merge(machine, 1, Integer::sum);
         return true;
     }
 
     synchronized void closed(SocketAddress client) {
-        open.computeIfPresent(hostKey(client), (machine, count) -> count == 1 ? null : count - 1);
+        connectionsByHost.computeIfPresent(hostKey(client), (machine, count) -> count == 1 ? null : count - 1);
     }
 
     /** Returns the error message for a rejected client. */
@@ -67,14 +67,14 @@ final class PerAddressConnectionLimit {
     private void logRejection(Object machine) {
         rejectedSinceLine++;
         long nowNanos = nanoClock.getAsLong();
-        if (nowNanos - loggedNanos >= LOG_NANOS) {
+        if (nowNanos - lastLogNanos >= LOG_INTERVAL_NANOS) {
             log.warn(
                     "rejecting connections from an address that has reached client.connectionsPerAddress:"
                             + " address={} max={} refused={}",
                     machine,
                     max,
                     rejectedSinceLine);
-            loggedNanos = nowNanos;
+            lastLogNanos = nowNanos;
             rejectedSinceLine = 0;
         }
     }

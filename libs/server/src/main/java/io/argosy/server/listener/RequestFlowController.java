@@ -64,10 +64,10 @@ final class RequestFlowController implements Http2LocalFlowController {
     private final Http2Connection.PropertyKey key;
 
     /** The key under which an HTTP/2 stream stores the action that cancels its timeout for receiving a request. */
-    private final Http2Connection.PropertyKey probationKey;
+    private final Http2Connection.PropertyKey abortTimerKey;
 
     private final ClientLimits limits;
-    private final ByteBudget connectionShare;
+    private final ByteBudget connectionBudget;
 
     private volatile @Nullable ChannelHandlerContext context;
 
@@ -91,7 +91,7 @@ final class RequestFlowController implements Http2LocalFlowController {
     }
 
     /**
-     * The value that {@link #keepSmall} stores on the HTTP/2 stream of an unauthenticated caller. A stream with this
+     * The value that {@link #restrictStream} stores on the HTTP/2 stream of an unauthenticated caller. A stream with this
      * value is aborted if one of its messages is larger than the initial flow-control window.
      */
     private static final Object SIZE_LIMITED = new Object();
@@ -101,12 +101,12 @@ final class RequestFlowController implements Http2LocalFlowController {
 
     private RequestFlowController(Http2ConnectionHandler handler, ClientLimits limits) {
         this.limits = limits;
-        this.connectionShare = limits.requests().newShare();
+        this.connectionBudget = limits.requestBudget().newShare();
         this.handler = handler;
         this.connection = handler.connection();
         this.flow = connection.local().flowController();
         this.key = connection.newKey();
-        this.probationKey = connection.newKey();
+        this.abortTimerKey = connection.newKey();
     }
 
     static RequestFlowController install(Http2ConnectionHandler handler, ClientLimits limits) {
@@ -118,7 +118,7 @@ final class RequestFlowController implements Http2LocalFlowController {
                 if (stream.getProperty(flowController.key) instanceof StreamMessageMemoryTracker messages) {
                     messages.closed();
                 }
-                if (stream.getProperty(flowController.probationKey) instanceof Runnable endProbation) {
+                if (stream.getProperty(flowController.abortTimerKey) instanceof Runnable endProbation) {
                     endProbation.run();
                 }
             }
@@ -130,12 +130,12 @@ final class RequestFlowController implements Http2LocalFlowController {
      * Returns the object that tracks this connection's usage of the server's request memory limit. Calls without an
      * authenticated user reserve their memory through it.
      */
-    ByteBudget connectionShare() {
-        return connectionShare;
+    ByteBudget connectionBudget() {
+        return connectionBudget;
     }
 
     /** Enlarges the connection-level flow-control window. Call this once the HTTP/2 handshake is complete. */
-    void open() throws Http2Exception {
+    void enlargeConnectionWindow() throws Http2Exception {
         flow.incrementWindowSize(connection.connectionStream(), CONNECTION_WINDOW_BYTES - WINDOW_BYTES);
     }
 
@@ -153,43 +153,43 @@ final class RequestFlowController implements Http2LocalFlowController {
      * Restricts the call that is starting: it is aborted after the given lifetime, or if a message exceeds the initial
      * flow-control window.
      */
-    void keepSmall(Duration lifetime) {
+    void restrictStream(Duration lifetime) {
         newestStream().setProperty(key, SIZE_LIMITED);
-        var unused = putOnProbation(newestStream(), lifetime);
+        var unused = startAbortTimer(newestStream(), lifetime);
     }
 
     /**
      * Makes the partly received messages of the call that is currently starting count against the given user's memory
      * limit.
      */
-    void chargeTo(ByteBudget share) {
+    void chargeMemoryTo(ByteBudget share) {
         newestStream().setProperty(key, share);
     }
 
     /**
      * Aborts the stream after the given time unless the returned action runs first; see
-     * {@link ClientConnection#putOnProbation}.
+     * {@link ClientConnection#startAbortTimer}.
      */
-    Runnable putOnProbation(int stream, Duration time) {
-        return putOnProbation(connection.stream(stream), time);
+    Runnable startAbortTimer(int stream, Duration time) {
+        return startAbortTimer(connection.stream(stream), time);
     }
 
     /**
      * Aborts the call that is starting if one of its messages stays incomplete for too long; see
-     * {@link ClientConnection#expectPromptMessages}.
+     * {@link ClientConnection#enableMessageTimeout}.
      */
-    void expectPromptMessages() {
+    void enableMessageTimeout() {
         newestStream().setProperty(key, TIME_LIMITED);
     }
 
-    private Runnable putOnProbation(Http2Stream stream, Duration time) {
+    private Runnable startAbortTimer(Http2Stream stream, Duration time) {
         Runnable abort = () -> abort(stream, "the request has not arrived in time");
         Future<?> timer = context().executor().schedule(abort, time.toNanos(), TimeUnit.NANOSECONDS);
         Runnable end = () -> {
             timer.cancel(false);
             limits.callsOnProbation().remove(abort);
         };
-        stream.setProperty(probationKey, end);
+        stream.setProperty(abortTimerKey, end);
         limits.callsOnProbation().add(abort);
         return end;
     }
@@ -220,9 +220,9 @@ final class RequestFlowController implements Http2LocalFlowController {
     /**
      * Enlarges the HTTP/2 flow-control window of the call that is currently starting, so that its client can send more
      * data at once. The call's handler must then limit its own memory use. Has no effect on a call that
-     * {@link #keepSmall} has restricted.
+     * {@link #restrictStream} has restricted.
      */
-    void widenWindow(int windowBytes) throws Http2Exception {
+    void enlargeFlowWindow(int windowBytes) throws Http2Exception {
         if (newestStream().getProperty(key) != SIZE_LIMITED) {
             flow.incrementWindowSize(newestStream(), windowBytes - WINDOW_BYTES);
         }
@@ -253,10 +253,10 @@ final class RequestFlowController implements Http2LocalFlowController {
         } else if (known instanceof StreamMessageMemoryTracker messages) {
             messages.read(data);
         } else if (known instanceof RequestSizeListener request) {
-            firstFrame(stream, request, data, endOfStream);
+            onFirstFrame(stream, request, data, endOfStream);
         } else {
             StreamMessageMemoryTracker messages = new StreamMessageMemoryTracker(
-                    known instanceof ByteBudget share ? share : connectionShare,
+                    known instanceof ByteBudget share ? share : connectionBudget,
                     known == SIZE_LIMITED ? WINDOW_BYTES : ClientListenerFactory.INBOUND_BYTES_MAX,
                     context().executor(),
                     new CountedStream(stream, known));
@@ -265,7 +265,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         }
     }
 
-    private void firstFrame(Http2Stream stream, RequestSizeListener request, ByteBuf data, boolean endOfStream) {
+    private void onFirstFrame(Http2Stream stream, RequestSizeListener request, ByteBuf data, boolean endOfStream) {
         // If the first frame is too short to hold the gRPC message header, assume the maximum size. Real clients never
         // split the header.
         int sizeBytes = data.readableBytes() < MESSAGE_HEADER_BYTES
@@ -306,7 +306,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         @Override
         public Optional<Runnable> startTimeLimit() {
             if (mark == TIME_LIMITED) {
-                return Optional.of(putOnProbation(stream, ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX));
+                return Optional.of(startAbortTimer(stream, ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX));
             }
             return mark == SIZE_LIMITED ? Optional.of(() -> {}) : Optional.empty();
         }

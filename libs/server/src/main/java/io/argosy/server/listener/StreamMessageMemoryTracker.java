@@ -38,8 +38,8 @@ final class StreamMessageMemoryTracker {
     private long reservedBytes;
     private int withheldBytes;
     private boolean closed;
-    private Optional<Runnable> endProbation = Optional.empty();
-    private Optional<ByteBudget.PendingReservation> waiting = Optional.empty();
+    private Optional<Runnable> cancelAbortTimer = Optional.empty();
+    private Optional<ByteBudget.PendingReservation> pendingReservation = Optional.empty();
     private Optional<ScheduledFuture<?>> timeout = Optional.empty();
 
     /** The operations with which the tracker resumes, aborts or sets a time limit on its HTTP/2 stream. */
@@ -107,8 +107,8 @@ final class StreamMessageMemoryTracker {
 
     private void onMessageStart(long bytes) {
         boolean unsolicited = bytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX;
-        endProbation = call.startTimeLimit();
-        if (unsolicited && endProbation.isPresent()) {
+        cancelAbortTimer = call.startTimeLimit();
+        if (unsolicited && cancelAbortTimer.isPresent()) {
             // A small message that must arrive within a time limit gets no memory reservation. Such messages may come
             // from unauthenticated callers, who could otherwise use up the memory for small requests.
             return;
@@ -119,13 +119,13 @@ final class StreamMessageMemoryTracker {
         }
         Optional<ByteBudget.PendingReservation> asked = unsolicited || bytes > bytesMax
                 ? Optional.empty()
-                : budget.await(bytes, () -> thread.execute(() -> onAdmitted(bytes)));
+                : budget.reserveAsync(bytes, () -> thread.execute(() -> onAdmitted(bytes)));
         if (asked.isEmpty()) {
             closed = true;
             call.end();
             return;
         }
-        waiting = asked;
+        pendingReservation = asked;
         timeout = Optional.of(thread.schedule(this::onTimeout, TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
 
@@ -135,7 +135,7 @@ final class StreamMessageMemoryTracker {
             return;
         }
         timeout.ifPresent(timer -> timer.cancel(false));
-        waiting = Optional.empty();
+        pendingReservation = Optional.empty();
         reservedBytes = bytes;
         int kept = withheldBytes;
         withheldBytes = 0;
@@ -143,8 +143,8 @@ final class StreamMessageMemoryTracker {
     }
 
     private void onTimeout() {
-        if (waiting.filter(ByteBudget.PendingReservation::cancel).isPresent()) {
-            waiting = Optional.empty();
+        if (pendingReservation.filter(ByteBudget.PendingReservation::cancel).isPresent()) {
+            pendingReservation = Optional.empty();
             closed = true;
             call.end();
         }
@@ -155,7 +155,7 @@ final class StreamMessageMemoryTracker {
      * window. The result is false while a message waits for memory, which pauses the client.
      */
     boolean onConsumed(int bytes) {
-        if (waiting.isEmpty()) {
+        if (pendingReservation.isEmpty()) {
             return true;
         }
         withheldBytes += bytes;
@@ -163,8 +163,8 @@ final class StreamMessageMemoryTracker {
     }
 
     private void release() {
-        endProbation.ifPresent(Runnable::run);
-        endProbation = Optional.empty();
+        cancelAbortTimer.ifPresent(Runnable::run);
+        cancelAbortTimer = Optional.empty();
         if (reservedBytes > 0) {
             budget.release(reservedBytes);
             reservedBytes = 0;
@@ -178,8 +178,8 @@ final class StreamMessageMemoryTracker {
     void closed() {
         closed = true;
         timeout.ifPresent(timer -> timer.cancel(false));
-        waiting.ifPresent(ByteBudget.PendingReservation::cancel);
-        waiting = Optional.empty();
+        pendingReservation.ifPresent(ByteBudget.PendingReservation::cancel);
+        pendingReservation = Optional.empty();
         release();
     }
 }

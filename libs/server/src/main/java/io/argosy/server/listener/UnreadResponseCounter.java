@@ -15,32 +15,32 @@ public final class UnreadResponseCounter {
      * Every connection may have this many unread responses, even if the server's memory for unread responses is used
      * up. Slow clients therefore cannot make the calls of other clients fail.
      */
-    private static final int ALWAYS_ALLOWED = 16;
+    private static final int GUARANTEED_RESPONSES = 16;
 
     /** The server-wide limit on the memory of HTTP/2 streams whose call has ended but whose response is unread. */
-    private final ByteBudget all;
+    private final ByteBudget serverBudget;
 
     private final AtomicInteger connectionCount = new AtomicInteger();
 
-    UnreadResponseCounter(ByteBudget all) {
-        this.all = all;
+    UnreadResponseCounter(ByteBudget serverBudget) {
+        this.serverBudget = serverBudget;
     }
 
     public void add() {
         connectionCount.incrementAndGet();
-        all.forceReserve(STREAM_BYTES);
+        serverBudget.forceReserve(STREAM_BYTES);
     }
 
     public void remove() {
         connectionCount.decrementAndGet();
-        all.release(STREAM_BYTES);
+        serverBudget.release(STREAM_BYTES);
     }
 
     /**
      * Returns whether this connection has too many unread responses. Its new calls must then fail without a response
      * body, because a body would be one more unread response.
      */
-    public boolean areTooMany() {
-        return connectionCount.get() > ALWAYS_ALLOWED && all.isFull();
+    public boolean isOverLimit() {
+        return connectionCount.get() > GUARANTEED_RESPONSES && serverBudget.isFull();
     }
 }

@@ -26,13 +26,13 @@ public final class RecentLogAppender extends AppenderBase<ILoggingEvent> {
 
     // Guarded by this.
     private final Deque<String> events = new ArrayDeque<>();
-    private int chars;
+    private int bufferedChars;
 
     /**
      * Returns the recent log events that this process keeps in memory, oldest first. Returns empty if this appender is
      * not in the Logback configuration.
      */
-    public static Optional<String> ofProcess() {
+    public static Optional<String> recentLogText() {
         return LoggerFactory.getILoggerFactory() instanceof LoggerContext loggers
                         && loggers.getLogger(Logger.ROOT_LOGGER_NAME).getAppender(NAME)
                                 instanceof RecentLogAppender appender
@@ -52,9 +52,9 @@ public final class RecentLogAppender extends AppenderBase<ILoggingEvent> {
         String text = event.getInstant() + " " + event.getLevel() + " [" + event.getThreadName() + "] "
                 + event.getLoggerName() + " - " + details(event);
         events.add(text);
-        chars += text.length();
-        while (events.size() > EVENTS_MAX || chars > CHARS_MAX) {
-            chars -= events.remove().length();
+        bufferedChars += text.length();
+        while (events.size() > EVENTS_MAX || bufferedChars > CHARS_MAX) {
+            bufferedChars -= events.remove().length();
         }
     }
 

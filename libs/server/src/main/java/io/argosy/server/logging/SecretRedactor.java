@@ -32,10 +32,10 @@ public final class SecretRedactor {
      * The secrets, indexed by their first characters so that the search stays fast with many secrets. Each list has the
      * longest secret first.
      */
-    private final Map<String, List<String>> byPrefix;
+    private final Map<String, List<String>> secretsByPrefix;
 
     public SecretRedactor(Collection<String> secrets) {
-        byPrefix = secrets.stream()
+        secretsByPrefix = secrets.stream()
                 .map(String::strip)
                 .filter(secret -> secret.length() >= CHARS_MIN)
                 .sorted(Comparator.comparingInt(String::length).reversed())
@@ -64,7 +64,7 @@ public final class SecretRedactor {
     /** Returns the length of the secret that starts at the given position, or 0 if none does. */
     private int secretLength(String text, int at) {
         String prefix = text.substring(at, Math.min(text.length(), at + CHARS_MIN));
-        for (String secret : byPrefix.getOrDefault(prefix, List.of())) {
+        for (String secret : secretsByPrefix.getOrDefault(prefix, List.of())) {
             if (text.startsWith(secret, at)) {
                 return secret.length();
             }

@@ -282,9 +282,9 @@ public final class MetricCatalog {
     /**
      * The definition of one Prometheus metric.
      *
-     * @param meaning the description, as plain text
+     * @param description the description, as plain text
      */
-    public record Metric(String name, Kind kind, List<String> labels, String meaning) {
+    public record Metric(String name, Kind kind, List<String> labels, String description) {
 
         public Metric {
             labels = List.copyOf(labels);
@@ -294,7 +294,7 @@ public final class MetricCatalog {
          * Returns whether this metric describes a consumer group. Every replica exports such metrics, so dashboard
          * queries use only the leader's value.
          */
-        public boolean isOfGroups() {
+        public boolean isPerConsumerGroup() {
             return labels.contains("group");
         }
 
@@ -306,7 +306,7 @@ public final class MetricCatalog {
          * @param window the rate window, such as {@code 5m}
          */
         public String query(String matchers, String window) {
-            String series = "{" + matchers + (isOfGroups() ? ",group!~\"%REDRIVE%.*\"" : "") + "}";
+            String series = "{" + matchers + (isPerConsumerGroup() ? ",group!~\"%REDRIVE%.*\"" : "") + "}";
             String value = switch (kind) {
                 case GAUGE -> name + series;
                 case COUNTER -> "rate(" + name + series + "[" + window + "])";
@@ -315,7 +315,7 @@ public final class MetricCatalog {
                             + labels.stream().map(label -> ", " + label).collect(Collectors.joining()) + ") (rate("
                             + name + "_bucket" + series + "[" + window + "])))";
             };
-            return isOfGroups()
+            return isPerConsumerGroup()
                     ? "max without (instance) (" + value + " and on (job, instance) argosy_raft_leader == 1)"
                     : value;
         }

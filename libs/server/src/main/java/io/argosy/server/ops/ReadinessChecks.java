@@ -7,13 +7,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * Tracks whether the process is ready for traffic, and if not, why. The process is never ready before {@link #open} or
+ * Tracks whether the process is ready for traffic, and if not, why. The process is never ready before {@link #markStarted} or
  * after {@link #close}. In between, it is ready whenever all registered checks pass. Thread-safe.
  */
 public final class ReadinessChecks {
 
     private final CopyOnWriteArrayList<Check> checks = new CopyOnWriteArrayList<>();
-    private final CopyOnWriteArrayList<Check> notes = new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<Check> infoChecks = new CopyOnWriteArrayList<>();
     private volatile Optional<String> closed = Optional.of("starting");
 
     /**
@@ -21,22 +21,22 @@ public final class ReadinessChecks {
      *
      * @param problem returns a description of the problem, or empty if the check passes; must not block
      */
-    public void check(String name, Supplier<Optional<String>> problem) {
+    public void addCheck(String name, Supplier<Optional<String>> problem) {
         checks.add(new Check(name, problem));
     }
 
     /**
-     * Adds a source of informational text for the readiness endpoint's response. Unlike a {@link #check}, it does not
+     * Adds a source of informational text for the readiness endpoint's response. Unlike a {@link #addCheck}, it does not
      * affect readiness.
      */
-    public void addNote(String name, Supplier<Optional<String>> note) {
-        notes.add(new Check(name, note));
+    public void addInfo(String name, Supplier<Optional<String>> note) {
+        infoChecks.add(new Check(name, note));
     }
 
     /**
      * Marks the server's startup as complete. From now on, the process is ready whenever all registered checks pass.
      */
-    public void open() {
+    public void markStarted() {
         closed = Optional.empty();
     }
 
@@ -55,11 +55,11 @@ public final class ReadinessChecks {
 
     /**
      * Returns the warnings that operators should see, but that do not affect readiness. Each key is the name under
-     * which the warning was registered with {@link #addNote}, such as "disk".
+     * which the warning was registered with {@link #addInfo}, such as "disk".
      */
     public Map<String, String> notes() {
         Map<String, String> responses = new LinkedHashMap<>();
-        evaluate(notes, responses);
+        evaluate(infoChecks, responses);
         return responses;
     }
 

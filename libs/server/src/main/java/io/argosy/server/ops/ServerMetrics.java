@@ -21,7 +21,7 @@ public final class ServerMetrics implements AutoCloseable {
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gc = new JvmGcMetrics();
-    private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
+    private final List<Runnable> preScrapeHooks = new CopyOnWriteArrayList<>();
 
     /**
      * Creates a Prometheus registry with the JVM, process and build metrics.
@@ -60,7 +60,7 @@ public final class ServerMetrics implements AutoCloseable {
 
     /** Registers an action to run before each scrape, for metrics that are too expensive to update continuously. */
     public void beforeScrape(Runnable action) {
-        beforeScrape.add(action);
+        preScrapeHooks.add(action);
     }
 
     /**
@@ -68,7 +68,7 @@ public final class ServerMetrics implements AutoCloseable {
      * rebuilds some time series that another scrape could be reading.
      */
     public synchronized String scrape() {
-        beforeScrape.forEach(Runnable::run);
+        preScrapeHooks.forEach(Runnable::run);
         return registry.scrape();
     }
 

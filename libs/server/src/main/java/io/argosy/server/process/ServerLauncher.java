@@ -22,11 +22,11 @@ import org.slf4j.LoggerFactory;
  * Runs a server process: parses the command line, loads the configuration, starts the server and stops it on shutdown.
  *
  * @param name the command name, {@code broker} or {@code namesrv}
- * @param binder validates the configuration and returns the object that starts the server, or throws
+ * @param starterFactory validates the configuration and returns the object that starts the server, or throws
  *     {@link ConfigException} or {@link ServerStartException}. With {@code --check}, the process ends after this
  *     function, so it should do all validation that needs no ports or data
  */
-public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<ResolvedConfig, Starter> binder) {
+public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<ResolvedConfig, Starter> starterFactory) {
 
     private static final Logger log = LoggerFactory.getLogger(ServerLauncher.class);
 
@@ -74,7 +74,7 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
          * Returns whether the server may have been started on this machine before. If so, the configuration errors from
          * {@code setupErrors()} are only warnings.
          */
-        default boolean mayHaveRun() {
+        default boolean mayHaveRunBefore() {
             return true;
         }
     }
@@ -106,14 +106,14 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
     record StartResult(ExitCode exitCode, Optional<AutoCloseable> server) {}
 
     StartResult start(List<String> args, Map<String, String> environment, PrintStream out, PrintStream err) {
-        String formatName = environment.getOrDefault(LogFormat.VARIABLE, "");
+        String formatName = environment.getOrDefault(LogFormat.ENV_VARIABLE, "");
         Optional<LogFormat> format = LogFormat.parse(formatName);
         // A log collector that expects JSON must also be able to parse the reason why the server did not start.
         Consumer<String> report = format.equals(Optional.of(LogFormat.JSON)) ? log::error : err::println;
         try {
             if (format.isEmpty()) {
-                throw new ConfigException(
-                        List.of(LogFormat.VARIABLE + ": unknown format '" + formatName + "' (allowed: text or json)"));
+                throw new ConfigException(List.of(
+                        LogFormat.ENV_VARIABLE + ": unknown format '" + formatName + "' (allowed: text or json)"));
             }
             ServerArguments arguments = ServerArguments.parse(args);
             if (arguments.help()) {
@@ -125,13 +125,13 @@ public record ServerLauncher(String name, List<ConfigKey<?>> keys, Function<Reso
                 return exited(ExitCode.OK);
             }
             ResolvedConfig config = arguments.load(keys, environment);
-            Starter starter = binder.apply(config);
+            Starter starter = starterFactory.apply(config);
             List<String> mistakes = starter.setupErrors();
-            if (!mistakes.isEmpty() && !starter.mayHaveRun()) {
+            if (!mistakes.isEmpty() && !starter.mayHaveRunBefore()) {
                 throw new ConfigException(mistakes);
             }
-            if (arguments.check()) {
-                config.all().forEach(out::println);
+            if (arguments.checkOnly()) {
+                config.allSettings().forEach(out::println);
                 List<String> warnings = Stream.concat(mistakes.stream(), starter.warnings().stream())
                         .toList();
                 warnings.forEach(warning -> err.println("warning: " + warning));

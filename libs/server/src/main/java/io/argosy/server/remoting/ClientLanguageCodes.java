@@ -12,25 +12,25 @@ public final class ClientLanguageCodes {
             "JAVA", "CPP", "DOTNET", "PYTHON", "DELPHI", "ERLANG", "RUBY", "OTHER", "HTTP", "GO", "PHP", "OMS", "RUST",
             "NODE_JS");
 
-    private static final int OTHER = 7;
+    private static final int OTHER_LANGUAGE = 7;
 
     /**
      * The number that stands for RocketMQ version 4.9.0 in a remoting header. Other version numbers are computed from
      * it: since 3.x, each patch version adds 2 and each minor version adds 20.
      */
-    private static final int OF_490 = 393;
+    private static final int VERSION_4_9_0 = 393;
 
-    private static final int OF_460 = OF_490 - 60;
+    private static final int VERSION_4_6_0 = VERSION_4_9_0 - 60;
 
     private ClientLanguageCodes() {}
 
     public static int number(String name) {
         int number = NAMES.indexOf(name);
-        return number < 0 ? OTHER : number;
+        return number < 0 ? OTHER_LANGUAGE : number;
     }
 
     public static String name(int number) {
-        return NAMES.get(number < 0 || number >= NAMES.size() ? OTHER : number);
+        return NAMES.get(number < 0 || number >= NAMES.size() ? OTHER_LANGUAGE : number);
     }
 
     /**
@@ -48,7 +48,7 @@ public final class ClientLanguageCodes {
      * cannot connect to it.
      */
     public static boolean supportsIpv6Hosts(int number, int version) {
-        return name(number).equals("JAVA") && version >= OF_460;
+        return name(number).equals("JAVA") && version >= VERSION_4_6_0;
     }
 
     /**
@@ -60,7 +60,7 @@ public final class ClientLanguageCodes {
 
     /** Converts the version number in a remoting header to a RocketMQ version, for example 409 to {@code 4.9.8}. */
     public static String version(int ordinal) {
-        int digits = 490 + (ordinal - OF_490) / 2;
+        int digits = 490 + (ordinal - VERSION_4_9_0) / 2;
         return digits < 300 ? "" : digits / 100 + "." + digits / 10 % 10 + "." + digits % 10;
     }
 
@@ -70,7 +70,7 @@ public final class ClientLanguageCodes {
      */
     public static int ordinal(String version) {
         return version.matches("[3-9]\\.\\d\\.\\d")
-                ? OF_490 + 2 * (Integer.parseInt(version.replace(".", "")) - 490)
+                ? VERSION_4_9_0 + 2 * (Integer.parseInt(version.replace(".", "")) - 490)
                 : RemotingFrame.SERVER_VERSION;
     }
 }

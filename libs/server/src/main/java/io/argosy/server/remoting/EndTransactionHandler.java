@@ -34,17 +34,17 @@ public final class EndTransactionHandler {
     private static final int ROLL_BACK = 12;
 
     private static final int TICKET_BITS = 58;
-    private static final long PENDING = 0x1fL << TICKET_BITS;
+    private static final long PENDING_MARKER = 0x1fL << TICKET_BITS;
 
-    private final String ownGroup;
+    private final String localBrokerGroup;
 
     /**
      * Creates the handler.
      *
-     * @param ownGroup the broker group to use if a request does not name one; empty on a name server
+     * @param localBrokerGroup the broker group to use if a request does not name one; empty on a name server
      */
-    EndTransactionHandler(String ownGroup) {
-        this.ownGroup = ownGroup;
+    EndTransactionHandler(String localBrokerGroup) {
+        this.localBrokerGroup = localBrokerGroup;
     }
 
     /**
@@ -52,7 +52,7 @@ public final class EndTransactionHandler {
      * offset. RocketMQ clients expect such an offset inside the message ID that a send returns (ADR 29).
      */
     public static long pendingPosition(long ticket) {
-        return PENDING | ticket;
+        return PENDING_MARKER | ticket;
     }
 
     /**
@@ -67,24 +67,24 @@ public final class EndTransactionHandler {
      * Handles a producer's request to commit or roll back a transaction. The producer does not wait for the response.
      * If the request is lost, the broker later asks for the outcome with a transaction status check.
      */
-    void end(RemotingRequest request) {
+    void endTransaction(RemotingRequest request) {
         int decision = (int) request.number("commitOrRollback");
         if (decision != COMMIT && decision != ROLL_BACK) {
-            request.done(); // The producer has not decided yet.
+            request.respondOk(); // The producer has not decided yet.
             return;
         }
         String messageId =
-                request.find("transactionId").filter(id -> !id.isEmpty()).orElseGet(() -> request.text("msgId"));
+                request.findField("transactionId").filter(id -> !id.isEmpty()).orElseGet(() -> request.text("msgId"));
         int topicId = (int) request.number("tranStateTableOffset");
         long ticket = ticket(request.number("commitLogOffset"));
         String named = request.textOr("bname", "").split("/", -1)[0];
-        String group = named.isEmpty() ? ownGroup : named;
+        String group = named.isEmpty() ? localBrokerGroup : named;
         EndTransactionRequest end = EndTransactionRequest.newBuilder()
                 .setMessageId(messageId)
                 .setTransactionId(group.isEmpty() ? "" : RecallHandleCodec.text(group, topicId, 0, ticket, messageId))
                 .setResolution(decision == COMMIT ? TransactionResolution.COMMIT : TransactionResolution.ROLLBACK)
                 .build();
-        String clientId = request.clientId(RemotingClientState.PRODUCER + request.text("producerGroup"));
+        String clientId = request.clientId(RemotingClientState.PRODUCER_PREFIX + request.text("producerGroup"));
         request.call(MessagingServiceGrpc.getEndTransactionMethod(), clientId, end, TIMEOUT, response -> {
             if (response.getStatus().getCode() != Code.OK) {
                 log.debug(
@@ -102,7 +102,7 @@ public final class EndTransactionHandler {
      */
     static boolean isRelayedWithSignature(RemotingFrame frame) {
         return RequestCode.END_TRANSACTION.matches(frame)
-                && frame.heldBytes() + frame.body().size() <= RELAYED_BYTES_MAX;
+                && frame.retainedBytes() + frame.body().size() <= RELAYED_BYTES_MAX;
     }
 
     /**
@@ -110,7 +110,7 @@ public final class EndTransactionHandler {
      * values of a request's fields, sorted by field name. The pattern matches three adjacent values: bname (the broker
      * name), commitLogOffset (which identifies the transaction) and commitOrRollback.
      */
-    static Pattern signedPart(String brokerGroup, long ticket, TransactionResolution outcome) {
+    static Pattern signedFieldsPattern(String brokerGroup, long ticket, TransactionResolution outcome) {
         return Pattern.compile(Pattern.quote(brokerGroup) + "(/\\d{1,3})?" + pendingPosition(ticket)
                 + (outcome == TransactionResolution.COMMIT ? COMMIT : ROLL_BACK));
     }

@@ -14,7 +14,7 @@ public final class GoClientQuirks {
 
     private GoClientQuirks() {}
 
-    public static boolean sent(RemotingFrame request) {
+    public static boolean isFromGoClient(RemotingFrame request) {
         return ClientLanguageCodes.name(request.language()).equals("GO");
     }
 
@@ -23,7 +23,7 @@ public final class GoClientQuirks {
      * way to report a failure is then to let the request time out.
      */
     static boolean ignoresResponseCode(RemotingFrame request) {
-        return sent(request)
+        return isFromGoClient(request)
                 && RequestCode.of(request).filter(UNCHECKED_REQUESTS::contains).isPresent();
     }
 }

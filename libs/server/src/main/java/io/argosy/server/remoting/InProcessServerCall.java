@@ -25,10 +25,10 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
     /** Receives the responses of a call, on any thread. */
     public interface ResponseListener {
 
-        void next(ByteString message);
+        void onResponse(ByteString message);
 
         /** Called once, when the call has ended. */
-        void end(Status status);
+        void onEnd(Status status);
     }
 
     private final ServerMethodDefinition<ByteString, ByteString> method;
@@ -83,13 +83,13 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
     public void cancel(Status status) {
         if (markClosed()) {
             listener().onCancel();
-            responses.end(status);
+            responses.onEnd(status);
             cancelContext();
         }
     }
 
     /** Tells the handler that the client has read all responses. */
-    void read() {
+    void onResponsesRead() {
         listener().onComplete();
     }
 
@@ -117,13 +117,13 @@ public final class InProcessServerCall extends ServerCall<ByteString, ByteString
 
     @Override
     public void sendMessage(ByteString message) {
-        responses.next(message);
+        responses.onResponse(message);
     }
 
     @Override
     public void close(Status status, Metadata trailers) {
         if (markClosed()) {
-            responses.end(status);
+            responses.onEnd(status);
             cancelContext();
         }
     }

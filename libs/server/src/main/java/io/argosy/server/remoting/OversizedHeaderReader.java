@@ -21,8 +21,8 @@ final class OversizedHeaderReader {
     private static final int KEPT_BYTES_MAX = 1 << 10;
     private static final int STRING_BYTES_MAX = 64;
 
-    private final int second;
-    private final ByteBuffer kept = ByteBuffer.allocate(KEPT_BYTES_MAX);
+    private final int headerLengthWord;
+    private final ByteBuffer retainedBytes = ByteBuffer.allocate(KEPT_BYTES_MAX);
     private int missingBytes;
 
     private int depth;
@@ -33,11 +33,11 @@ final class OversizedHeaderReader {
     /**
      * Creates a reader for the header of one frame.
      *
-     * @param second the frame's second 32-bit word, which holds the header's format and length
+     * @param headerLengthWord the frame's second 32-bit word, which holds the header's format and length
      */
-    OversizedHeaderReader(int second) {
-        this.second = second;
-        this.missingBytes = RemotingFrame.headerBytes(second);
+    OversizedHeaderReader(int headerLengthWord) {
+        this.headerLengthWord = headerLengthWord;
+        this.missingBytes = RemotingFrame.headerBytes(headerLengthWord);
     }
 
     /**
@@ -49,9 +49,9 @@ final class OversizedHeaderReader {
     boolean read(ByteBuf in) {
         int bytes = Math.min(missingBytes, in.readableBytes());
         missingBytes -= bytes;
-        if (RemotingFrame.isBinary(second)) {
-            for (; bytes > 0 && kept.position() < BINARY_FIXED_BYTES; bytes--) {
-                kept.put(in.readByte());
+        if (RemotingFrame.isBinary(headerLengthWord)) {
+            for (; bytes > 0 && retainedBytes.position() < BINARY_FIXED_BYTES; bytes--) {
+                retainedBytes.put(in.readByte());
             }
             in.skipBytes(bytes);
         } else {
@@ -70,7 +70,7 @@ final class OversizedHeaderReader {
         if (next == '}' || next == ']') {
             depth--;
         }
-        keep(next);
+        retainByte(next);
         if (next == '{' || next == '[') {
             depth++;
         }
@@ -81,25 +81,25 @@ final class OversizedHeaderReader {
     private void readString(byte next) {
         if (next == '"' && !escaped) {
             inString = false;
-            keep(next);
+            retainByte(next);
         } else if (++stringBytes <= STRING_BYTES_MAX) {
-            keep(next);
+            retainByte(next);
         } else if (stringBytes == STRING_BYTES_MAX + 1 && depth <= 1) {
             // Drop an overlong JSON string entirely instead of truncating it, because truncation could split an escape
             // sequence.
-            kept.position(kept.position() - STRING_BYTES_MAX);
+            retainedBytes.position(retainedBytes.position() - STRING_BYTES_MAX);
         }
         escaped = next == '\\' && !escaped;
     }
 
-    private void keep(byte next) {
+    private void retainByte(byte next) {
         if (depth > 1) {
             return;
         }
-        if (!kept.hasRemaining()) {
+        if (!retainedBytes.hasRemaining()) {
             throw new IllegalArgumentException("the header of a frame has too many top-level fields");
         }
-        kept.put(next);
+        retainedBytes.put(next);
     }
 
     /**
@@ -109,9 +109,9 @@ final class OversizedHeaderReader {
      * @throws IllegalArgumentException if the bytes were not a header
      */
     RemotingFrame frame() {
-        if (RemotingFrame.isBinary(second)) {
-            kept.putInt(0).putInt(0); // Append an empty error text and an empty list of named fields.
+        if (RemotingFrame.isBinary(headerLengthWord)) {
+            retainedBytes.putInt(0).putInt(0); // Append an empty error text and an empty list of named fields.
         }
-        return RemotingFrame.decode(second, kept.flip());
+        return RemotingFrame.decode(headerLengthWord, retainedBytes.flip());
     }
 }

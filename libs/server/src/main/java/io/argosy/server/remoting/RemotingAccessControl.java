@@ -20,10 +20,10 @@ public interface RemotingAccessControl {
      * @param accessOn whether access control is enabled, so that a broker must approve each route lookup; called on any
      *     thread
      */
-    static RemotingAccessControl ofBrokers(BooleanSupplier accessOn) {
+    static RemotingAccessControl forNameServer(BooleanSupplier accessOn) {
         return new RemotingAccessControl() {
             @Override
-            public boolean checksRoutes() {
+            public boolean authorizesRoutes() {
                 return accessOn.getAsBoolean();
             }
 
@@ -65,7 +65,7 @@ public interface RemotingAccessControl {
     }
 
     /** Returns whether clients get only the routes of topics for which they have a permission. */
-    default boolean checksRoutes() {
+    default boolean authorizesRoutes() {
         return false;
     }
 
@@ -73,7 +73,7 @@ public interface RemotingAccessControl {
      * Returns whether the user is allowed to send requests at all. The user name is empty for a client without a valid
      * access key.
      */
-    default boolean admits(String user) {
+    default boolean isUserAllowed(String user) {
         return true;
     }
 

@@ -8,7 +8,7 @@ package io.argosy.server.remoting;
 public interface RemotingClientState {
 
     /** The prefix that distinguishes a producer group from a consumer group of the same name. */
-    String PRODUCER = "producer:";
+    String PRODUCER_PREFIX = "producer:";
 
     /**
      * Returns the client ID under which the server acts for one of this client's producer groups or consumer groups.

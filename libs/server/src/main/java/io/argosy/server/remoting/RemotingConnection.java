@@ -56,16 +56,16 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * The time after which a slow client is disconnected. It applies to a client that does not read its responses, and
      * to one that is still sending a single large frame.
      */
-    private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long SLOW_READER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
      * How long a large request may wait for memory before it is rejected. This is shorter than the clients' request
      * timeout of 3 s.
      */
-    private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long MEMORY_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** How long the client may take to respond to a request of this server. */
-    private static final long RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long RESPONSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final int HEADER_BYTES_MAX = 64 << 10;
 
@@ -75,7 +75,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
      */
     private static final long HELD_BYTES_MAX = 4 << 20;
 
-    private static final String ONLY_BROKERS =
+    private static final String BROKERS_ONLY_TEXT =
             "a name server does not accept messages or large requests: send them to a broker";
 
     private final RemotingDispatcher clients;
@@ -89,7 +89,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
      */
     final Set<InProcessServerCall> calls = ConcurrentHashMap.newKeySet();
     /** The response callbacks of the requests that this server has sent to the client, by request ID. */
-    private final Map<Integer, Consumer<RemotingFrame>> awaitingResponse = new ConcurrentHashMap<>();
+    private final Map<Integer, Consumer<RemotingFrame>> responseCallbacks = new ConcurrentHashMap<>();
 
     /**
      * The actions that answer this connection's long-polling requests early when the connection is closed gracefully.
@@ -97,15 +97,15 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private final Set<Runnable> closeActions = ConcurrentHashMap.newKeySet();
 
     private final AtomicInteger requestIds = new AtomicInteger();
-    private final AtomicInteger unanswered = new AtomicInteger();
-    private final AtomicLong heldBytes = new AtomicLong();
-    private final AtomicInteger frames = new AtomicInteger();
+    private final AtomicInteger inFlightRequests = new AtomicInteger();
+    private final AtomicLong retainedBytes = new AtomicLong();
+    private final AtomicInteger frameCount = new AtomicInteger();
     private volatile @Nullable ChannelHandlerContext context;
     private volatile Optional<FrameWriter> writer = Optional.empty();
 
     // These fields are used on the connection's thread.
     private long lastFrameNanos;
-    private long grantedBytes;
+    private long reservedBytes;
     /**
      * The memory limit within which space is reserved for the large frame that is currently arriving, or empty if no
      * space is reserved.
@@ -119,7 +119,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     private boolean awaitsMemory;
     private int writabilityChanges;
-    private Optional<ByteBudget.PendingReservation> memory = Optional.empty();
+    private Optional<ByteBudget.PendingReservation> pendingReservation = Optional.empty();
     private int rejectedCode;
     private String rejectionReason = "";
     private long skippedBytes;
@@ -130,7 +130,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * The promise of the graceful close, once the server has begun to close this connection. Volatile because other
      * threads read it too.
      */
-    private volatile Optional<ChannelPromise> closing = Optional.empty();
+    private volatile Optional<ChannelPromise> closePromise = Optional.empty();
 
     RemotingConnection(RemotingDispatcher clients, ClientConnection connection, Optional<String> rejection) {
         this.clients = clients;
@@ -233,7 +233,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
             in.skipBytes(RemotingFrame.PREFIX_BYTES);
             return;
         }
-        if (rejectedCode == 0 && !admit(frameBytes)) {
+        if (rejectedCode == 0 && !reserveFrameMemory(frameBytes)) {
             return;
         }
         if (in.readableBytes() < (rejectedCode == 0 ? frameBytes : headBytes)) {
@@ -244,11 +244,11 @@ public final class RemotingConnection extends ByteToMessageDecoder
             frame = RemotingFrame.decode(
                     second, in.nioBuffer(begin + RemotingFrame.PREFIX_BYTES, headBytes - RemotingFrame.PREFIX_BYTES));
         } catch (IllegalArgumentException e) {
-            endUnreadable(in, e);
+            closeOnMalformedFrame(in, e);
             return;
         }
         lastFrameNanos = System.nanoTime();
-        frames.incrementAndGet();
+        frameCount.incrementAndGet();
         if (rejectedCode != 0) {
             in.skipBytes(headBytes);
             skippedBytes = frameBytes - headBytes;
@@ -260,7 +260,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         ByteString body = ByteString.copyFrom(in.nioBuffer(in.readerIndex(), bodyBytes));
         in.skipBytes(bodyBytes);
         releaseMemory(); // Release the frame's memory, because the in-process calls that handle it reserve their own.
-        received(frame.withBody(body));
+        onFrame(frame.withBody(body));
     }
 
     /**
@@ -280,16 +280,16 @@ public final class RemotingConnection extends ByteToMessageDecoder
             }
             frame = header.frame();
         } catch (IllegalArgumentException e) {
-            endUnreadable(in, e);
+            closeOnMalformedFrame(in, e);
             return;
         }
         oversized = Optional.empty();
         lastFrameNanos = System.nanoTime();
-        frames.incrementAndGet();
+        frameCount.incrementAndGet();
         sendRejection(frame);
     }
 
-    private void endUnreadable(ByteBuf in, IllegalArgumentException cause) {
+    private void closeOnMalformedFrame(ByteBuf in, IllegalArgumentException cause) {
         log.debug("a frame cannot be read, its connection is closed address={}", connection.address(), cause);
         end();
         in.skipBytes(in.readableBytes());
@@ -307,8 +307,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * Reserves memory for a large incoming frame, or marks the frame for rejection. Returns false if reading must pause
      * until memory is available.
      */
-    private boolean admit(long frameBytes) {
-        if (frameBytes <= ByteBudget.SMALL_BYTES_MAX || grantedBytes > 0) {
+    private boolean reserveFrameMemory(long frameBytes) {
+        if (frameBytes <= ByteBudget.SMALL_BYTES_MAX || reservedBytes > 0) {
             return true;
         }
         if (frameBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
@@ -319,28 +319,31 @@ public final class RemotingConnection extends ByteToMessageDecoder
             return true;
         }
         if (clients.isNameServer()) {
-            reject(RemotingResponseCode.UNKNOWN_CODE, ONLY_BROKERS);
+            reject(RemotingResponseCode.UNKNOWN_CODE, BROKERS_ONLY_TEXT);
             return true;
         }
         ByteBudget share = isUnauthenticated()
-                ? connection.limits().unauthenticatedRequests()
-                : connection.shareOf(connection.limits().requests(), user());
+                ? connection.limits().unauthenticatedBudget()
+                : connection.shareOf(connection.limits().requestBudget(), user());
         frameMemory = Optional.of(share);
         if (share.tryReserve(frameBytes)) {
-            granted(frameBytes);
+            recordReservation(frameBytes);
             return true;
         }
         awaitsMemory = true;
         context().channel().config().setAutoRead(false);
-        memory = share.await(frameBytes, () -> context().executor().execute(() -> onMemoryGranted(frameBytes)));
-        if (memory.isPresent()) {
-            schedule(MEMORY_NANOS, () -> {
-                if (memory.filter(ByteBudget.PendingReservation::cancel).isPresent()) {
-                    noMemory();
+        pendingReservation =
+                share.reserveAsync(frameBytes, () -> context().executor().execute(() -> onMemoryGranted(frameBytes)));
+        if (pendingReservation.isPresent()) {
+            schedule(MEMORY_WAIT_NANOS, () -> {
+                if (pendingReservation
+                        .filter(ByteBudget.PendingReservation::cancel)
+                        .isPresent()) {
+                    rejectNoMemory();
                 }
             });
         } else {
-            context().executor().execute(this::noMemory);
+            context().executor().execute(this::rejectNoMemory);
         }
         return false;
     }
@@ -359,28 +362,28 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * cannot identify the user, because its signature also covers its body.
      */
     private boolean isUnauthenticated() {
-        return user().isEmpty() && clients.needsKeys();
+        return user().isEmpty() && clients.isAccessControlOn();
     }
 
     /**
      * Records that memory is reserved for a large incoming frame. Closes the connection if the frame does not arrive in
      * time, because other clients need that memory.
      */
-    private void granted(long frameBytes) {
-        grantedBytes = frameBytes;
-        int before = frames.get();
+    private void recordReservation(long frameBytes) {
+        reservedBytes = frameBytes;
+        int before = frameCount.get();
         schedule(
-                isUnauthenticated() ? ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX.toNanos() : UNREAD_NANOS,
+                isUnauthenticated() ? ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX.toNanos() : SLOW_READER_NANOS,
                 () -> {
-                    if (grantedBytes > 0 && frames.get() == before) {
+                    if (reservedBytes > 0 && frameCount.get() == before) {
                         end();
                     }
                 });
     }
 
     private void onMemoryGranted(long frameBytes) {
-        memory = Optional.empty();
-        granted(frameBytes);
+        pendingReservation = Optional.empty();
+        recordReservation(frameBytes);
         if (context().isRemoved()) {
             releaseMemory();
         } else {
@@ -388,8 +391,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
         }
     }
 
-    private void noMemory() {
-        memory = Optional.empty();
+    private void rejectNoMemory() {
+        pendingReservation = Optional.empty();
         reject(RemotingResponseCode.BUSY, "the broker's request memory is full and nothing was done, send again");
         resumeReading();
     }
@@ -410,13 +413,13 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     private void releaseMemory() {
-        frameMemory.ifPresent(share -> share.release(grantedBytes));
-        grantedBytes = 0;
+        frameMemory.ifPresent(share -> share.release(reservedBytes));
+        reservedBytes = 0;
     }
 
-    private void received(RemotingFrame frame) {
+    private void onFrame(RemotingFrame frame) {
         if (frame.isResponse()) {
-            Consumer<RemotingFrame> waiting = awaitingResponse.remove(frame.opaque());
+            Consumer<RemotingFrame> waiting = responseCallbacks.remove(frame.opaque());
             if (waiting != null) {
                 waiting.accept(frame);
             }
@@ -426,8 +429,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
         if (rejection.isPresent()) {
             request.respond(RemotingResponseCode.ERROR, rejection.get());
         } else if (clients.isNameServer() && RequestCode.isSend(frame)) {
-            request.respond(RemotingResponseCode.UNKNOWN_CODE, ONLY_BROKERS);
-        } else if (heldBytes.get() > HELD_BYTES_MAX) {
+            request.respond(RemotingResponseCode.UNKNOWN_CODE, BROKERS_ONLY_TEXT);
+        } else if (retainedBytes.get() > HELD_BYTES_MAX) {
             request.respond(
                     RemotingResponseCode.BUSY, "too many requests of this connection are in flight, send again later");
         } else {
@@ -438,8 +441,8 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private RemotingRequest startRequest(RemotingFrame frame) {
         RemotingRequest request = new RemotingRequest(this, frame);
         if (!frame.isOneWay()) {
-            unanswered.incrementAndGet();
-            heldBytes.addAndGet(request.heldBytes);
+            inFlightRequests.incrementAndGet();
+            retainedBytes.addAndGet(request.retainedBytes);
         }
         return request;
     }
@@ -455,7 +458,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     /** Ends a request without a response, so that it times out in the client. */
-    void leaveUnanswered(RemotingRequest request) {
+    void dropRequest(RemotingRequest request) {
         if (request.frame.isOneWay()) {
             request.onWritten();
         } else {
@@ -465,9 +468,9 @@ public final class RemotingConnection extends ByteToMessageDecoder
 
     private void onFinished(RemotingRequest request) {
         request.onWritten();
-        heldBytes.addAndGet(-request.heldBytes);
-        if (unanswered.decrementAndGet() == 0) {
-            closing.ifPresent(this::finishClose);
+        retainedBytes.addAndGet(-request.retainedBytes);
+        if (inFlightRequests.decrementAndGet() == 0) {
+            closePromise.ifPresent(this::finishClose);
         }
     }
 
@@ -478,12 +481,12 @@ public final class RemotingConnection extends ByteToMessageDecoder
      */
     public void sendRequest(int code, Map<String, String> fields, ByteString body, Consumer<RemotingFrame> answered) {
         int opaque = requestIds.incrementAndGet();
-        awaitingResponse.put(opaque, answered);
+        responseCallbacks.put(opaque, answered);
         writeCounted(RemotingFrame.request(code, opaque, false, fields, body));
         RemotingFrame silence = RemotingFrame.request(code, opaque, false, Map.of(), ByteString.EMPTY)
                 .response(RemotingResponseCode.ERROR, "the client did not respond in time", Map.of(), ByteString.EMPTY);
-        schedule(RESPONSE_NANOS, () -> {
-            if (awaitingResponse.remove(opaque, answered)) {
+        schedule(RESPONSE_TIMEOUT_NANOS, () -> {
+            if (responseCallbacks.remove(opaque, answered)) {
                 answered.accept(silence);
             }
         });
@@ -512,7 +515,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
         int change = ++writabilityChanges;
         readIfPossible();
         if (!channel.channel().isWritable()) {
-            schedule(UNREAD_NANOS, () -> {
+            schedule(SLOW_READER_NANOS, () -> {
                 if (writabilityChanges == change) {
                     end();
                 }
@@ -539,7 +542,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * limit. May be called on any thread.
      */
     public ByteBudget responseMemory() {
-        return connection.limits().responses().of(user());
+        return connection.limits().responses().forUser(user());
     }
 
     /**
@@ -567,7 +570,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
      * requests are answered.
      */
     public boolean isClosing() {
-        return closing.isPresent();
+        return closePromise.isPresent();
     }
 
     /**
@@ -594,7 +597,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     @Override
     public void channelInactive(ChannelHandlerContext channel) throws Exception {
         super.channelInactive(channel);
-        memory.ifPresent(ByteBudget.PendingReservation::cancel);
+        pendingReservation.ifPresent(ByteBudget.PendingReservation::cancel);
         releaseMemory();
         state.close();
         Set.copyOf(calls).forEach(call -> call.cancel(Status.CANCELLED.withDescription("the client is gone")));
@@ -613,9 +616,9 @@ public final class RemotingConnection extends ByteToMessageDecoder
      */
     @Override
     public void close(ChannelHandlerContext channel, ChannelPromise promise) {
-        closing = Optional.of(promise);
+        closePromise = Optional.of(promise);
         Set.copyOf(closeActions).forEach(Runnable::run);
-        if (unanswered.get() == 0) {
+        if (inFlightRequests.get() == 0) {
             finishClose(promise);
         } else {
             schedule(DRAIN_NANOS, () -> finishClose(promise));
@@ -625,7 +628,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private void finishClose(ChannelPromise promise) {
         flushPending();
         if (!promise.isDone()) {
-            if (unanswered.get() == 0) {
+            if (inFlightRequests.get() == 0) {
                 setLinger(-1); // Close without a TCP reset, which could discard the last responses.
             }
             var unused = context().close(promise);
@@ -633,13 +636,13 @@ public final class RemotingConnection extends ByteToMessageDecoder
     }
 
     @Override
-    public int newestCall() {
-        return frames.get();
+    public int lastCallId() {
+        return frameCount.get();
     }
 
     @Override
     public boolean hasCalls() {
-        return unanswered.get() > 0 || state.hasSessions();
+        return inFlightRequests.get() > 0 || state.hasSessions();
     }
 
     /**

@@ -34,7 +34,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
      * How long a route request waits if the broker does not accept remoting clients yet. Only then is it rejected. The
      * wait is shorter than the clients' request timeout of 3 s.
      */
-    private static final long OPENING_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long STARTUP_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
      * The dependencies that name servers and brokers have in common.
@@ -78,15 +78,15 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
         authenticator = new RequestAuthenticator(dependencies.keys, dependencies.clock);
         RemotingRouteHandler routes = new RemotingRouteHandler(dependencies.routes, dependencies.keys);
         handlers.put(RequestCode.GET_ROUTE, routes::route);
-        handlers.put(RequestCode.GET_CLUSTER_INFO, routes::brokers);
-        handlers.put(RequestCode.LIST_SYSTEM_TOPICS, RemotingRouteHandler::systemTopics);
+        handlers.put(RequestCode.GET_CLUSTER_INFO, routes::listBrokers);
+        handlers.put(RequestCode.LIST_SYSTEM_TOPICS, RemotingRouteHandler::listSystemTopics);
         // A request to delete a topic's route succeeds without any effect, because name servers learn of deleted topics
         // from the brokers.
-        handlers.put(RequestCode.DELETE_TOPIC_ROUTE, request -> request.done());
+        handlers.put(RequestCode.DELETE_TOPIC_ROUTE, request -> request.respondOk());
         handlers.put(RequestCode.CHANGE_KEY_VALUE_CONFIG, RemotingRouteHandler::changeKeyValueConfig);
         handlers.put(
                 RequestCode.END_TRANSACTION,
-                new EndTransactionHandler(broker.map(BrokerExtension::group).orElse(""))::end);
+                new EndTransactionHandler(broker.map(BrokerExtension::group).orElse(""))::endTransaction);
         broker.ifPresent(own -> handlers.putAll(own.handlers));
     }
 
@@ -117,7 +117,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
                 && request.frame.body().isEmpty()) {
             // Delay the route request instead of rejecting it. A route lookup is a client's first request, and a new
             // cluster starts accepting remoting clients within moments.
-            request.connection.schedule(OPENING_NANOS, () -> dispatchIfOpen(request));
+            request.connection.schedule(STARTUP_WAIT_NANOS, () -> dispatchIfOpen(request));
         } else {
             dispatchIfOpen(request);
         }
@@ -138,7 +138,7 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
             return;
         }
         if (authenticator.authenticate(request, code.get().isAdmin())) {
-            request.run(() -> handlers.getOrDefault(code.get(), RemotingDispatcher::rejectAtNameServer)
+            request.runOrFail(() -> handlers.getOrDefault(code.get(), RemotingDispatcher::rejectAtNameServer)
                     .accept(request));
         }
     }
@@ -153,8 +153,8 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
     }
 
     /** Returns whether access control is enabled, either enforcing permissions or only logging violations. */
-    boolean needsKeys() {
-        return dependencies.keys.checksRoutes();
+    boolean isAccessControlOn() {
+        return dependencies.keys.authorizesRoutes();
     }
 
     @SuppressWarnings("unchecked") // All services of the port have bytes as requests and responses.
@@ -189,8 +189,8 @@ public final class RemotingDispatcher implements NonGrpcProtocol {
             headers.put(ClientHeaders.NAMESPACE, namespace);
         }
         if (!request.user.isEmpty()) {
-            headers.put(ClientHeaders.CERTIFIED_USER, request.user);
-            headers.put(ClientHeaders.CERTIFIED_MILLIS, request.userSinceMillis);
+            headers.put(ClientHeaders.CERTIFICATE_USER, request.user);
+            headers.put(ClientHeaders.CERT_ISSUED_MILLIS, request.userSinceMillis);
         } else if (RequestCode.GET_ROUTE.matches(request.frame)
                 || (isNameServer() && EndTransactionHandler.isRelayedWithSignature(request.frame))) {
             RequestAuthenticator.forwardSignature(request, headers);

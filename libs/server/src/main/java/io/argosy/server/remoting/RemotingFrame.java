@@ -52,8 +52,8 @@ public record RemotingFrame(
     private static final int BINARY_FIXED_BYTES = 21;
 
     private static final int HELD_BYTES_MIN = 500;
-    private static final int RESPONSE = 1;
-    private static final int ONE_WAY = 2;
+    private static final int RESPONSE_FLAG = 1;
+    private static final int ONE_WAY_FLAG = 2;
     private static final int HEADER_LENGTH = 0xff_ffff;
 
     /**
@@ -93,7 +93,7 @@ public record RemotingFrame(
     }
 
     /** Estimates the memory that this request frame uses until it is answered, excluding its body. */
-    long heldBytes() {
+    long retainedBytes() {
         long bytes = HELD_BYTES_MIN;
         for (Map.Entry<String, String> field : fields.entrySet()) {
             bytes += field.getKey().length() + field.getValue().length();
@@ -103,11 +103,11 @@ public record RemotingFrame(
 
     public static RemotingFrame request(
             int code, int opaque, boolean oneWay, Map<String, String> fields, ByteString body) {
-        return new RemotingFrame(false, code, 0, SERVER_VERSION, opaque, oneWay ? ONE_WAY : 0, "", fields, body);
+        return new RemotingFrame(false, code, 0, SERVER_VERSION, opaque, oneWay ? ONE_WAY_FLAG : 0, "", fields, body);
     }
 
     public RemotingFrame response(int result, String reason, Map<String, String> results, ByteString content) {
-        return new RemotingFrame(binary, result, 0, SERVER_VERSION, opaque, RESPONSE, reason, results, content);
+        return new RemotingFrame(binary, result, 0, SERVER_VERSION, opaque, RESPONSE_FLAG, reason, results, content);
     }
 
     /**
@@ -121,11 +121,11 @@ public record RemotingFrame(
     }
 
     public boolean isResponse() {
-        return (flag & RESPONSE) != 0;
+        return (flag & RESPONSE_FLAG) != 0;
     }
 
     public boolean isOneWay() {
-        return (flag & ONE_WAY) != 0;
+        return (flag & ONE_WAY_FLAG) != 0;
     }
 
     /** Extracts the header length from the second 32-bit word of a frame. */
@@ -173,7 +173,7 @@ public record RemotingFrame(
                 (int) header.number("opaque"),
                 (int) header.number("flag"),
                 header.text("remark").orElse(""),
-                header.object("extFields").texts(),
+                header.object("extFields").toStringMap(),
                 ByteString.EMPTY);
     }
 

@@ -30,7 +30,7 @@ public record RemotingJson(Map<String, Object> members) {
     public static RemotingJson parse(String text) {
         Reader reader = new Reader(text);
         Object value = reader.value(0);
-        reader.end();
+        reader.expectEnd();
         if (value instanceof RemotingJson object) {
             return object;
         }
@@ -48,7 +48,7 @@ public record RemotingJson(Map<String, Object> members) {
         return members.get(name) instanceof Number number ? number.longValue() : 0;
     }
 
-    public boolean flag(String name) {
+    public boolean getBoolean(String name) {
         return Boolean.TRUE.equals(members.get(name));
     }
 
@@ -69,7 +69,7 @@ public record RemotingJson(Map<String, Object> members) {
     }
 
     /** Returns all string, number and boolean members as strings. */
-    public Map<String, String> texts() {
+    public Map<String, String> toStringMap() {
         Map<String, String> texts = new LinkedHashMap<>();
         members.keySet().forEach(name -> text(name).ifPresent(text -> texts.put(name, text)));
         return texts;
@@ -127,16 +127,16 @@ public record RemotingJson(Map<String, Object> members) {
             }
             return switch (peek()) {
                 case '{' -> object(depth);
-                case '[' -> array(depth);
-                case '"' -> string();
-                case 't' -> literal("true", true);
-                case 'f' -> literal("false", false);
-                case 'n' -> literal("null", JSON_NULL);
+                case '[' -> readArray(depth);
+                case '"' -> readString();
+                case 't' -> readLiteral("true", true);
+                case 'f' -> readLiteral("false", false);
+                case 'n' -> readLiteral("null", JSON_NULL);
                 default -> number();
             };
         }
 
-        void end() {
+        void expectEnd() {
             skipWhitespace();
             if (position < text.length()) {
                 throw syntaxError("has extra text after its end");
@@ -152,7 +152,7 @@ public record RemotingJson(Map<String, Object> members) {
                 }
                 // RocketMQ clients send nonstandard JSON, in which a key may also be an unquoted number or an object
                 // that names a queue.
-                String name = (peek() == '"' ? string() : peek() == '{' ? value(depth + 1) : number()).toString();
+                String name = (peek() == '"' ? readString() : peek() == '{' ? value(depth + 1) : number()).toString();
                 expect(':');
                 members.put(name, value(depth + 1));
             }
@@ -160,7 +160,7 @@ public record RemotingJson(Map<String, Object> members) {
             return new RemotingJson(members);
         }
 
-        private List<Object> array(int depth) {
+        private List<Object> readArray(int depth) {
             List<Object> values = new ArrayList<>();
             position++;
             while (peek() != ']') {
@@ -173,7 +173,7 @@ public record RemotingJson(Map<String, Object> members) {
             return values;
         }
 
-        private String string() {
+        private String readString() {
             expect('"');
             int end = position;
             while (end < text.length() && text.charAt(end) != '"' && text.charAt(end) != '\\') {
@@ -183,12 +183,12 @@ public record RemotingJson(Map<String, Object> members) {
             position = end;
             while (next() != '"') {
                 char c = text.charAt(position - 1);
-                out.append(c == '\\' ? escaped() : c);
+                out.append(c == '\\' ? readEscape() : c);
             }
             return out.toString();
         }
 
-        private char escaped() {
+        private char readEscape() {
             char c = next();
             return switch (c) {
                 case 'n' -> '\n';
@@ -221,7 +221,7 @@ public record RemotingJson(Map<String, Object> members) {
                     : (Number) Double.parseDouble(digits);
         }
 
-        private Object literal(String word, Object value) {
+        private Object readLiteral(String word, Object value) {
             if (!text.startsWith(word, position)) {
                 throw syntaxError("has an unexpected word");
             }

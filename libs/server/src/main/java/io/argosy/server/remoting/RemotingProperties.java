@@ -22,7 +22,7 @@ public final class RemotingProperties {
     public static final String RETRY_TOPIC = "RETRY_TOPIC";
     public static final String ORIGIN_ID = "ORIGIN_MESSAGE_ID";
     public static final String PRODUCER_GROUP = "PGROUP";
-    public static final String HALF = "TRAN_MSG";
+    public static final String HALF_MESSAGE = "TRAN_MSG";
 
     /**
      * The property that a client adds to a transactional message after the broker has stored it. Its presence shows
@@ -41,10 +41,10 @@ public final class RemotingProperties {
      * The property with which, on Apache RocketMQ, one delayed message cancels another. Its value is the ID of the
      * message to cancel.
      */
-    public static final String CANCELS = "TIMER_DEL_UNIQKEY";
+    public static final String CANCEL_TARGET = "TIMER_DEL_UNIQKEY";
 
     private static final char VALUE_SEPARATOR = 1;
-    private static final char END = 2;
+    private static final char PROPERTY_SEPARATOR = 2;
 
     private RemotingProperties() {}
 
@@ -52,7 +52,7 @@ public final class RemotingProperties {
         Map<String, String> properties = new LinkedHashMap<>();
         int at = 0;
         while (at < text.length()) {
-            int end = text.indexOf(END, at);
+            int end = text.indexOf(PROPERTY_SEPARATOR, at);
             end = end < 0 ? text.length() : end;
             int between = at;
             while (between < end && text.charAt(between) != VALUE_SEPARATOR) {
@@ -80,7 +80,7 @@ public final class RemotingProperties {
     public static String text(Map<String, String> properties) {
         StringBuilder out = new StringBuilder(128);
         properties.forEach((name, value) ->
-                out.append(name).append(VALUE_SEPARATOR).append(value).append(END));
+                out.append(name).append(VALUE_SEPARATOR).append(value).append(PROPERTY_SEPARATOR));
         return out.toString();
     }
 }

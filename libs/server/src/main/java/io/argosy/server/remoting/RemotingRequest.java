@@ -44,7 +44,7 @@ public final class RemotingRequest {
 
     private static final String HAS_NAMESPACE = "nsd";
     private static final String NAMESPACE = "ns";
-    private static final Set<String> ABOUT_CLIENTS = Set.of(HAS_NAMESPACE, NAMESPACE);
+    private static final Set<String> NAMESPACE_FIELDS = Set.of(HAS_NAMESPACE, NAMESPACE);
 
     public final RemotingConnection connection;
     public final RemotingFrame frame;
@@ -55,7 +55,7 @@ public final class RemotingRequest {
     /**
      * The estimated memory of this request, which counts against its connection's limit until the response is written.
      */
-    final long heldBytes;
+    final long retainedBytes;
 
     /** The user of the request's access key or of the connection's certificate; empty if there is none. */
     public volatile String user = "";
@@ -66,7 +66,7 @@ public final class RemotingRequest {
      */
     volatile long userSinceMillis;
 
-    private final List<Runnable> whenWritten = new ArrayList<>(1);
+    private final List<Runnable> writeCallbacks = new ArrayList<>(1);
     /** Whether the response has been written or the connection has closed. Guarded by {@code whenWritten}. */
     private boolean isWritten;
 
@@ -87,27 +87,27 @@ public final class RemotingRequest {
     private volatile boolean callResponded;
 
     private volatile boolean cancelled;
-    private volatile Runnable cancellation = () -> {};
+    private volatile Runnable cancelAction = () -> {};
 
     RemotingRequest(RemotingConnection connection, RemotingFrame frame) {
         this.connection = connection;
         this.frame = frame;
-        this.heldBytes = frame.heldBytes();
+        this.retainedBytes = frame.retainedBytes();
         this.fields = frame.fieldsByFullName();
     }
 
     // ---- Reading the request's header fields ----
 
-    public Optional<String> find(String name) {
+    public Optional<String> findField(String name) {
         return Optional.ofNullable(fields.get(name));
     }
 
     public String text(String name) {
-        return find(name).orElseThrow(() -> RemotingResponseCode.illegal("the field " + name + " is missing"));
+        return findField(name).orElseThrow(() -> RemotingResponseCode.illegal("the field " + name + " is missing"));
     }
 
     public String textOr(String name, String other) {
-        return find(name).orElse(other);
+        return findField(name).orElse(other);
     }
 
     public long number(String name) {
@@ -115,7 +115,7 @@ public final class RemotingRequest {
     }
 
     public long numberOr(String name, long other) {
-        return find(name)
+        return findField(name)
                 .filter(text -> !text.equals("null"))
                 .map(text -> number(name, text))
                 .orElse(other);
@@ -129,8 +129,8 @@ public final class RemotingRequest {
         }
     }
 
-    public boolean flag(String name) {
-        return find(name).filter("true"::equalsIgnoreCase).isPresent();
+    public boolean booleanField(String name) {
+        return findField(name).filter("true"::equalsIgnoreCase).isPresent();
     }
 
     public RemotingJson body() {
@@ -150,7 +150,7 @@ public final class RemotingRequest {
      * clients prefix topic and group names with the namespace instead.
      */
     public String namespace() {
-        return flag(HAS_NAMESPACE) ? textOr(NAMESPACE, "") : "";
+        return booleanField(HAS_NAMESPACE) ? textOr(NAMESPACE, "") : "";
     }
 
     /** Returns a topic or group name that the client sent, qualified with the client's namespace where one applies. */
@@ -194,15 +194,15 @@ public final class RemotingRequest {
         respond(code, reason, Map.of(), ByteString.EMPTY);
     }
 
-    public void done() {
-        done(Map.of());
+    public void respondOk() {
+        respondOk(Map.of());
     }
 
-    public void done(Map<String, String> fields) {
+    public void respondOk(Map<String, String> fields) {
         respond(SUCCESS, "", fields, ByteString.EMPTY);
     }
 
-    public void done(String body) {
+    public void respondOk(String body) {
         respond(SUCCESS, "", Map.of(), ByteString.copyFromUtf8(body));
     }
 
@@ -212,7 +212,7 @@ public final class RemotingRequest {
         }
         if (code != SUCCESS && !callResponded && RequestCode.isSend(frame)) {
             String reason = RemotingResponseCode.toStatusCode(code).name();
-            connection.client().limits().countIfSend("SendMessage", reason);
+            connection.client().limits().countRejectedSend("SendMessage", reason);
         }
         if (RequestCode.GET_COMMITTED_OFFSET.matches(frame) && code != SUCCESS && code != NOT_FOUND) {
             // The lookup of a committed offset has failed, but do not send an error code. RocketMQ clients up to 4.9.8
@@ -235,7 +235,7 @@ public final class RemotingRequest {
                     frame.code(),
                     address(),
                     cause);
-            connection.leaveUnanswered(this);
+            connection.dropRequest(this);
         } else {
             int sent = RequestCode.isSend(frame) ? RemotingResponseCode.forProducer(code, cause) : code;
             connection.respond(this, frame.response(sent, cause, fields, body));
@@ -252,7 +252,7 @@ public final class RemotingRequest {
      */
     public void cancel() {
         cancelled = true;
-        cancellation.run();
+        cancelAction.run();
     }
 
     public boolean isCancelled() {
@@ -264,7 +264,7 @@ public final class RemotingRequest {
      * being run twice.
      */
     public void onCancel(Runnable action) {
-        cancellation = action;
+        cancelAction = action;
         if (cancelled) {
             action.run();
         }
@@ -282,8 +282,8 @@ public final class RemotingRequest {
      * Returns a copy of this request for background work that continues after the response has been sent. The copy
      * keeps only the client's identity, so that it can make gRPC calls for that client. It never sends a response.
      */
-    public RemotingRequest detached(Consumer<String> failed) {
-        RemotingRequest beside = new RemotingRequest(connection, frame.withoutContent(ABOUT_CLIENTS));
+    public RemotingRequest detachedCopy(Consumer<String> failed) {
+        RemotingRequest beside = new RemotingRequest(connection, frame.withoutContent(NAMESPACE_FIELDS));
         beside.user = user;
         beside.userSinceMillis = userSinceMillis;
         beside.answered.set(true);
@@ -299,10 +299,10 @@ public final class RemotingRequest {
     /** Called when the connection has written the response, or has closed. */
     void onWritten() {
         List<Runnable> actions;
-        synchronized (whenWritten) {
+        synchronized (writeCallbacks) {
             isWritten = true;
-            actions = List.copyOf(whenWritten);
-            whenWritten.clear();
+            actions = List.copyOf(writeCallbacks);
+            writeCallbacks.clear();
         }
         actions.forEach(Runnable::run);
     }
@@ -346,19 +346,19 @@ public final class RemotingRequest {
         InProcessServerCall[] call = new InProcessServerCall[1];
         InProcessServerCall started = connection.newCall(method, new InProcessServerCall.ResponseListener() {
             @Override
-            public void next(ByteString response) {
+            public void onResponse(ByteString response) {
                 messages.add(response);
             }
 
             @Override
-            public void end(io.grpc.Status status) {
+            public void onEnd(io.grpc.Status status) {
                 connection.calls.remove(call[0]);
                 callResponded = status.getCode() != io.grpc.Status.Code.DEADLINE_EXCEEDED;
                 String reason = String.valueOf(status.getDescription());
                 switch (status.getCode()) {
                     case OK -> {
-                        whenWritten(call[0]::read);
-                        run(() -> answered.accept(messages));
+                        whenWritten(call[0]::onResponsesRead);
+                        runOrFail(() -> answered.accept(messages));
                     }
                     case PERMISSION_DENIED, UNAUTHENTICATED -> (isAnswered() ? failure : onDenied).accept(reason);
                     case DEADLINE_EXCEEDED -> fail("no leader responded in time");
@@ -376,7 +376,7 @@ public final class RemotingRequest {
     }
 
     /** Runs the action, and turns an exception into an error response. */
-    void run(Runnable action) {
+    void runOrFail(Runnable action) {
         try {
             action.run();
         } catch (RemotingResponseCode.RejectedException rejected) {
@@ -391,15 +391,15 @@ public final class RemotingRequest {
      * Schedules the action on the connection's thread, so that it runs after the calling code has returned. Use this
      * from a callback that must not propose a Raft log entry itself; the scheduled action may do so.
      */
-    public void next(Runnable action) {
-        connection.schedule(0, () -> run(action));
+    public void runLater(Runnable action) {
+        connection.schedule(0, () -> runOrFail(action));
     }
 
     /**
      * Counts the given bytes against the server's memory limit for responses until this request's response has been
      * written to the client.
      */
-    public void charge(long bytes) {
+    public void chargeMemory(long bytes) {
         ByteBudget responses = connection.responseMemory();
         responses.forceReserve(bytes);
         whenWritten(() -> responses.release(bytes));
@@ -407,9 +407,9 @@ public final class RemotingRequest {
 
     /** Runs the action when the response is written or the connection closes, or immediately if that has happened. */
     public void whenWritten(Runnable action) {
-        synchronized (whenWritten) {
+        synchronized (writeCallbacks) {
             if (!isWritten) {
-                whenWritten.add(action);
+                writeCallbacks.add(action);
                 return;
             }
         }

@@ -21,7 +21,7 @@ public record RemotingRequestAuditor(RemotingAuditLog audit) {
      *
      * @param topic the topic name, including its namespace
      */
-    public void read(RemotingRequest request, String topic) {
+    public void recordRead(RemotingRequest request, String topic) {
         record(Kind.READ, request.user, request, "read messages", "topic:" + topic, "");
     }
 
@@ -35,12 +35,12 @@ public record RemotingRequestAuditor(RemotingAuditLog audit) {
     }
 
     /** Records that the user lacks a permission, and returns the error for the client. */
-    public RejectedException denied(RemotingRequest request, String action, String resource, String reason) {
+    public RejectedException recordDenial(RemotingRequest request, String action, String resource, String reason) {
         record(Kind.REFUSAL, request.user, request, action, resource, reason);
         return new RejectedException(RemotingResponseCode.NO_PERMISSION, reason);
     }
 
-    void failedLogin(RemotingRequest request, String accessKey, String reason) {
+    void recordFailedLogin(RemotingRequest request, String accessKey, String reason) {
         record(Kind.FAILED_LOGIN, accessKey, request, "log in", "", reason);
     }
 

@@ -38,7 +38,7 @@ public final class RemotingResponseCode {
     public static final int NO_MESSAGE = 19;
 
     public static final int FILTERED = 20;
-    public static final int MOVED = 21;
+    public static final int OFFSET_MOVED = 21;
 
     public static final int NOT_FOUND = 22;
 
@@ -59,7 +59,7 @@ public final class RemotingResponseCode {
      * broker. BUSY is kept if the user's quota is exhausted, because another broker would not help.
      */
     static int forProducer(int code, String reason) {
-        return code == BUSY && !reason.contains(Quota.USED_UP) ? UNAVAILABLE : code;
+        return code == BUSY && !reason.contains(Quota.EXCEEDED_TEXT) ? UNAVAILABLE : code;
     }
 
     /** Returns the gRPC protocol's equivalent of an error code, under which the metrics count the error. */

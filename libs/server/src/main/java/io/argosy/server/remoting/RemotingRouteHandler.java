@@ -54,14 +54,14 @@ public final class RemotingRouteHandler {
 
     private static final int FIELD_CHARS_MAX = 2000;
 
-    private static final int READ = 4;
-    private static final int WRITE = 2;
+    private static final int PERM_READ = 4;
+    private static final int PERM_WRITE = 2;
 
     /**
      * The version number with which a remoting header identifies RocketMQ 4.9.4. That is the first client version that
      * accepts standard JSON, in which numeric keys are quoted.
      */
-    private static final int STANDARD_JSON = 401;
+    private static final int STANDARD_JSON_VERSION = 401;
 
     private final RouteSource source;
     private final RouteEncoder encoder;
@@ -89,29 +89,29 @@ public final class RemotingRouteHandler {
      * <p>Routes list one broker group under several broker names. The response's address table has all these names,
      * because RocketMQ's dashboard looks them up. Its member list has only one name per broker group.
      */
-    void brokers(RemotingRequest request) {
-        boolean quoted = isQuoted(request);
+    void listBrokers(RemotingRequest request) {
+        boolean quoted = usesStandardJson(request);
         List<String> brokers = new ArrayList<>();
         List<BrokerGroup> groups = source.availableGroups();
         for (BrokerGroup group : groups) {
-            Replica first = first(group);
+            Replica first = masterReplica(group);
             List<String> addresses = new ArrayList<>();
             addresses.add(address(0, first, quoted));
             group.replicas().stream()
                     .filter(replica -> replica.id() != first.id() && isAvailable(group, replica))
                     .forEach(replica -> addresses.add(address(replica.id(), replica, quoted)));
             brokers.add(RemotingJson.quoted(group.name()) + ':' + broker(group.name(), addresses));
-            extraNames(group)
+            brokerAliases(group)
                     .forEach((name, replica) -> brokers.add(
                             RemotingJson.quoted(name) + ':' + broker(name, List.of(address(0, replica, quoted)))));
         }
-        request.done("{\"brokerAddrTable\":{" + String.join(",", brokers) + "},\"clusterAddrTable\":{"
+        request.respondOk("{\"brokerAddrTable\":{" + String.join(",", brokers) + "},\"clusterAddrTable\":{"
                 + RemotingJson.quoted(CLUSTER) + ":"
                 + RemotingJson.array(groups.stream().map(BrokerGroup::name).toList()) + "}}");
     }
 
-    static void systemTopics(RemotingRequest request) {
-        request.done("{\"topicList\":[" + RemotingJson.quoted(REPLY_TOPIC) + "]}");
+    static void listSystemTopics(RemotingRequest request) {
+        request.respondOk("{\"topicList\":[" + RemotingJson.quoted(REPLY_TOPIC) + "]}");
     }
 
     /**
@@ -121,7 +121,7 @@ public final class RemotingRouteHandler {
      */
     static void changeKeyValueConfig(RemotingRequest request) {
         if (request.text("namespace").equals("ORDER_TOPIC_CONFIG")) {
-            request.done();
+            request.respondOk();
         } else {
             request.respond(
                     RemotingResponseCode.UNKNOWN_CODE, "Argosy name servers do not store key-value configuration");
@@ -142,15 +142,16 @@ public final class RemotingRouteHandler {
                         RouteEncoder.topicNotFound(topic).getMessage());
             } else {
                 action.accept(places.stream()
-                        .filter(place -> (permission(place.permission()) & READ) != 0)
+                        .filter(place -> (permission(place.permission()) & PERM_READ) != 0)
                         .collect(Collectors.toMap(place -> place.group().name(), TopicQueues::queueCount)));
             }
         };
-        ifPermitted(request, topic, () -> encoder.whenFresh(RemotingRequest.resource(topic), count));
+        ifPermitted(request, topic, () -> encoder.whenRouteFresh(RemotingRequest.resource(topic), count));
     }
 
     private void ifPermitted(RemotingRequest request, String topic, Runnable action) {
-        if (!keys.checksRoutes() || !ReplyTopicRouting.groupsOf(topic, source).isEmpty()) {
+        if (!keys.authorizesRoutes()
+                || !ReplyTopicRouting.groupsOf(topic, source).isEmpty()) {
             action.run();
             return;
         }
@@ -170,11 +171,11 @@ public final class RemotingRouteHandler {
     }
 
     private void sendRoute(RemotingRequest request, String topic) {
-        boolean quoted = isQuoted(request);
-        encoder.whenFresh(RemotingRequest.resource(topic), () -> {
+        boolean quoted = usesStandardJson(request);
+        encoder.whenRouteFresh(RemotingRequest.resource(topic), () -> {
             List<TopicQueues> places = placements(topic);
             if (!places.isEmpty()) {
-                request.done(json(places, quoted));
+                request.respondOk(json(places, quoted));
                 return;
             }
             String hint = "; no running broker group has topic.autoCreate on, so use 'argosy topic create'";
@@ -183,8 +184,8 @@ public final class RemotingRouteHandler {
         });
     }
 
-    private static boolean isQuoted(RemotingRequest request) {
-        return request.flag("acceptStandardJsonOnly") || request.frame.version() >= STANDARD_JSON;
+    private static boolean usesStandardJson(RemotingRequest request) {
+        return request.booleanField("acceptStandardJsonOnly") || request.frame.version() >= STANDARD_JSON_VERSION;
     }
 
     private List<TopicQueues> placements(String topic) {
@@ -216,7 +217,7 @@ public final class RemotingRouteHandler {
         List<String> queues = new ArrayList<>();
         for (TopicQueues place : places) {
             BrokerGroup group = place.group();
-            Replica first = first(group);
+            Replica first = masterReplica(group);
             List<String> addresses = new ArrayList<>();
             addresses.add(address(0, first, quoted));
             group.replicas()
@@ -225,10 +226,10 @@ public final class RemotingRouteHandler {
             brokers.add(broker(group.name(), addresses));
             int permission = permission(place.permission());
             queues.add(queue(group.name(), place.queueCount(), permission));
-            if ((permission & WRITE) != 0) {
-                extraNames(group).forEach((name, replica) -> {
+            if ((permission & PERM_WRITE) != 0) {
+                brokerAliases(group).forEach((name, replica) -> {
                     brokers.add(broker(name, List.of(address(0, replica, quoted))));
-                    queues.add(queue(name, place.queueCount(), WRITE));
+                    queues.add(queue(name, place.queueCount(), PERM_WRITE));
                 });
             }
         }
@@ -240,8 +241,8 @@ public final class RemotingRouteHandler {
      * Returns the additional, write-only broker names under which routes list a broker group's other replicas, so that
      * producers can fail over. Each name maps to a live replica.
      */
-    private static Map<String, Replica> extraNames(BrokerGroup group) {
-        Replica first = first(group);
+    private static Map<String, Replica> brokerAliases(BrokerGroup group) {
+        Replica first = masterReplica(group);
         Map<String, Replica> names = new LinkedHashMap<>();
         for (Replica replica : group.replicas()) {
             if (replica.id() != first.id()) {
@@ -257,15 +258,15 @@ public final class RemotingRouteHandler {
      */
     public static boolean isAvailable(BrokerGroup group, Replica replica) {
         return replica.connected()
-                && (replica.remoting()
-                        || group.replicas().stream().noneMatch(each -> each.connected() && each.remoting()));
+                && (replica.supportsRemoting()
+                        || group.replicas().stream().noneMatch(each -> each.connected() && each.supportsRemoting()));
     }
 
     /**
      * Returns the replica that routes list as the broker group's main address: the leader if it is live and accepts
      * remoting clients, and otherwise another live replica.
      */
-    public static Replica first(BrokerGroup group) {
+    public static Replica masterReplica(BrokerGroup group) {
         return group.replicas().stream()
                 .filter(replica -> isAvailable(group, replica) && group.leader().equals(Optional.of(replica.id())))
                 .findFirst()
@@ -277,9 +278,9 @@ public final class RemotingRouteHandler {
 
     private static int permission(Permission permission) {
         return switch (permission) {
-            case READ -> READ;
-            case WRITE -> WRITE;
-            case READ_WRITE -> READ | WRITE;
+            case READ -> PERM_READ;
+            case WRITE -> PERM_WRITE;
+            case READ_WRITE -> PERM_READ | PERM_WRITE;
             case NONE, PERMISSION_UNSPECIFIED, UNRECOGNIZED -> 0;
         };
     }
@@ -296,7 +297,7 @@ public final class RemotingRouteHandler {
 
     private static String queue(String broker, int queues, int permission) {
         return "{\"brokerName\":" + RemotingJson.quoted(broker) + ",\"perm\":" + permission + ",\"readQueueNums\":"
-                + ((permission & READ) == 0 ? 0 : queues) + ",\"writeQueueNums\":"
-                + ((permission & WRITE) == 0 ? 0 : queues) + ",\"topicSysFlag\":0}";
+                + ((permission & PERM_READ) == 0 ? 0 : queues) + ",\"writeQueueNums\":"
+                + ((permission & PERM_WRITE) == 0 ? 0 : queues) + ",\"topicSysFlag\":0}";
     }
 }

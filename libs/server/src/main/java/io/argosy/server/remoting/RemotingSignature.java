@@ -15,29 +15,29 @@ import java.util.Optional;
  * @param signature the Base64 form of the HMAC-SHA1 of the signed bytes
  */
 @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-public record RemotingSignature(String accessKey, byte[] signed, String signature) {
+public record RemotingSignature(String accessKey, byte[] signedBytes, String signature) {
 
-    private static final String KIND = "Classic";
+    private static final String AUTH_SCHEME = "Classic";
 
     void putInto(Metadata headers) {
         Base64.Encoder text = Base64.getEncoder();
         headers.put(
                 ClientHeaders.AUTHORIZATION,
-                KIND
+                AUTH_SCHEME
                         + ' '
                         + text.encodeToString(accessKey.getBytes(UTF_8))
                         + ' '
                         + text.encodeToString(signature.getBytes(UTF_8)));
-        headers.put(ClientHeaders.DATE_TIME, text.encodeToString(signed));
+        headers.put(ClientHeaders.DATE_TIME, text.encodeToString(signedBytes));
     }
 
     /**
      * Returns whether the signed bytes belong to a request that ends the given transaction with the given outcome.
      * {@code ticket} is the broker's internal ID of the transactional message.
      */
-    public boolean coversEnd(String brokerGroup, long ticket, TransactionResolution outcome) {
-        return EndTransactionHandler.signedPart(brokerGroup, ticket, outcome)
-                .matcher(new String(signed, UTF_8))
+    public boolean signsEndTransaction(String brokerGroup, long ticket, TransactionResolution outcome) {
+        return EndTransactionHandler.signedFieldsPattern(brokerGroup, ticket, outcome)
+                .matcher(new String(signedBytes, UTF_8))
                 .find();
     }
 
@@ -47,7 +47,7 @@ public record RemotingSignature(String accessKey, byte[] signed, String signatur
      */
     public static Optional<RemotingSignature> of(ClientHeaders headers) {
         String[] parts = headers.authorization().split(" ", -1);
-        if (parts.length != 3 || !parts[0].equals(KIND)) {
+        if (parts.length != 3 || !parts[0].equals(AUTH_SCHEME)) {
             return Optional.empty();
         }
         Base64.Decoder bytes = Base64.getDecoder();

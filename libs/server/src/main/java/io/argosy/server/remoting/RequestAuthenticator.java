@@ -38,7 +38,7 @@ final class RequestAuthenticator {
      * The connections that sent a wrong signature and whose rejection is still being delayed, to slow down the guessing
      * of secrets.
      */
-    private final Set<RemotingConnection> delayed = ConcurrentHashMap.newKeySet();
+    private final Set<RemotingConnection> throttledConnections = ConcurrentHashMap.newKeySet();
 
     private final RemotingAccessControl keys;
     private final RemotingRequestAuditor audit;
@@ -73,7 +73,7 @@ final class RequestAuthenticator {
         // Record since when the credential is known to be valid, for revocation checks. That is now for an access key,
         // and the time of issue for a certificate.
         request.userSinceMillis = identity.isAuthenticated() ? clock.millis() : connection.userSinceMillis();
-        if (!keys.admits(request.user)) {
+        if (!keys.isUserAllowed(request.user)) {
             request.respond(
                     RemotingResponseCode.NO_PERMISSION, "this client needs a valid access key: " + identity.problem());
             return false;
@@ -90,14 +90,14 @@ final class RequestAuthenticator {
 
     private void rejectLogin(RemotingRequest request, String reason) {
         String accessKey = request.textOr(ACCESS_KEY, "");
-        audit.failedLogin(request, accessKey, reason);
+        audit.recordFailedLogin(request, accessKey, reason);
         RemotingConnection connection = request.connection;
         // Delay the rejection to slow down the guessing of secrets. Do not delay it for a large request, which would
         // occupy untracked memory meanwhile. Large requests are slow to send anyway.
         boolean small = request.frame.body().size() <= ByteBudget.SMALL_BYTES_MAX;
-        if (!accessKey.isEmpty() && small && delayed.add(connection)) {
+        if (!accessKey.isEmpty() && small && throttledConnections.add(connection)) {
             connection.schedule(WRONG_SECRET_DELAY_NANOS, () -> {
-                delayed.remove(connection);
+                throttledConnections.remove(connection);
                 request.respond(RemotingResponseCode.NO_PERMISSION, reason);
             });
         } else {
@@ -110,7 +110,7 @@ final class RequestAuthenticator {
                 + "'; use the argosy CLI, or ask a superuser to run 'argosy user alter " + request.user
                 + " --remoting-admin true'";
         RemotingResponseCode.RejectedException denied =
-                audit.denied(request, "remoting request " + request.frame.code(), "", reason);
+                audit.recordDenial(request, "remoting request " + request.frame.code(), "", reason);
         request.respond(denied.code, denied.reason());
     }
 
@@ -119,7 +119,7 @@ final class RequestAuthenticator {
      * receives the call can verify it.
      */
     static void forwardSignature(RemotingRequest request, Metadata headers) {
-        request.find(ACCESS_KEY).ifPresent(accessKey -> {
+        request.findField(ACCESS_KEY).ifPresent(accessKey -> {
             byte[] signed = signedBytes(request.frame, SIGNATURE).toByteArray();
             new RemotingSignature(accessKey, signed, request.textOr(SIGNATURE, "")).putInto(headers);
         });
@@ -130,10 +130,10 @@ final class RequestAuthenticator {
         if (accessKey.isEmpty()) {
             return AuthenticationResult.NONE;
         }
-        String signature = delayed.contains(request.connection) ? "" : request.textOr(SIGNATURE, "");
+        String signature = throttledConnections.contains(request.connection) ? "" : request.textOr(SIGNATURE, "");
         AuthenticationResult identity =
                 keys.identify(accessKey, signedBytes(request.frame, SIGNATURE), signature, inEveryMode);
-        if (identity.isAuthenticated() || request.find(UNIQUE_KEY_QUERY).isEmpty()) {
+        if (identity.isAuthenticated() || request.findField(UNIQUE_KEY_QUERY).isEmpty()) {
             return identity;
         }
         AuthenticationResult ofOldClient = keys.identify(

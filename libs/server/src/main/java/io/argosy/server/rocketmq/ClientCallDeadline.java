@@ -43,8 +43,8 @@ record ClientCallDeadline(long deadlineNanos, long responseNanos, boolean unlimi
      * Schedules the action for the last moment at which a response can still reach the client before its deadline. Runs
      * the action immediately if that moment has passed.
      */
-    void beforeDeadline(Runnable action) {
-        in(responseNanos - nanoClock.getAsLong()).execute(action);
+    void runBeforeDeadline(Runnable action) {
+        delayedExecutor(responseNanos - nanoClock.getAsLong()).execute(action);
     }
 
     /**
@@ -53,11 +53,11 @@ record ClientCallDeadline(long deadlineNanos, long responseNanos, boolean unlimi
      */
     void whenReadTooSlowly(Runnable action) {
         if (unlimited) {
-            in(DEFAULT_NANOS).execute(action);
+            delayedExecutor(DEFAULT_NANOS).execute(action);
         }
     }
 
-    private static Executor in(long nanos) {
+    private static Executor delayedExecutor(long nanos) {
         return CompletableFuture.delayedExecutor(Math.max(0, nanos), TimeUnit.NANOSECONDS, Runnable::run);
     }
 }

@@ -35,7 +35,7 @@ public final class ClientGrpcServiceFactory {
 
     private static final Logger log = LoggerFactory.getLogger(ClientGrpcServiceFactory.class);
 
-    private final BiFunction<ClientRpcMethod, ClientHeaders, HeaderAuthResult> admissions;
+    private final BiFunction<ClientRpcMethod, ClientHeaders, HeaderAuthResult> headerAuthenticator;
     private final Supplier<Namespaces> namespaces;
     private final InstantSource clock;
     private final LongSupplier nanoClock;
@@ -56,11 +56,11 @@ public final class ClientGrpcServiceFactory {
 
     /** Creates an instance for a server whose authentication depends on the RPC method. */
     public ClientGrpcServiceFactory(
-            BiFunction<ClientRpcMethod, ClientHeaders, HeaderAuthResult> admissions,
+            BiFunction<ClientRpcMethod, ClientHeaders, HeaderAuthResult> headerAuthenticator,
             Supplier<Namespaces> namespaces,
             InstantSource clock,
             LongSupplier nanoClock) {
-        this.admissions = admissions;
+        this.headerAuthenticator = headerAuthenticator;
         this.namespaces = namespaces;
         this.clock = clock;
         this.nanoClock = nanoClock;
@@ -108,7 +108,7 @@ public final class ClientGrpcServiceFactory {
             ServerCall<ByteString, ByteString> call,
             Metadata metadata) {
         ClientHeaders headers = ClientHeaders.of(metadata);
-        HeaderAuthResult admission = admissions.apply(method, headers);
+        HeaderAuthResult admission = headerAuthenticator.apply(method, headers);
         var incoming = new IncomingCall(call, method, headers, admission, ClientCallDeadline.now(nanoClock), clock);
         incoming.onOpened();
         // The call must have exactly one request message. Ask gRPC for two, so that an extra message is detected and
@@ -121,14 +121,14 @@ public final class ClientGrpcServiceFactory {
         if (!call.accept(request)) {
             return;
         }
-        Optional<Status> idProblem = call.headers().idProblem();
+        Optional<Status> idProblem = call.headers().clientIdProblem();
         if (idProblem.isPresent()
                 && !(call.headers().clientId().isEmpty() && call.method() == ClientRpcMethod.HEARTBEAT)) {
             call.respond(idProblem.get());
             return;
         }
         if (call.method().hasTooManyFields(request)) {
-            call.reject(Code.PAYLOAD_TOO_LARGE, ProtobufFieldLimit.EXCEEDED);
+            call.reject(Code.PAYLOAD_TOO_LARGE, ProtobufFieldLimit.LIMIT_EXCEEDED_TEXT);
             return;
         }
         try {
@@ -161,7 +161,7 @@ public final class ClientGrpcServiceFactory {
         @Override
         public void onMessage(ByteString message) {
             messages++;
-            request = call.received(message.size()) ? message : ByteString.EMPTY;
+            request = call.reserveDecompressed(message.size()) ? message : ByteString.EMPTY;
         }
 
         @Override
@@ -180,17 +180,17 @@ public final class ClientGrpcServiceFactory {
         @Override
         public void onCancel() {
             call.onClientGone();
-            call.over();
+            call.releaseResponseMemory();
         }
 
         @Override
         public void onComplete() {
-            call.over();
+            call.releaseResponseMemory();
         }
 
         @Override
         public void onReady() {
-            call.becameReady();
+            call.runReadyCallbacks();
         }
     }
 }

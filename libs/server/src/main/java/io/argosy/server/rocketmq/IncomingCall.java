@@ -55,7 +55,7 @@ public final class IncomingCall implements RequestSizeListener {
     private final ClientRpcMethod method;
     private final ClientHeaders headers;
     private final ClientConnection connection;
-    private final HeaderAuthResult admission;
+    private final HeaderAuthResult authResult;
     private final ByteBudget responses;
     private final ClientCallDeadline time;
     private final int stream;
@@ -66,12 +66,12 @@ public final class IncomingCall implements RequestSizeListener {
      * The action that cancels the time limit for receiving this call's request, or empty if no such limit was set. Used
      * only on the connection's thread.
      */
-    private Optional<Runnable> endProbation = Optional.empty();
+    private Optional<Runnable> cancelAbortTimer = Optional.empty();
 
     // Guarded by this: gRPC calls are not thread-safe, and completion can race with cancellation.
-    private List<Runnable> whenCancelled = List.of();
-    private List<Runnable> whenReady = List.of();
-    private List<Runnable> whenRead = List.of();
+    private List<Runnable> cancelCallbacks = List.of();
+    private List<Runnable> readyCallbacks = List.of();
+    private List<Runnable> readCallbacks = List.of();
     /**
      * The memory limit against which this call's request counts. It is replaced only while the call has no memory
      * reserved.
@@ -82,7 +82,7 @@ public final class IncomingCall implements RequestSizeListener {
     private boolean started;
     private boolean ended;
     private boolean cancelled;
-    private boolean unread;
+    private boolean hasUnreadResponses;
     private boolean finished;
     private long requestBytes;
     private long responseBytes;
@@ -92,17 +92,18 @@ public final class IncomingCall implements RequestSizeListener {
             ServerCall<ByteString, ByteString> call,
             ClientRpcMethod method,
             ClientHeaders headers,
-            HeaderAuthResult admission,
+            HeaderAuthResult authResult,
             ClientCallDeadline time,
             InstantSource clock) {
         this.call = call;
         this.method = method;
         this.headers = headers;
         this.connection = ClientConnection.of(call);
-        this.admission = admission;
+        this.authResult = authResult;
         this.requestBudget = connection.shareOf(
-                connection.limits().requests(), admission.identity().user());
-        this.responses = connection.limits().responses().of(admission.identity().user());
+                connection.limits().requestBudget(), authResult.identity().user());
+        this.responses =
+                connection.limits().responses().forUser(authResult.identity().user());
         this.time = time;
         this.stream = connection.watchRequestSize(this);
         this.clock = clock;
@@ -123,7 +124,7 @@ public final class IncomingCall implements RequestSizeListener {
 
     /** Returns the caller, as authenticated when the call began. */
     public AuthenticationResult identity() {
-        return admission.identity();
+        return authResult.identity();
     }
 
     /**
@@ -164,13 +165,14 @@ public final class IncomingCall implements RequestSizeListener {
      * @return false if the call was rejected because its request names more than one namespace
      */
     boolean qualifyNames(Namespaces namespaces) {
-        Qualified<ByteString> named = RequestNamespaceResolver.in(method, request, headers.namespace(), namespaces);
-        if (named.mixed()) {
+        Qualified<ByteString> named =
+                RequestNamespaceResolver.qualify(method, request, headers.namespace(), namespaces);
+        if (named.mixedNamespaces()) {
             respond(Qualified.MIXED_NAMESPACES);
             return false;
         }
         request = named.request();
-        namespace = named.isolated();
+        namespace = named.isolatedNamespace();
         return true;
     }
 
@@ -179,13 +181,13 @@ public final class IncomingCall implements RequestSizeListener {
      * has too many unread responses.
      */
     void onOpened() {
-        if (admission.rejection().isEmpty()) {
-            connection.allowDecompression(admission.identity().user());
+        if (authResult.rejection().isEmpty()) {
+            connection.allowDecompression(authResult.identity().user());
         }
-        if (connection.unreadResponses().areTooMany()) {
+        if (connection.unreadResponses().isOverLimit()) {
             fail(io.grpc.Status.RESOURCE_EXHAUSTED.withDescription("too many responses on this connection are unread"));
         } else {
-            chargeIncomplete(STREAM_BYTES);
+            reservePartialRequest(STREAM_BYTES);
         }
     }
 
@@ -194,10 +196,10 @@ public final class IncomingCall implements RequestSizeListener {
      * reserved, and the rest of the request must arrive within a time limit. Rejecting the call right away is not
      * possible, because some error responses must quote parts of the request.
      */
-    private void chargeIncomplete(long bytes) {
-        if (endProbation.isEmpty() && (admission.unauthenticated() || !count(bytes))) {
-            endProbation =
-                    Optional.of(connection.putOnProbation(stream, ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX));
+    private void reservePartialRequest(long bytes) {
+        if (cancelAbortTimer.isEmpty() && (authResult.unauthenticated() || !count(bytes))) {
+            cancelAbortTimer =
+                    Optional.of(connection.startAbortTimer(stream, ClientListenerFactory.UNAUTHENTICATED_REQUEST_MAX));
         }
     }
 
@@ -208,18 +210,18 @@ public final class IncomingCall implements RequestSizeListener {
     @Override
     public void onSizeAnnounced(int sizeBytes, Runnable letIn) {
         if (sizeBytes <= ClientListenerFactory.UNSOLICITED_BYTES_MAX) {
-            chargeIncomplete((long) STREAM_BYTES + sizeBytes);
-        } else if (admission.rejection().isPresent()) {
-            respond(admission.rejection().get());
+            reservePartialRequest((long) STREAM_BYTES + sizeBytes);
+        } else if (authResult.rejection().isPresent()) {
+            respond(authResult.rejection().get());
         } else if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
             rejectTooLarge(sizeBytes);
         } else if (count(0)) {
             // The timeout for receiving the request limits the number of incomplete calls. Cancel the timeout, because
             // this call now waits for memory in a queue whose length is limited already.
-            endProbation.ifPresent(Runnable::run);
-            if (admission.unauthenticated()) {
-                requestBudget = connection.limits().unauthenticatedRequests();
-                endProbation = Optional.of(connection.putOnProbation(stream, UNVERIFIED_LARGE_REQUEST_MAX));
+            cancelAbortTimer.ifPresent(Runnable::run);
+            if (authResult.unauthenticated()) {
+                requestBudget = connection.limits().unauthenticatedBudget();
+                cancelAbortTimer = Optional.of(connection.startAbortTimer(stream, UNVERIFIED_LARGE_REQUEST_MAX));
             }
             awaitMemory(sizeBytes, letIn);
         }
@@ -232,12 +234,12 @@ public final class IncomingCall implements RequestSizeListener {
 
     private void awaitMemory(int sizeBytes, Runnable letIn) {
         Optional<ByteBudget.PendingReservation> waiting =
-                requestBudget.await(sizeBytes, () -> admitted(sizeBytes, letIn));
+                requestBudget.reserveAsync(sizeBytes, () -> admitted(sizeBytes, letIn));
         if (waiting.isEmpty()) {
             rejectNoMemory();
         } else if (!isAdmitted()) {
             onCancel(waiting.get()::cancel);
-            time.beforeDeadline(() -> {
+            time.runBeforeDeadline(() -> {
                 if (waiting.get().cancel()) {
                     rejectNoMemory();
                 }
@@ -269,21 +271,21 @@ public final class IncomingCall implements RequestSizeListener {
      *
      * @return false if the call has ended and the request must be discarded
      */
-    boolean received(int sizeBytes) {
+    boolean reserveDecompressed(int sizeBytes) {
         if (sizeBytes > ClientListenerFactory.REQUEST_BYTES_MAX) {
             rejectTooLarge(sizeBytes);
-        } else if (sizeBytes > ClientListenerFactory.UNSOLICITED_BYTES_MAX && !growTo(sizeBytes)) {
+        } else if (sizeBytes > ClientListenerFactory.UNSOLICITED_BYTES_MAX && !growReservation(sizeBytes)) {
             rejectNoMemory();
         }
         return !hasEnded();
     }
 
-    private synchronized boolean growTo(long bytes) {
+    private synchronized boolean growReservation(long bytes) {
         if (ended || bytes <= requestBytes) {
             return true;
         }
-        if (admission.unauthenticated() && requestBytes == 0) {
-            requestBudget = connection.limits().unauthenticatedRequests();
+        if (authResult.unauthenticated() && requestBytes == 0) {
+            requestBudget = connection.limits().unauthenticatedBudget();
         }
         boolean fits = requestBudget.tryReserve(bytes - requestBytes);
         requestBytes = fits ? bytes : requestBytes;
@@ -297,7 +299,7 @@ public final class IncomingCall implements RequestSizeListener {
      * @return false if the call was rejected or has already ended
      */
     boolean accept(ByteString bytes) {
-        endProbation.ifPresent(Runnable::run);
+        cancelAbortTimer.ifPresent(Runnable::run);
         if (hasEnded()) {
             return false;
         }
@@ -350,7 +352,7 @@ public final class IncomingCall implements RequestSizeListener {
         reject(Code.TOO_MANY_REQUESTS, "the server's request memory is full and nothing was done, try again");
     }
 
-    public synchronized void next(ByteString response) {
+    public synchronized void sendResponse(ByteString response) {
         if (ended) {
             return;
         }
@@ -381,7 +383,7 @@ public final class IncomingCall implements RequestSizeListener {
             countRejection(status.getCode().name());
         }
         for (ByteString response : method.errorResponse(status, request, now())) {
-            next(response);
+            sendResponse(response);
         }
         complete();
     }
@@ -400,7 +402,7 @@ public final class IncomingCall implements RequestSizeListener {
 
     private void countRejection(String reason) {
         if (!hasEnded()) {
-            connection.limits().countIfSend(method.bareName(), reason);
+            connection.limits().countRejectedSend(method.bareName(), reason);
         }
     }
 
@@ -411,7 +413,7 @@ public final class IncomingCall implements RequestSizeListener {
 
     /** Runs the action each time the call becomes ready to send responses again. */
     public synchronized void onReady(Runnable action) {
-        whenReady = with(whenReady, action);
+        readyCallbacks = appendCallback(readyCallbacks, action);
     }
 
     /** Returns whether the client has canceled or disconnected, or the deadline has passed. */
@@ -426,7 +428,7 @@ public final class IncomingCall implements RequestSizeListener {
                 return;
             }
             if (!cancelled) {
-                whenCancelled = with(whenCancelled, action);
+                cancelCallbacks = appendCallback(cancelCallbacks, action);
                 return;
             }
         }
@@ -440,14 +442,14 @@ public final class IncomingCall implements RequestSizeListener {
     public void onRead(Runnable action) {
         synchronized (this) {
             if (!finished) {
-                whenRead = with(whenRead, action);
+                readCallbacks = appendCallback(readCallbacks, action);
                 return;
             }
         }
         action.run();
     }
 
-    private static List<Runnable> with(List<Runnable> actions, Runnable another) {
+    private static List<Runnable> appendCallback(List<Runnable> actions, Runnable another) {
         List<Runnable> all = actions.isEmpty() ? new ArrayList<>(1) : actions;
         all.add(another);
         return all;
@@ -460,8 +462,8 @@ public final class IncomingCall implements RequestSizeListener {
                 return;
             }
             ended = true;
-            whenCancelled = List.of();
-            whenReady = List.of();
+            cancelCallbacks = List.of();
+            readyCallbacks = List.of();
             bytes = requestBytes;
             if (status.isOk() && !started) {
                 call.sendHeaders(new Metadata());
@@ -469,8 +471,9 @@ public final class IncomingCall implements RequestSizeListener {
             if (countedResponseBytes > 0 && !call.isReady()) {
                 time.whenReadTooSlowly(this::resetStream);
             }
-            unread = stream != 0; // Stream ID 0 means a remoting connection, which tracks its unread responses itself.
-            if (unread) {
+            hasUnreadResponses =
+                    stream != 0; // Stream ID 0 means a remoting connection, which tracks its unread responses itself.
+            if (hasUnreadResponses) {
                 connection.unreadResponses().add();
             }
             call.close(status, new Metadata());
@@ -490,9 +493,9 @@ public final class IncomingCall implements RequestSizeListener {
             }
             ended = true;
             cancelled = true;
-            actions = whenCancelled;
-            whenCancelled = List.of();
-            whenReady = List.of();
+            actions = cancelCallbacks;
+            cancelCallbacks = List.of();
+            readyCallbacks = List.of();
             bytes = requestBytes;
         }
         actions.forEach(Runnable::run);
@@ -505,17 +508,17 @@ public final class IncomingCall implements RequestSizeListener {
     }
 
     /** Releases the response memory after the client has read all responses or disconnected. */
-    void over() {
+    void releaseResponseMemory() {
         List<Runnable> actions;
         long bytes;
         synchronized (this) {
             finished = true;
-            if (unread) {
-                unread = false;
+            if (hasUnreadResponses) {
+                hasUnreadResponses = false;
                 connection.unreadResponses().remove();
             }
-            actions = whenRead;
-            whenRead = List.of();
+            actions = readCallbacks;
+            readCallbacks = List.of();
             bytes = countedResponseBytes;
             countedResponseBytes = 0;
         }
@@ -525,13 +528,13 @@ public final class IncomingCall implements RequestSizeListener {
         actions.forEach(Runnable::run);
     }
 
-    void becameReady() {
+    void runReadyCallbacks() {
         List<Runnable> actions;
         synchronized (this) {
-            if (whenReady.isEmpty()) {
+            if (readyCallbacks.isEmpty()) {
                 return;
             }
-            actions = List.copyOf(whenReady);
+            actions = List.copyOf(readyCallbacks);
         }
         actions.forEach(Runnable::run);
     }

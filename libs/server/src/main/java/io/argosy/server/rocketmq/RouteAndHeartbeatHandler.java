@@ -85,7 +85,7 @@ public final class RouteAndHeartbeatHandler {
         if (rejection.isPresent()) {
             if (call.headers().isPython()
                     && !call.headers().userAgent().isEmpty()) { // Remoting clients send no user agent.
-                respond(call, routeBack(request, call.namespace()));
+                respond(call, placeholderRoute(request, call.namespace()));
             } else {
                 call.respond(rejection.get());
             }
@@ -94,7 +94,7 @@ public final class RouteAndHeartbeatHandler {
         if (rejectIfFull(call)) {
             return;
         }
-        routes.whenFresh(
+        routes.whenRouteFresh(
                 request.getTopic(),
                 () -> respond(call, routes.queryRoute(request.getTopic(), call.namespace(), caller(call))));
     }
@@ -104,12 +104,12 @@ public final class RouteAndHeartbeatHandler {
      * lookup error from its application, but it does report the errors of later requests. So the fake route points back
      * to the queried servers, which reject the next request.
      */
-    private static QueryRouteResponse routeBack(QueryRouteRequest request, String namespace) {
+    private static QueryRouteResponse placeholderRoute(QueryRouteRequest request, String namespace) {
         Resource topic = request.getTopic();
         return QueryRouteResponse.newBuilder()
                 .setStatus(Statuses.OK)
                 .addMessageQueues(MessageQueue.newBuilder()
-                        .setTopic(topic.toBuilder().setName(Namespaces.strip(namespace, topic.getName())))
+                        .setTopic(topic.toBuilder().setName(Namespaces.stripPrefix(namespace, topic.getName())))
                         .setPermission(Permission.READ_WRITE)
                         .setBroker(Broker.newBuilder().setName("refused").setEndpoints(request.getEndpoints()))
                         .addAllAcceptMessageTypes(List.of(
@@ -134,7 +134,7 @@ public final class RouteAndHeartbeatHandler {
                                 List.of(request.getTopic().getName()),
                                 List.of()))
                 && !rejectIfFull(call)) {
-            routes.whenFresh(
+            routes.whenRouteFresh(
                     request.getTopic(),
                     () -> respond(call, routes.queryAssignment(request.getTopic(), call.namespace(), caller(call))));
         }
@@ -210,7 +210,7 @@ public final class RouteAndHeartbeatHandler {
     }
 
     private static void respond(IncomingCall call, Message response) {
-        call.next(response.toByteString());
+        call.sendResponse(response.toByteString());
         call.complete();
     }
 }

@@ -12,7 +12,7 @@ public final class ClientKey {
      * The separator between the client ID and the user name in a client key. It is a non-ASCII character, which a
      * client ID cannot contain because gRPC headers are ASCII.
      */
-    private static final char BEFORE_USER = '\u00a7';
+    private static final char USER_SEPARATOR = '\u00a7';
 
     private ClientKey() {}
 
@@ -26,18 +26,18 @@ public final class ClientKey {
      * @param user the user name, or empty if unknown
      */
     public static String of(String user, String clientId) {
-        return user.isEmpty() ? clientId : clientId + BEFORE_USER + user;
+        return user.isEmpty() ? clientId : clientId + USER_SEPARATOR + user;
     }
 
     /** Returns the client ID part of a key, for display. */
     public static String clientId(String key) {
-        int end = key.indexOf(BEFORE_USER);
+        int end = key.indexOf(USER_SEPARATOR);
         return end < 0 ? key : key.substring(0, end);
     }
 
     /** Returns the user part of a key, or an empty string if it has none. */
     public static String user(String key) {
-        int end = key.indexOf(BEFORE_USER);
+        int end = key.indexOf(USER_SEPARATOR);
         return end < 0 ? "" : key.substring(end + 1);
     }
 }

@@ -15,7 +15,7 @@ import java.util.Optional;
 public final class ClientRejectionCache {
 
     /** The maximum number of clients whose rejection reason is remembered. The oldest entry is evicted first. */
-    private static final int MAX = 10_000;
+    private static final int CLIENTS_MAX = 10_000;
 
     /**
      * The minimum time for which the reason for a client's rejection is remembered. A short time is enough, because a
@@ -37,23 +37,23 @@ public final class ClientRejectionCache {
         void broadcast(String client, Status status, Runnable told);
     }
 
-    private final PeerNotifier others;
+    private final PeerNotifier peerNotifier;
     private final DelayedActionScheduler scheduler;
 
-    private record Reason(Status status, int round) {}
+    private record Reason(Status status, int generation) {}
 
-    private int round;
+    private int generation;
     private boolean expiryScheduled;
 
     private final Map<String, Reason> reasons = Collections.synchronizedMap(new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Reason> eldest) {
-            return size() > MAX;
+            return size() > CLIENTS_MAX;
         }
     });
 
-    public ClientRejectionCache(PeerNotifier others, DelayedActionScheduler scheduler) {
-        this.others = others;
+    public ClientRejectionCache(PeerNotifier peerNotifier, DelayedActionScheduler scheduler) {
+        this.peerNotifier = peerNotifier;
         this.scheduler = scheduler;
     }
 
@@ -65,7 +65,7 @@ public final class ClientRejectionCache {
      */
     void add(String client, Status status, Runnable known) {
         record(client, status);
-        others.broadcast(client, status, known);
+        peerNotifier.broadcast(client, status, known);
     }
 
     /** Records why this or another server rejected a client, without notifying other servers. */
@@ -73,9 +73,9 @@ public final class ClientRejectionCache {
         synchronized (reasons) {
             if (!expiryScheduled) {
                 expiryScheduled = true;
-                scheduler.run(RETENTION, this::nextRound);
+                scheduler.run(RETENTION, this::expireOldReasons);
             }
-            reasons.put(client, new Reason(status, round));
+            reasons.put(client, new Reason(status, generation));
         }
     }
 
@@ -83,23 +83,23 @@ public final class ClientRejectionCache {
      * Removes the rejection reasons that were recorded before the previous run of this timer. One timer serves all
      * entries, so each entry lives for one to two timer periods.
      */
-    private void nextRound() {
+    private void expireOldReasons() {
         synchronized (reasons) {
-            reasons.values().removeIf(reason -> reason.round < round);
-            round++;
+            reasons.values().removeIf(reason -> reason.generation < generation);
+            generation++;
             expiryScheduled = !reasons.isEmpty();
             if (expiryScheduled) {
-                scheduler.run(RETENTION, this::nextRound);
+                scheduler.run(RETENTION, this::expireOldReasons);
             }
         }
     }
 
     /** Forgets why a client was rejected, because the client has now been accepted. */
-    void forget(String client) {
+    void remove(String client) {
         reasons.remove(client);
     }
 
-    Optional<Status> why(String client) {
+    Optional<Status> reasonOf(String client) {
         return Optional.ofNullable(reasons.get(client)).map(Reason::status);
     }
 }

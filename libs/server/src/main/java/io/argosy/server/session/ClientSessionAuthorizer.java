@@ -36,7 +36,7 @@ public interface ClientSessionAuthorizer {
         }
 
         @Override
-        public boolean ignoresKeys() {
+        public boolean isAccessControlOff() {
             return false;
         }
     };
@@ -46,11 +46,11 @@ public interface ClientSessionAuthorizer {
      *
      * @param group the consumer group, or empty if the client does not consume
      */
-    record AccessClaim(String group, List<String> reads, List<String> writes) {
+    record AccessClaim(String group, List<String> readTopics, List<String> writeTopics) {
 
         public AccessClaim {
-            reads = List.copyOf(reads);
-            writes = List.copyOf(writes);
+            readTopics = List.copyOf(readTopics);
+            writeTopics = List.copyOf(writeTopics);
         }
 
         /** Returns the access declaration of a client that uses a consumer group and no topics. */
@@ -59,7 +59,7 @@ public interface ClientSessionAuthorizer {
         }
 
         /** Returns the access declaration of a client that writes to one topic. */
-        public static AccessClaim toWrite(String topic) {
+        public static AccessClaim forPublishing(String topic) {
             return new AccessClaim("", List.of(), List.of(topic));
         }
 
@@ -102,5 +102,5 @@ public interface ClientSessionAuthorizer {
      * Returns whether access control is off, so that access keys are ignored. The server then logs a warning for each
      * client that sends a key.
      */
-    boolean ignoresKeys();
+    boolean isAccessControlOff();
 }

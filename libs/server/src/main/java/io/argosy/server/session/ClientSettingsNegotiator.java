@@ -38,7 +38,7 @@ public final class ClientSettingsNegotiator {
     public static final int FILTER_CHARACTERS_MAX = 256 << 10;
 
     private final ClientSettingsPolicy policy;
-    private final Function<String, ClientSettingsPolicy> ofGroup;
+    private final Function<String, ClientSettingsPolicy> policyByGroup;
 
     /** Creates an instance that uses the same policy for all consumer groups. */
     public ClientSettingsNegotiator(ClientSettingsPolicy policy) {
@@ -48,11 +48,11 @@ public final class ClientSettingsNegotiator {
     /**
      * Creates an instance whose policy can differ per consumer group.
      *
-     * @param ofGroup returns the policy for a consumer group
+     * @param policyByGroup returns the policy for a consumer group
      */
-    public ClientSettingsNegotiator(ClientSettingsPolicy policy, Function<String, ClientSettingsPolicy> ofGroup) {
+    public ClientSettingsNegotiator(ClientSettingsPolicy policy, Function<String, ClientSettingsPolicy> policyByGroup) {
         this.policy = policy;
-        this.ofGroup = ofGroup;
+        this.policyByGroup = policyByGroup;
     }
 
     sealed interface Outcome {
@@ -117,7 +117,7 @@ public final class ClientSettingsNegotiator {
             }
         }
         ClientSettingsPolicy own =
-                ofGroup.apply(sent.getSubscription().getGroup().getName());
+                policyByGroup.apply(sent.getSubscription().getGroup().getName());
         Subscription.Builder subscription = sent.getSubscription().toBuilder()
                 // Never set the FIFO flag, because the broker enforces message order itself. With the flag, a consumer
                 // would retry a failed message locally and block the other messages that it has received.
@@ -127,7 +127,7 @@ public final class ClientSettingsNegotiator {
                 .setLongPollingTimeout(ProtoTimes.toProto(own.longPolling()));
         RetryPolicy.Builder backoff = RetryPolicy.newBuilder().setMaxAttempts(own.deliveryAttempts());
         if (client.node()) {
-            backoff.setExponentialBackoff(exponential(own.nodeRedelivery()));
+            backoff.setExponentialBackoff(exponential(own.nodeJsBackoff()));
         } else {
             CustomizedBackoff.Builder delays = CustomizedBackoff.newBuilder();
             own.redeliveryDelays().forEach(delay -> delays.addNext(ProtoTimes.toProto(delay)));

@@ -17,7 +17,7 @@ import java.util.List;
  * @param deliveryAttempts the maximum delivery attempts to a push consumer before dead-lettering, including the first;
  *     17 by default
  * @param redeliveryDelays the delay after each failed delivery attempt; the last delay applies to all further attempts
- * @param nodeRedelivery the redelivery backoff for the Node.js client, which supports only exponential backoff
+ * @param nodeJsBackoff the redelivery backoff for the Node.js client, which supports only exponential backoff
  */
 public record ClientSettingsPolicy(
         int bodyBytesMax,
@@ -27,7 +27,7 @@ public record ClientSettingsPolicy(
         Duration longPolling,
         int deliveryAttempts,
         List<Duration> redeliveryDelays,
-        Exponential nodeRedelivery) {
+        Exponential nodeJsBackoff) {
 
     public static final ClientSettingsPolicy DEFAULT = new ClientSettingsPolicy(
             ClientListenerFactory.BODY_BYTES_MAX,

@@ -24,7 +24,7 @@ final class IgnoredAccessKeyDetector {
      * Matches an authorization header with a nonempty access key. The header's presence is not enough, because
      * RocketMQ's Python client sends it even when it has no key.
      */
-    private static final Pattern WITH_KEY = Pattern.compile("Credential=[^,/\\s]");
+    private static final Pattern ACCESS_KEY_HEADER = Pattern.compile("Credential=[^,/\\s]");
 
     private final Set<String> reportedClients =
             Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
@@ -40,6 +40,6 @@ final class IgnoredAccessKeyDetector {
      */
     boolean shouldWarn(String clientId, Metadata headers) {
         String signed = headers.get(ClientHeaders.AUTHORIZATION);
-        return signed != null && WITH_KEY.matcher(signed).find() && reportedClients.add(clientId);
+        return signed != null && ACCESS_KEY_HEADER.matcher(signed).find() && reportedClients.add(clientId);
     }
 }

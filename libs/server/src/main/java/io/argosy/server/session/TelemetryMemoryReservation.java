@@ -10,8 +10,9 @@ import java.util.stream.Stream;
  */
 final class TelemetryMemoryReservation {
 
-    static final String EXHAUSTED = "this caller has used up its share of the server's session memory: close clients,"
-            + " reduce their topics, or give the server a larger heap";
+    static final String EXHAUSTED_TEXT =
+            "this caller has used up its share of the server's session memory: close clients,"
+                    + " reduce their topics, or give the server a larger heap";
 
     private static final int STREAM_BYTES = 1 << 10;
     private static final int NAME_OVERHEAD_BYTES = 64;
@@ -38,7 +39,7 @@ final class TelemetryMemoryReservation {
      */
     synchronized boolean reserve(ClientSessionAuthorizer.AccessClaim claim) {
         long bytes = STREAM_BYTES
-                + Stream.concat(claim.reads().stream(), claim.writes().stream())
+                + Stream.concat(claim.readTopics().stream(), claim.writeTopics().stream())
                         .mapToLong(topic -> NAME_OVERHEAD_BYTES + topic.length())
                         .sum();
         long increase = bytes - chargedBytes;

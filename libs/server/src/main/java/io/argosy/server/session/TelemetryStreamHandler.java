@@ -52,13 +52,13 @@ import org.slf4j.LoggerFactory;
 public final class TelemetryStreamHandler
         implements ServerCallHandler<ByteString, ByteString>, TransactionCheckStreams {
 
-    private static final int DEPARTED_MAX = 10_000;
+    private static final int TERMINATED_CLIENTS_MAX = 10_000;
 
     /**
      * The time after which a Telemetry stream is closed if its client's settings have not been accepted. The client
      * then opens a new stream, and may have the necessary permissions by then.
      */
-    static final Duration UNREGISTERED_MAX = Duration.ofSeconds(30);
+    static final Duration REGISTRATION_TIMEOUT = Duration.ofSeconds(30);
 
     /**
      * The maximum number of Telemetry streams per client. A client that opens more is misbehaving, and its oldest
@@ -88,7 +88,7 @@ public final class TelemetryStreamHandler
     private final ConcurrentHashMap<String, List<ClientStream>> streams = new ConcurrentHashMap<>();
 
     /** All open Telemetry streams, including those whose settings have not been accepted. */
-    private final Set<ClientStream> open = ConcurrentHashMap.newKeySet();
+    private final Set<ClientStream> openStreams = ConcurrentHashMap.newKeySet();
 
     /**
      * The clients that have announced their shutdown. Any Telemetry stream that they still open is closed at once.
@@ -99,7 +99,7 @@ public final class TelemetryStreamHandler
             Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
                 @Override
                 protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
-                    return size() > DEPARTED_MAX;
+                    return size() > TERMINATED_CLIENTS_MAX;
                 }
             }));
 
@@ -148,7 +148,7 @@ public final class TelemetryStreamHandler
         return streams.values().stream()
                 .flatMap(List::stream)
                 .flatMap(stream -> stream.claim.stream())
-                .map(AccessClaim::writes)
+                .map(AccessClaim::writeTopics)
                 .distinct()
                 .flatMap(List::stream)
                 .collect(Collectors.toSet());
@@ -159,7 +159,7 @@ public final class TelemetryStreamHandler
         Map<String, Set<String>> users = new HashMap<>();
         streams.forEach((client, all) -> all.stream()
                 .flatMap(stream -> stream.claim.stream())
-                .flatMap(said -> said.writes().stream())
+                .flatMap(said -> said.writeTopics().stream())
                 .forEach(topic ->
                         users.computeIfAbsent(topic, first -> new HashSet<>()).add(ClientKey.user(client))));
         return users;
@@ -170,7 +170,7 @@ public final class TelemetryStreamHandler
         return streams.entrySet().stream()
                 .filter(client -> client.getValue().stream()
                         .anyMatch(stream -> stream.claim
-                                .filter(said -> said.writes().contains(topic))
+                                .filter(said -> said.writeTopics().contains(topic))
                                 .isPresent()))
                 .map(Map.Entry::getKey)
                 .sorted()
@@ -222,7 +222,7 @@ public final class TelemetryStreamHandler
     public Optional<io.argosy.proto.v2.Status> routeProblem(
             ClientHeaders headers, ClientConnection connection, String topic) {
         return rejections
-                .why(key(headers))
+                .reasonOf(key(headers))
                 .or(() -> authorizer.routeProblem(headers, connection, topic))
                 .or(() -> connectionProblem(headers, connection));
     }
@@ -257,15 +257,15 @@ public final class TelemetryStreamHandler
 
     /** Closes all streams during shutdown, so that clients reconnect to another server. */
     public void completeAll() {
-        open.forEach(stream -> stream.close(Status.OK));
+        openStreams.forEach(stream -> stream.close(Status.OK));
     }
 
     /**
      * Closes the Telemetry streams of clients whose namespace has been added to or removed from the cluster. The full
      * names of their topics and consumer groups have changed, so they must reconnect and resend their settings.
      */
-    public void endRenamed() {
-        open.stream().filter(ClientStream::isRenamed).forEach(stream -> stream.close(Status.OK));
+    public void closeOnNamespaceChange() {
+        openStreams.stream().filter(ClientStream::hasNamespaceChanged).forEach(stream -> stream.close(Status.OK));
     }
 
     /** Returns the number of clients that have a Telemetry stream with accepted settings. */
@@ -278,31 +278,31 @@ public final class TelemetryStreamHandler
         ClientHeaders headers = ClientHeaders.of(metadata);
         ClientStream stream = new ClientStream(call, headers);
         call.sendHeaders(new Metadata());
-        Optional<io.argosy.proto.v2.Status> idProblem = headers.idProblem();
+        Optional<io.argosy.proto.v2.Status> idProblem = headers.clientIdProblem();
         if (idProblem.isPresent()) {
             stream.reject(idProblem.get());
             return new ServerCall.Listener<>() {};
         }
         if (authorizer.isUnauthenticated(headers)) {
-            stream.connection.keepSmall();
+            stream.connection.restrictStream();
         } else {
             String user = authorizer.identify(headers).user();
             if (user.isEmpty()) {
-                stream.connection.expectPromptMessages();
+                stream.connection.enableMessageTimeout();
             } else {
-                stream.connection.chargeTo(user);
+                stream.connection.chargeMemoryTo(user);
             }
             if (!stream.chargeTo(user)) {
                 return new ServerCall.Listener<>() {};
             }
         }
-        if (authorizer.ignoresKeys() && accessKeys.shouldWarn(headers.clientId(), metadata)) {
+        if (authorizer.isAccessControlOff() && accessKeys.shouldWarn(headers.clientId(), metadata)) {
             log.warn(
                     "a client sends an access key, which protects nothing: access control is off, and every client that"
                             + " reaches this port may do everything clientId={}",
                     headers.clientId());
         }
-        open.add(stream);
+        openStreams.add(stream);
         stream.endLaterIfUnregistered();
         call.request(1);
         return stream;
@@ -362,7 +362,7 @@ public final class TelemetryStreamHandler
          * The client key (client ID and user) under which this stream can be sent commands, or empty while the client's
          * settings are not accepted.
          */
-        private String registeredAs = "";
+        private String registeredKey = "";
 
         private boolean readWhenReady;
         /**
@@ -381,7 +381,7 @@ public final class TelemetryStreamHandler
          * Whether the workaround of resending the settings response to a Node.js client has run for this stream. Once
          * is enough, because that client waits for the response only once.
          */
-        private boolean resent;
+        private boolean settingsResent;
         /**
          * The memory reserved for this stream. Empty for an unauthenticated stream, which has a time limit instead.
          * Also empty for a client of RocketMQ's remoting protocol, whose memory the heartbeat handler reserves.
@@ -401,7 +401,7 @@ public final class TelemetryStreamHandler
         boolean chargeTo(String user) {
             if (connection.isGrpc()) {
                 memory = Optional.of(new TelemetryMemoryReservation(
-                        connection.shareOf(connection.limits().sessions(), user)));
+                        connection.shareOf(connection.limits().sessionBudget(), user)));
             }
             return reserve(AccessClaim.ofGroup(""));
         }
@@ -409,7 +409,7 @@ public final class TelemetryStreamHandler
         private boolean reserve(AccessClaim said) {
             boolean fits = memory.map(charged -> charged.reserve(said)).orElse(true);
             if (!fits) {
-                close(Status.RESOURCE_EXHAUSTED.withDescription(TelemetryMemoryReservation.EXHAUSTED));
+                close(Status.RESOURCE_EXHAUSTED.withDescription(TelemetryMemoryReservation.EXHAUSTED_TEXT));
             }
             return fits;
         }
@@ -417,16 +417,16 @@ public final class TelemetryStreamHandler
         @Override
         public void onMessage(ByteString message) {
             if (ProtobufFieldLimit.isExceeded(TelemetryCommand.getDescriptor(), message)) {
-                close(Status.INVALID_ARGUMENT.withDescription(ProtobufFieldLimit.EXCEEDED));
+                close(Status.INVALID_ARGUMENT.withDescription(ProtobufFieldLimit.LIMIT_EXCEEDED_TEXT));
                 return;
             }
             try {
-                received(TelemetryCommand.parseFrom(message));
+                onCommand(TelemetryCommand.parseFrom(message));
             } catch (InvalidProtocolBufferException e) {
                 close(Status.INVALID_ARGUMENT.withDescription("not a telemetry command"));
                 return;
             }
-            readOn();
+            requestNextMessage();
         }
 
         @Override
@@ -454,7 +454,7 @@ public final class TelemetryStreamHandler
         }
 
         private void onTermination() {
-            open.remove(this);
+            openStreams.remove(this);
             memory.ifPresent(TelemetryMemoryReservation::release);
             // Drop the names of the client's consumer group and topics to free their memory. A timer can keep this
             // stream reachable for another second.
@@ -470,11 +470,11 @@ public final class TelemetryStreamHandler
             String before;
             synchronized (this) {
                 String now = closed ? "" : client;
-                before = registeredAs;
+                before = registeredKey;
                 if (now.equals(before)) {
                     return;
                 }
-                registeredAs = now;
+                registeredKey = now;
             }
             if (!before.isEmpty()) {
                 unregister(before, this);
@@ -495,21 +495,21 @@ public final class TelemetryStreamHandler
             // The timer must not keep a closed stream, and thus its whole connection, in memory.
             WeakReference<ClientStream> stream = new WeakReference<>(this);
             scheduler.run(
-                    UNREGISTERED_MAX,
+                    REGISTRATION_TIMEOUT,
                     () -> Optional.ofNullable(stream.get()).ifPresent(ClientStream::endIfUnregistered));
         }
 
         private void endIfUnregistered() {
             boolean counted;
             synchronized (this) {
-                counted = !registeredAs.isEmpty();
+                counted = !registeredKey.isEmpty();
             }
             if (!counted) {
                 close(Status.OK);
             }
         }
 
-        private void received(TelemetryCommand command) {
+        private void onCommand(TelemetryCommand command) {
             switch (command.getCommandCase()) {
                 case SETTINGS -> settings(command.getSettings());
                 case THREAD_STACK_TRACE,
@@ -527,19 +527,19 @@ public final class TelemetryStreamHandler
             }
         }
 
-        boolean isRenamed() {
+        boolean hasNamespaceChanged() {
             return claim.isPresent() && !namespaces.get().isolated(namespace).equals(isolatedNamespace);
         }
 
         private void settings(Settings told) {
-            Qualified<Settings> named = RequestNamespaceResolver.in(told, headers.namespace(), namespaces.get());
-            if (named.mixed()) {
+            Qualified<Settings> named = RequestNamespaceResolver.qualify(told, headers.namespace(), namespaces.get());
+            if (named.mixedNamespaces()) {
                 reject(Qualified.MIXED_NAMESPACES);
                 return;
             }
             Settings sent = named.request();
             namespace = RequestNamespaceResolver.namespace(told, headers.namespace());
-            isolatedNamespace = named.isolated();
+            isolatedNamespace = named.isolatedNamespace();
             Outcome outcome = response.negotiate(sent, headers);
             if (outcome instanceof Outcome.Accepted accepted) {
                 TelemetryCommand answered = TelemetryCommand.newBuilder()
@@ -567,12 +567,13 @@ public final class TelemetryStreamHandler
         private void admit(AccessClaim said, Settings sent, TelemetryCommand answered) {
             claim = Optional.of(said);
             String client = key(headers);
-            rejections.forget(client);
+            rejections.remove(client);
             boolean late = terminatedClients.remove(client);
             // Check whether the client's namespace was added to or removed from the cluster while its settings were
-            // being processed. endRenamed() normally closes the streams that such a change affects, but it would have
+            // being processed. closeOnNamespaceChange() normally closes the streams that such a change affects, but it
+            // would have
             // missed this stream, whose topics were not recorded yet.
-            boolean renamed = isRenamed();
+            boolean renamed = hasNamespaceChanged();
             if (!late && !renamed) {
                 activityListener.onActivity(
                         client,
@@ -589,9 +590,9 @@ public final class TelemetryStreamHandler
             write(answered);
             if (late || renamed) {
                 close(Status.OK);
-            } else if (headers.node() && !resent && topics(sent) > 1) {
-                resent = true;
-                resend(answered, RESEND_COUNT);
+            } else if (headers.node() && !settingsResent && topics(sent) > 1) {
+                settingsResent = true;
+                resendSettings(answered, RESEND_COUNT);
             }
         }
 
@@ -647,10 +648,10 @@ public final class TelemetryStreamHandler
             return may;
         }
 
-        private void resend(TelemetryCommand told, int times) {
+        private void resendSettings(TelemetryCommand told, int times) {
             scheduler.run(Duration.ofSeconds(1), () -> {
                 if (write(told) && times > 1) {
-                    resend(told, times - 1);
+                    resendSettings(told, times - 1);
                 }
             });
         }
@@ -659,7 +660,7 @@ public final class TelemetryStreamHandler
          * Asks gRPC for the client's next message, but only once the client has read the previous responses, so that
          * responses cannot pile up in memory.
          */
-        private void readOn() {
+        private void requestNextMessage() {
             synchronized (this) {
                 if (closed) {
                     return;

@@ -28,7 +28,7 @@ public interface TransactionCheckStreams {
     }
 
     /** Returns whether the producer may be asked for the outcome of transactions that the given user started. */
-    default boolean isOf(String producer, String user) {
+    default boolean mayReceiveCheck(String producer, String user) {
         return ClientKey.user(producer).equals(user);
     }
 

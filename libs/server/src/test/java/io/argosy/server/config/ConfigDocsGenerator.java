@@ -14,9 +14,9 @@ public final class ConfigDocsGenerator {
             table.append("| `")
                     .append(key.name())
                     .append("` | ")
-                    .append(shownDefault(key))
+                    .append(formatDefault(key))
                     .append(" | ");
-            table.append(key.type().allowed())
+            table.append(key.type().allowedValues())
                     .append(" | ")
                     .append(key.doc().replace("|", "\\|"))
                     .append(" |\n");
@@ -40,7 +40,7 @@ public final class ConfigDocsGenerator {
         return document.substring(0, from + begin.length()) + content + document.substring(to);
     }
 
-    private static String shownDefault(ConfigKey<?> key) {
+    private static String formatDefault(ConfigKey<?> key) {
         return key.defaultText()
                 .map(value -> value.isEmpty() ? "none" : "`" + value + "`")
                 .orElse("**required**");

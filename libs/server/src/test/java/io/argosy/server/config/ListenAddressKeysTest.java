@@ -21,7 +21,7 @@ final class ListenAddressKeysTest {
     private static List<String> conflicts(String yaml) {
         ResolvedConfig config = new ConfigSources(Optional.of(YamlFile.parse("broker.yaml", yaml)), Map.of(), List.of())
                 .load(List.of(CLIENT_HOST, CLIENT_PORT, PEER_HOST, PEER_PORT));
-        return ListenAddressKeys.conflicts(
+        return ListenAddressKeys.portConflicts(
                 config,
                 List.of(new ListenAddressKeys(CLIENT_HOST, CLIENT_PORT), new ListenAddressKeys(PEER_HOST, PEER_PORT)));
     }

@@ -29,7 +29,7 @@ final class ResolvedConfigTest {
             "Shortest election timeout");
     private static final ConfigKey<Long> CACHE = ConfigKey.of(
                     "log.cache", ConfigValueType.bytes(1 << 20, 1L << 40), 64L << 20, "Cache")
-            .formerly("memory.oldCache");
+            .withFormerName("memory.oldCache");
     private static final ConfigKey<Integer> ID =
             ConfigKey.required("replica.id", ConfigValueType.integer(1, 1023), "Id");
     private static final ConfigKey<SortedMap<Integer, HostPort>> PEERS = ConfigKey.of(
@@ -39,7 +39,7 @@ final class ResolvedConfigTest {
             "Peers");
     private static final ConfigKey<List<HostPort>> SERVERS = ConfigKey.of(
             "namesrv.servers", ConfigValueType.listOf(ConfigValueType.hostPort()), List.of(), "Name servers");
-    private static final ConfigKey<Boolean> AUTO =
+    private static final ConfigKey<Boolean> AUTO_CREATE =
             ConfigKey.of("topic.autoCreate", ConfigValueType.bool(), true, "Whether to create unknown topics");
     private static final ConfigKey<TimeUnit> UNIT =
             ConfigKey.of("topic.unit", ConfigValueType.oneOf(TimeUnit.class), TimeUnit.DAYS, "Unit");
@@ -51,7 +51,7 @@ final class ResolvedConfigTest {
             "g1",
             "Name");
     private static final List<ConfigKey<?>> KEYS =
-            List.of(HEARTBEAT, ELECTION_MIN, CACHE, ID, PEERS, SERVERS, AUTO, UNIT, DIRECTORY, NAME);
+            List.of(HEARTBEAT, ELECTION_MIN, CACHE, ID, PEERS, SERVERS, AUTO_CREATE, UNIT, DIRECTORY, NAME);
 
     @Test
     void defaultsApplyWhereNothingIsSet() {
@@ -66,9 +66,9 @@ final class ResolvedConfigTest {
 
     @Test
     void booleansAreReadInAnyLetterCase() {
-        assertThat(sources("replica.id: 1\ntopic.autoCreate: FALSE").load(KEYS).get(AUTO))
+        assertThat(sources("replica.id: 1\ntopic.autoCreate: FALSE").load(KEYS).get(AUTO_CREATE))
                 .isFalse();
-        assertThat(sources("replica.id: 1\ntopic.autoCreate: True").load(KEYS).get(AUTO))
+        assertThat(sources("replica.id: 1\ntopic.autoCreate: True").load(KEYS).get(AUTO_CREATE))
                 .isTrue();
     }
 
@@ -102,7 +102,7 @@ final class ResolvedConfigTest {
                 .containsEntry(2, new HostPort("broker-two", 10922))
                 .containsEntry(3, new HostPort("::1", 10932));
         assertThat(config.get(SERVERS)).containsExactly(new HostPort("127.0.0.1", 8082), new HostPort("other", 8082));
-        assertThat(config.get(AUTO)).isFalse();
+        assertThat(config.get(AUTO_CREATE)).isFalse();
         assertThat(config.get(UNIT)).isEqualTo(TimeUnit.HOURS);
         assertThat(config.get(DIRECTORY)).contains(Path.of("/tmp/x"));
     }
@@ -123,7 +123,7 @@ final class ResolvedConfigTest {
 
     @Test
     void camelCaseKeyMapsToSnakeCaseVariable() {
-        assertThat(ELECTION_MIN.variable()).isEqualTo("ARGOSY_RAFT_ELECTION_MIN");
+        assertThat(ELECTION_MIN.envVariable()).isEqualTo("ARGOSY_RAFT_ELECTION_MIN");
     }
 
     @Test
@@ -146,7 +146,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void unknownSectionIsAProblemOfItsOwn() {
+    void unknownSectionIsReported() {
         assertProblems("replica.id: 1\nzoo:\n  keeper: 1\n", "broker.yaml:2:1: unknown key 'zoo'");
     }
 
@@ -165,7 +165,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void missingRequiredKeySaysHowToSetIt() {
+    void missingRequiredKeyErrorExplainsHowToSetIt() {
         assertProblems(
                 "",
                 "key 'replica.id' must be set, in the file, as ARGOSY_REPLICA_ID or with --replica.id=... "
@@ -173,7 +173,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void everyProblemIsReportedAtOnce() {
+    void allErrorsAreReportedTogether() {
         ConfigSources sources = new ConfigSources(
                 sources("topic:\n  autoCreate: yes\n  unit: weeks\n").file(),
                 Map.of("ARGOSY_REPLICA_ID", "4711"),
@@ -221,9 +221,10 @@ final class ResolvedConfigTest {
                             .load(KEYS)
                             .get(DIRECTORY))
                     .isEmpty();
-            assertThat(YamlFile.parse("file", "key: " + quoted).texts(List.of("key")))
+            assertThat(YamlFile.parse("file", "key: " + quoted).valuesByKey(List.of("key")))
                     .containsEntry("key", spelling);
-            assertThat(YamlFile.parse("file", spelling).texts(List.of("key"))).isEmpty();
+            assertThat(YamlFile.parse("file", spelling).valuesByKey(List.of("key")))
+                    .isEmpty();
             assertProblems(
                     "replica.id: 1\nraft: " + quoted,
                     "broker.yaml:2:7: 'raft' is a section; expected 'key: value' lines below it");
@@ -246,7 +247,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void misspeltVariableIsRejectedAndAForeignOneIsNot() {
+    void misspelledEnvVariableIsRejectedButUnrelatedVariablesAreIgnored() {
         Map<String, String> foreign = Map.of("ARGOSY_REPLICA_ID", "1", "ARGOSY_JAVA_OPTS", "-Xmx1g");
         Map<String, String> misspelt = Map.of("ARGOSY_REPLICA_ID", "1", "ARGOSY_RAFT_HARTBEAT", "1s");
 
@@ -282,7 +283,7 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void rejectionOfAComponentBecomesAProblemOfTheConfiguration() {
+    void componentValidationFailureIsReportedAsAConfigError() {
         ResolvedConfig config = sources("replica.id: 1\nraft.heartbeat: 60ms\n").load(KEYS);
 
         assertThatThrownBy(() -> config.build(HEARTBEAT, c -> {
@@ -319,13 +320,13 @@ final class ResolvedConfigTest {
     }
 
     @Test
-    void commandLineIsConfigFileAndOverrides() {
+    void commandLineIsParsedIntoConfigFileAndOverrides() {
         ServerArguments arguments = ServerArguments.parse(
                 List.of("--config", "broker.yaml", "--raft.heartbeat=60ms", "--set", "replica.id=1", "--check"));
 
         assertThat(arguments.configFile()).contains(Path.of("broker.yaml"));
         assertThat(arguments.flags()).containsExactly("raft.heartbeat=60ms", "replica.id=1");
-        assertThat(arguments.check()).isTrue();
+        assertThat(arguments.checkOnly()).isTrue();
         assertThatThrownBy(() -> ServerArguments.parse(List.of("start", "--config")))
                 .hasMessageContaining("argument 'start' not understood")
                 .hasMessageContaining("--config: value missing");

@@ -28,7 +28,7 @@ class SecretFileCheckerTest {
         SecretFileChecker secret = file("0123456789abcdef");
 
         setPermissions("rw-r--r--", "rwxr-xr-x");
-        assertThat(secret.openToAll())
+        assertThat(secret.worldReadableError())
                 .hasValueSatisfying(text -> assertThat(text).contains("chmod o= " + secret.file()));
         assertThat(new SecretFileChecker(secret.file(), Map.of("KUBERNETES_SERVICE_HOST", "10.0.0.1"))
                         .permissionError())
@@ -36,28 +36,28 @@ class SecretFileCheckerTest {
                 .isEmpty();
 
         setPermissions("rw-r-----", "rwxr-xr-x");
-        assertThat(secret.openToAll()).isEmpty();
+        assertThat(secret.worldReadableError()).isEmpty();
         setPermissions("rw-r--r--", "rwx------");
-        assertThat(secret.openToAll()).as("others cannot reach it").isEmpty();
+        assertThat(secret.worldReadableError()).as("others cannot reach it").isEmpty();
     }
 
     @Test
     void byteOrderMarkIsReported() throws Exception {
-        assertThat(file("\uFEFFb7ad6b7169203331").warning())
+        assertThat(file("\uFEFFb7ad6b7169203331").weakSecretWarning())
                 .hasValueSatisfying(text -> assertThat(text).contains("byte order mark"));
     }
 
     @Test
     void secretThatRepeatsItselfIsWeak() throws Exception {
         for (String weak : new String[] {"aaaaaaaaaaaaaaaa\n", "secretsecretsecretsecret", "f".repeat(64)}) {
-            assertThat(file(weak).warning()).as(weak).isPresent();
+            assertThat(file(weak).weakSecretWarning()).as(weak).isPresent();
         }
         for (String good : new String[] {
             "b7ad6b7169203331",
             "b7ad6b71692033310af7651916cd43dd8448eb211c80319cb7ad6b7169203331\n",
             "x9!Kd-pQ2#vLm7+Rt"
         }) {
-            assertThat(file(good).warning()).as(good).isEmpty();
+            assertThat(file(good).weakSecretWarning()).as(good).isEmpty();
         }
     }
 }

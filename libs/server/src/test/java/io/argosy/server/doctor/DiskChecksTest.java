@@ -17,11 +17,11 @@ final class DiskChecksTest {
     private SystemCheckResult fsyncOf(long millis) {
         AtomicLong nanos = new AtomicLong();
         return new DiskChecks(LinuxSystemInfo.at(directory), directory.resolve("not/there/yet"))
-                .fsync(Duration.ofMillis(150), () -> nanos.addAndGet(millis * 1_000_000));
+                .checkFsyncLatency(Duration.ofMillis(150), () -> nanos.addAndGet(millis * 1_000_000));
     }
 
     @Test
-    void slowFsyncIsAWarningOrAProblemIfItCausesElections() {
+    void slowFsyncIsAWarningUnlessSlowEnoughToCauseElections() {
         assertThat(fsyncOf(10).verdict()).isEqualTo(Verdict.FINE);
         assertThat(fsyncOf(149).verdict()).isEqualTo(Verdict.ADVICE);
         assertThat(fsyncOf(150).line()).startsWith("fsync: p99 of 150.0 ms, and should be p99 of 10 ms at most");

@@ -65,10 +65,10 @@ final class RequestOwnerGroupResolverTest {
     }
 
     private static Optional<String> group(ClientRpcMethod method, ByteString request) {
-        return RequestOwnerGroupResolver.of(method, request).in(ROUTES).map(BrokerGroup::name);
+        return RequestOwnerGroupResolver.of(method, request).resolve(ROUTES).map(BrokerGroup::name);
     }
 
-    private static ByteString receive(String broker) {
+    private static ByteString receiveRequest(String broker) {
         return ReceiveMessageRequest.newBuilder()
                 .setMessageQueue(MessageQueue.newBuilder()
                         .setTopic(TOPIC)
@@ -78,14 +78,15 @@ final class RequestOwnerGroupResolverTest {
     }
 
     @Test
-    void queueBelongsToTheGroupThatItsRouteNamed() {
-        assertThat(group(ClientRpcMethod.RECEIVE_MESSAGE, receive("g2"))).hasValue("g2");
-        assertThat(group(ClientRpcMethod.RECEIVE_MESSAGE, receive("g1/3"))).hasValue("g1");
+    void queueRequestResolvesToTheBrokerGroupInItsRoute() {
+        assertThat(group(ClientRpcMethod.RECEIVE_MESSAGE, receiveRequest("g2"))).hasValue("g2");
+        assertThat(group(ClientRpcMethod.RECEIVE_MESSAGE, receiveRequest("g1/3")))
+                .hasValue("g1");
     }
 
     /** Only g1 lacks the topic, so that its name alone leads there. */
     @Test
-    void handleBelongsToTheGroupThatMadeIt() {
+    void handleResolvesToTheBrokerGroupThatIssuedIt() {
         byte[] receipt = new byte[50];
         ByteBuffer.wrap(receipt).putLong(38, (long) HandleBrokerGroupParser.groupHash("g1") << 44);
         byte[] waiting = new byte[40];
@@ -133,7 +134,7 @@ final class RequestOwnerGroupResolverTest {
 
     @Test
     void requestWithoutABrokerGroupGoesToAResponsiveGroupThatHasTheTopic() {
-        assertThat(group(ClientRpcMethod.RECEIVE_MESSAGE, receive(""))).hasValue("g3");
+        assertThat(group(ClientRpcMethod.RECEIVE_MESSAGE, receiveRequest(""))).hasValue("g3");
         assertThat(group(
                         ClientRpcMethod.RECALL_MESSAGE,
                         RecallMessageRequest.newBuilder()

@@ -9,19 +9,19 @@ import org.junit.jupiter.api.Test;
 
 final class ByteBudgetTest {
 
-    private static final int SMALL = ByteBudget.SMALL_BYTES_MAX;
-    private static final int LARGE = SMALL + 1;
+    private static final int SMALL_BYTES = ByteBudget.SMALL_BYTES_MAX;
+    private static final int LARGE_BYTES = SMALL_BYTES + 1;
 
     @Test
     void largeRequestsLeaveAQuarterForSmallRequests() {
-        ByteBudget budget = new ByteBudget(8 * LARGE, 10);
+        ByteBudget budget = new ByteBudget(8 * LARGE_BYTES, 10);
 
         int large = 0;
-        while (budget.tryReserve(LARGE)) {
+        while (budget.tryReserve(LARGE_BYTES)) {
             large++;
         }
         int small = 0;
-        while (budget.tryReserve(SMALL)) {
+        while (budget.tryReserve(SMALL_BYTES)) {
             small++;
         }
 
@@ -31,7 +31,7 @@ final class ByteBudgetTest {
     }
 
     @Test
-    void requestLargerThanTheBudgetIsAdmittedOnItsOwn() {
+    void oversizedRequestIsAdmittedOnlyWhenTheBudgetIsUnused() {
         ByteBudget budget = new ByteBudget(1000, 10);
 
         assertThat(budget.tryReserve(5000)).isTrue();
@@ -47,9 +47,9 @@ final class ByteBudgetTest {
         List<String> admitted = new ArrayList<>();
         budget.forceReserve(1000);
 
-        budget.await(600, () -> admitted.add("600"));
-        budget.await(300, () -> admitted.add("300"));
-        budget.await(200, () -> admitted.add("200"));
+        budget.reserveAsync(600, () -> admitted.add("600"));
+        budget.reserveAsync(300, () -> admitted.add("300"));
+        budget.reserveAsync(200, () -> admitted.add("200"));
         assertThat(admitted).isEmpty();
 
         budget.release(500);
@@ -67,9 +67,9 @@ final class ByteBudgetTest {
         List<String> admitted = new ArrayList<>();
         budget.forceReserve(1000);
         PendingReservation first =
-                budget.await(1000, () -> admitted.add("first")).orElseThrow();
+                budget.reserveAsync(1000, () -> admitted.add("first")).orElseThrow();
         PendingReservation second =
-                budget.await(1000, () -> admitted.add("second")).orElseThrow();
+                budget.reserveAsync(1000, () -> admitted.add("second")).orElseThrow();
 
         assertThat(first.cancel()).isTrue();
         budget.release(1000);
@@ -84,33 +84,33 @@ final class ByteBudgetTest {
         ByteBudget budget = new ByteBudget(1000, 2);
         budget.forceReserve(1000);
 
-        assertThat(budget.await(1, () -> {})).isPresent();
-        assertThat(budget.await(1, () -> {})).isPresent();
-        assertThat(budget.await(1, () -> {})).isEmpty();
+        assertThat(budget.reserveAsync(1, () -> {})).isPresent();
+        assertThat(budget.reserveAsync(1, () -> {})).isPresent();
+        assertThat(budget.reserveAsync(1, () -> {})).isEmpty();
     }
 
     @Test
     void callerShareIsCappedByFreeSpaceButAdmitsSmallReservations() {
-        ByteBudget budget = new ByteBudget(100L * LARGE, 10);
+        ByteBudget budget = new ByteBudget(100L * LARGE_BYTES, 10);
 
-        assertThat(fill(budget.of("a"), LARGE)).isEqualTo(50);
-        budget.of("b").forceReserve(20L * LARGE);
+        assertThat(reserveUntilFull(budget.forUser("a"), LARGE_BYTES)).isEqualTo(50);
+        budget.forUser("b").forceReserve(20L * LARGE_BYTES);
 
-        assertThat(budget.of("a").tryReserve(LARGE)).isFalse();
-        assertThat(budget.of("a").tryReserve(100)).isTrue();
+        assertThat(budget.forUser("a").tryReserve(LARGE_BYTES)).isFalse();
+        assertThat(budget.forUser("a").tryReserve(100)).isTrue();
     }
 
     @Test
     void smallReservationsOfOneCallerLeaveSpaceForOthers() {
         ByteBudget budget = new ByteBudget(1600, 10);
 
-        assertThat(fill(budget.of("a"), 1)).isEqualTo(900);
-        assertThat(fill(budget.of("b"), 1)).isEqualTo(550);
-        assertThat(budget.of("a").isFull()).isTrue();
-        assertThat(budget.of("c").isFull()).isFalse();
+        assertThat(reserveUntilFull(budget.forUser("a"), 1)).isEqualTo(900);
+        assertThat(reserveUntilFull(budget.forUser("b"), 1)).isEqualTo(550);
+        assertThat(budget.forUser("a").isFull()).isTrue();
+        assertThat(budget.forUser("c").isFull()).isFalse();
 
-        budget.of("a").release(900);
-        assertThat(budget.of("b").tryReserve(1)).isTrue();
+        budget.forUser("a").release(900);
+        assertThat(budget.forUser("b").tryReserve(1)).isTrue();
     }
 
     @Test
@@ -118,16 +118,17 @@ final class ByteBudgetTest {
         ByteBudget budget = new ByteBudget(1000, 4);
         budget.forceReserve(1000);
 
-        assertThat(budget.of("a").await(1, () -> {})).isPresent();
-        ByteBudget.PendingReservation second = budget.of("a").await(1, () -> {}).orElseThrow();
-        assertThat(budget.of("a").await(1, () -> {})).isEmpty();
-        assertThat(budget.of("b").await(1, () -> {})).isPresent();
+        assertThat(budget.forUser("a").reserveAsync(1, () -> {})).isPresent();
+        ByteBudget.PendingReservation second =
+                budget.forUser("a").reserveAsync(1, () -> {}).orElseThrow();
+        assertThat(budget.forUser("a").reserveAsync(1, () -> {})).isEmpty();
+        assertThat(budget.forUser("b").reserveAsync(1, () -> {})).isPresent();
 
         second.cancel();
-        assertThat(budget.of("a").await(1, () -> {})).isPresent();
+        assertThat(budget.forUser("a").reserveAsync(1, () -> {})).isPresent();
     }
 
-    private static int fill(ByteBudget share, long bytes) {
+    private static int reserveUntilFull(ByteBudget share, long bytes) {
         int taken = 0;
         while (share.tryReserve(bytes)) {
             taken++;

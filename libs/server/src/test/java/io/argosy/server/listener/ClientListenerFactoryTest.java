@@ -102,7 +102,7 @@ final class ClientListenerFactoryTest {
     }
 
     @Test
-    void clientThatTrustsTheCertificateMayCheckIt() throws Exception {
+    void clientCanVerifyTheServerCertificate() throws Exception {
         SelfSignedCertificate certificate = SelfSignedCertificate.create("argosy", Instant.now(), new SecureRandom());
         Server checked = TestListeners.start(
                 ClientPortTls.of(certificate), ClientLimits.ofProcess(1 << 10), new OneGroup().bindService());
@@ -119,7 +119,7 @@ final class ClientListenerFactoryTest {
     }
 
     @Test
-    void garbageClosesItsOwnConnectionOnly() throws Exception {
+    void malformedInputClosesOnlyItsOwnConnection() throws Exception {
         byte[] noise = new byte[4096];
         new Random(7).nextBytes(noise);
         noise[0] = 'x';
@@ -131,7 +131,7 @@ final class ClientListenerFactoryTest {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.getPort())) {
                 socket.setSoTimeout(60_000);
                 socket.getOutputStream().write(garbage);
-                drain(socket.getInputStream());
+                readUntilClosed(socket.getInputStream());
             }
         }
 
@@ -194,7 +194,7 @@ final class ClientListenerFactoryTest {
 
     /** The port accepts no faster than it checks: one that is not counted slows those after it. */
     @Test
-    void refusedConnectionsCountAsChecked() throws Exception {
+    void refusedConnectionsDoNotStallTheAcceptThrottle() throws Exception {
         ClientLimits limits = ClientLimits.ofProcess(1 << 10, 1);
         Server few = TestListeners.start(tls, limits);
         List<SocketChannel> connections = new ArrayList<>();
@@ -221,7 +221,7 @@ final class ClientListenerFactoryTest {
     }
 
     /** Returns when the server has closed the connection, orderly or not. */
-    private static void drain(InputStream in) throws Exception {
+    private static void readUntilClosed(InputStream in) throws Exception {
         try {
             in.readAllBytes();
         } catch (java.net.SocketTimeoutException e) {

@@ -63,7 +63,7 @@ final class ClientTlsTest {
     private PemFiles files;
     private ClientPortTls tls;
     private Server server;
-    private final EchoUserService tell = new EchoUserService();
+    private final EchoUserService echoService = new EchoUserService();
 
     /** Tells whose certificate the server has seen. */
     private static final class EchoUserService extends RaftPeerGrpc.RaftPeerImplBase implements ServerInterceptor {
@@ -82,7 +82,10 @@ final class ClientTlsTest {
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
             forwarded = ClientHeaders.of(headers).forwarded();
             return Contexts.interceptCall(
-                    Context.current().withValue(USER, ClientHeaders.of(headers).certifiedUser()), call, headers, next);
+                    Context.current().withValue(USER, ClientHeaders.of(headers).certificateUser()),
+                    call,
+                    headers,
+                    next);
         }
     }
 
@@ -92,14 +95,15 @@ final class ClientTlsTest {
         files = new PemFiles(directory.resolve("server.pem"), directory.resolve("server.key"));
         caFile = directory.resolve("authority.pem");
         Files.writeString(caFile, PemCodec.of(authority.certificate()));
-        write(authority.forServer("broker-1", now, YEAR, RANDOM));
+        writeCertificate(authority.forServer("broker-1", now, YEAR, RANDOM));
         tls = ClientPortTls.of(
                 new ServerTlsConfig(Optional.of(files), Optional.of(caFile), TlsUse.REQUIRED, TlsUse.PREFERRED),
                 peers,
                 "test",
                 now,
                 RANDOM);
-        server = TestListeners.start(tls, ClientLimits.ofProcess(1 << 10), ServerInterceptors.intercept(tell, tell));
+        server = TestListeners.start(
+                tls, ClientLimits.ofProcess(1 << 10), ServerInterceptors.intercept(echoService, echoService));
     }
 
     @AfterEach
@@ -108,7 +112,7 @@ final class ClientTlsTest {
         server.shutdownNow();
     }
 
-    private void write(CertificateAuthority.IssuedCertificate issued) throws Exception {
+    private void writeCertificate(CertificateAuthority.IssuedCertificate issued) throws Exception {
         Files.writeString(files.certificateChain(), PemCodec.of(issued.certificate()));
         Files.writeString(files.key(), PemCodec.of(issued.key()));
     }
@@ -169,7 +173,7 @@ final class ClientTlsTest {
     @Test
     void onlyServersMayActOnBehalfOfUsers() throws Exception {
         Metadata claim = new Metadata();
-        claim.put(ClientHeaders.CERTIFIED_USER, "admin");
+        claim.put(ClientHeaders.CERTIFICATE_USER, "admin");
         NettyChannelBuilder anybody = channel().sslContext(client().build());
         NettyChannelBuilder otherServer = channel();
         tls.configureChannel(otherServer);
@@ -188,9 +192,9 @@ final class ClientTlsTest {
         tls.configureChannel(otherServer);
 
         call(channel().sslContext(client().build()).intercept(MetadataUtils.newAttachHeadersInterceptor(claim)));
-        assertThat(tell.forwarded).isFalse();
+        assertThat(echoService.forwarded).isFalse();
         call(otherServer.intercept(MetadataUtils.newAttachHeadersInterceptor(claim)));
-        assertThat(tell.forwarded).isTrue();
+        assertThat(echoService.forwarded).isTrue();
     }
 
     @Test
@@ -202,7 +206,7 @@ final class ClientTlsTest {
         tls.reload();
         assertThat(call(channel().sslContext(client().build()))).isEmpty();
 
-        write(other.forServer("broker-1", now, Duration.ofDays(3), RANDOM));
+        writeCertificate(other.forServer("broker-1", now, Duration.ofDays(3), RANDOM));
         tls.reload();
         authority = other;
         assertThat(call(channel().sslContext(client().build()))).isEmpty();
@@ -220,7 +224,7 @@ final class ClientTlsTest {
         assertThat(call(channel().sslContext(client().build()))).isEmpty();
         assertThat(tls.describe(now).getCertificateSeconds()).isEqualTo(YEAR.toSeconds());
 
-        write(next);
+        writeCertificate(next);
         tls.reload();
         assertThat(tls.describe(now).getCertificateSeconds())
                 .isEqualTo(Duration.ofDays(3).toSeconds());

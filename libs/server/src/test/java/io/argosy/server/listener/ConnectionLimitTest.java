@@ -14,15 +14,17 @@ final class ConnectionLimitTest {
 
     private long files = 100;
     private long nowNanos = 12345;
-    private final List<Client> open = new ArrayList<>();
+    private final List<Client> openClients = new ArrayList<>();
 
     private final ConnectionLimit limit = new ConnectionLimit(
             1000,
             new FileDescriptorCounter() {
                 @Override
-                public long open() {
+                public long openCount() {
                     return files
-                            + open.stream().filter(client -> !client.closed).count();
+                            + openClients.stream()
+                                    .filter(client -> !client.closed)
+                                    .count();
                 }
 
                 @Override
@@ -39,7 +41,7 @@ final class ConnectionLimitTest {
         boolean closed;
 
         @Override
-        public int newestCall() {
+        public int lastCallId() {
             return calls;
         }
 
@@ -49,61 +51,61 @@ final class ConnectionLimitTest {
         }
 
         @Override
-        public void end() {
+        public void disconnect() {
             closed = true;
         }
     }
 
     @Test
-    void tenthOfTheDescriptorsStaysFreeHoweverManyFilesThereAre() {
-        assertThat(openAll()).isEqualTo(400 - 40 - 100);
+    void tenPercentOfFileDescriptorsStayFreeRegardlessOfOpenFiles() {
+        assertThat(openUntilRejected()).isEqualTo(400 - 40 - 100);
 
         files += 30; // The log grows.
         advanceSeconds(2);
         close(20);
-        assertThat(openAll()).isZero();
+        assertThat(openUntilRejected()).isZero();
         close(20);
-        assertThat(openAll()).isEqualTo(10);
+        assertThat(openUntilRejected()).isEqualTo(10);
     }
 
     @Test
     void leastUsedConnectionsAreClosedWhenTheLogNeedsDescriptors() {
-        assertThat(openAll()).isEqualTo(260);
+        assertThat(openUntilRejected()).isEqualTo(260);
         limit.enforce();
-        assertThat(ended()).isEmpty();
+        assertThat(disconnectedIndexes()).isEmpty();
 
         files += 3;
         advanceSeconds(2);
-        open.forEach(client -> client.calls++);
-        open.get(7).calls--;
-        open.get(100).calls--;
-        open.get(259).calls--;
+        openClients.forEach(client -> client.calls++);
+        openClients.get(7).calls--;
+        openClients.get(100).calls--;
+        openClients.get(259).calls--;
         limit.enforce();
-        assertThat(ended()).containsExactlyInAnyOrder(7, 100, 259);
+        assertThat(disconnectedIndexes()).containsExactlyInAnyOrder(7, 100, 259);
 
         advanceSeconds(2);
         limit.enforce();
-        assertThat(ended()).hasSize(3);
+        assertThat(disconnectedIndexes()).hasSize(3);
     }
 
     @Test
     void idleConnectionIsEventuallyEvicted() {
-        openAll();
-        open.get(3).hasActiveCall = true;
+        openUntilRejected();
+        openClients.get(3).hasActiveCall = true;
         limit.enforce();
         advanceSeconds(9);
-        open.forEach(client -> client.calls++);
-        open.get(3).calls--;
-        open.get(4).calls--;
+        openClients.forEach(client -> client.calls++);
+        openClients.get(3).calls--;
+        openClients.get(4).calls--;
         limit.enforce();
         assertThat(limit.tryOpen(new Client())).isFalse();
 
         advanceSeconds(2);
         limit.enforce();
         assertThat(limit.tryOpen(new Client())).isTrue();
-        assertThat(ended()).containsExactly(4);
+        assertThat(disconnectedIndexes()).containsExactly(4);
         assertThat(limit.tryOpen(new Client())).isFalse();
-        assertThat(limit.open()).isEqualTo(260);
+        assertThat(limit.openCount()).isEqualTo(260);
     }
 
     @Test
@@ -114,26 +116,26 @@ final class ConnectionLimitTest {
             assertThat(small.tryOpen(new Client())).isTrue();
         }
         assertThat(small.tryOpen(new Client())).isFalse();
-        assertThat(small.open()).isEqualTo(3);
+        assertThat(small.openCount()).isEqualTo(3);
         assertThat(small.max()).isEqualTo(3);
     }
 
     @Test
     void onlyAFewRejectedConnectionsStayOpenToReceiveTheReason() {
-        assertThat(limit.mayNotify(client(1, 1001))).isFalse();
-        assertThat(limit.mayNotify(client(1, 1002))).isTrue();
-        assertThat(limit.mayNotify(client(1, 1003))).isFalse();
+        assertThat(limit.maySendRejection(client(1, 1001))).isFalse();
+        assertThat(limit.maySendRejection(client(1, 1002))).isTrue();
+        assertThat(limit.maySendRejection(client(1, 1003))).isFalse();
 
         for (int machine = 2; machine <= 10; machine++) {
-            assertThat(limit.mayNotify(client(machine, 1001))).isFalse();
-            assertThat(limit.mayNotify(client(machine, 1002))).isTrue();
+            assertThat(limit.maySendRejection(client(machine, 1001))).isFalse();
+            assertThat(limit.maySendRejection(client(machine, 1002))).isTrue();
         }
-        assertThat(limit.mayNotify(client(11, 1001))).isFalse();
-        assertThat(limit.mayNotify(client(11, 1002))).isFalse();
+        assertThat(limit.maySendRejection(client(11, 1001))).isFalse();
+        assertThat(limit.maySendRejection(client(11, 1002))).isFalse();
 
-        limit.onNotified();
-        assertThat(limit.mayNotify(client(11, 1003))).isFalse();
-        assertThat(limit.mayNotify(client(11, 1004))).isTrue();
+        limit.onRejectionSent();
+        assertThat(limit.maySendRejection(client(11, 1003))).isFalse();
+        assertThat(limit.maySendRejection(client(11, 1004))).isTrue();
     }
 
     private static InetSocketAddress client(int machine, int port) {
@@ -148,28 +150,28 @@ final class ConnectionLimitTest {
         nowNanos += TimeUnit.SECONDS.toNanos(seconds);
     }
 
-    private int openAll() {
+    private int openUntilRejected() {
         int opened = 0;
         while (true) {
             Client client = new Client();
             if (!limit.tryOpen(client)) {
                 return opened;
             }
-            open.add(client);
+            openClients.add(client);
             opened++;
         }
     }
 
     private void close(int count) {
         for (int i = 0; i < count; i++) {
-            limit.closed(open.remove(open.size() - 1));
+            limit.closed(openClients.remove(openClients.size() - 1));
         }
     }
 
-    private List<Integer> ended() {
+    private List<Integer> disconnectedIndexes() {
         List<Integer> numbers = new ArrayList<>();
-        for (int i = 0; i < open.size(); i++) {
-            if (open.get(i).closed) {
+        for (int i = 0; i < openClients.size(); i++) {
+            if (openClients.get(i).closed) {
                 numbers.add(i);
             }
         }

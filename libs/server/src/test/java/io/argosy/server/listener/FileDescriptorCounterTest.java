@@ -6,31 +6,31 @@ import org.junit.jupiter.api.Test;
 
 final class FileDescriptorCounterTest {
 
-    private long open = 690;
+    private long openCount = 690;
 
     /** As the JDK does when there is no descriptor left for the folder that it counts. */
     private long count() {
-        if (open == 700) {
+        if (openCount == 700) {
             throw new InternalError("Unable to open directory /proc/self/fd");
         }
-        return open;
+        return openCount;
     }
 
     @Test
     void lastCountIsKeptWhenDescriptorsAreExhausted() {
-        FileDescriptorCounter descriptors = FileDescriptorCounter.counted(this::count, () -> 700);
-        assertThat(descriptors.open()).isEqualTo(690);
+        FileDescriptorCounter descriptors = FileDescriptorCounter.of(this::count, () -> 700);
+        assertThat(descriptors.openCount()).isEqualTo(690);
 
-        open = 700;
-        assertThat(descriptors.open()).isEqualTo(690);
+        openCount = 700;
+        assertThat(descriptors.openCount()).isEqualTo(690);
 
-        open = 20;
-        assertThat(descriptors.open()).isEqualTo(20);
+        openCount = 20;
+        assertThat(descriptors.openCount()).isEqualTo(20);
     }
 
     @Test
     void descriptorsOfThisProcessAreCounted() {
-        assertThat(FileDescriptorCounter.ofProcess().open())
+        assertThat(FileDescriptorCounter.ofProcess().openCount())
                 .isBetween(1L, FileDescriptorCounter.ofProcess().max());
     }
 }

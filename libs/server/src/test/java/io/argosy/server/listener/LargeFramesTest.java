@@ -99,7 +99,7 @@ final class LargeFramesTest {
     }
 
     @Test
-    void userBeyondItsShareKeepsSmallFramesUntilAConnectionCloses() throws Exception {
+    void userOverItsMemoryQuotaKeepsSmallFramesUntilAConnectionCloses() throws Exception {
         // The memory for large frames is enough for three connections, and one user can take at most half of it.
         ClientLimits limits = ClientLimits.of(6L * Http2FrameSizeUpgrade.RETAINED_BYTES_MAX, 16 << 20, 20);
         Server server = startClientPort(limits);
@@ -114,7 +114,7 @@ final class LargeFramesTest {
 
         user = "alice";
         first.channel.shutdownNow();
-        await().until(() -> limits.largeFrames().usedBytes() == Http2FrameSizeUpgrade.RETAINED_BYTES_MAX);
+        await().until(() -> limits.largeFrameBudget().usedBytes() == Http2FrameSizeUpgrade.RETAINED_BYTES_MAX);
         assertThat(second.frameBytesAfter(100_000)).isEqualTo(Http2FrameSizeUpgrade.FRAME_BYTES);
     }
 

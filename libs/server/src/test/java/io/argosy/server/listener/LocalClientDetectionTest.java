@@ -7,17 +7,16 @@ import org.junit.jupiter.api.Test;
 
 final class LocalClientDetectionTest {
 
-    private static boolean isElsewhere(String client, String server) {
-        return ClientConnection.isElsewhere(
-                new InetSocketAddress(client, 40_000), new InetSocketAddress(server, 10_911));
+    private static boolean isRemote(String client, String server) {
+        return ClientConnection.isRemote(new InetSocketAddress(client, 40_000), new InetSocketAddress(server, 10_911));
     }
 
     @Test
-    void clientIsOnThisMachineIfItComesFromLoopbackOrFromTheAddressThatItCalls() {
-        assertThat(isElsewhere("127.0.0.1", "127.0.1.1")).isFalse();
-        assertThat(isElsewhere("::1", "::1")).isFalse();
-        assertThat(isElsewhere("203.0.113.7", "203.0.113.7")).isFalse();
-        assertThat(isElsewhere("203.0.113.8", "203.0.113.7")).isTrue();
-        assertThat(ClientConnection.isElsewhere(null, null)).isTrue();
+    void clientIsLocalIfItsAddressIsLoopbackOrTheServerAddress() {
+        assertThat(isRemote("127.0.0.1", "127.0.1.1")).isFalse();
+        assertThat(isRemote("::1", "::1")).isFalse();
+        assertThat(isRemote("203.0.113.7", "203.0.113.7")).isFalse();
+        assertThat(isRemote("203.0.113.8", "203.0.113.7")).isTrue();
+        assertThat(ClientConnection.isRemote(null, null)).isTrue();
     }
 }

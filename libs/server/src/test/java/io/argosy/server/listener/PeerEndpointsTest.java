@@ -56,7 +56,8 @@ class PeerEndpointsTest {
             call.request(1);
             call.sendMessage(StringValue.of("still here"));
 
-            assertThat(response.first.get(60, TimeUnit.SECONDS).getValue()).isEqualTo("still here");
+            assertThat(response.firstResponse.get(60, TimeUnit.SECONDS).getValue())
+                    .isEqualTo("still here");
             call.cancel("done", null);
         } finally {
             channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
@@ -66,7 +67,7 @@ class PeerEndpointsTest {
 
     /** Channels take 10 s at least. Without margin a client whose clock runs faster than the server's is cut off. */
     @Test
-    void everyListenerPermitsPingsTwiceAsOftenAsOurClientsSendThem() throws Exception {
+    void everyListenerPermitsTwiceTheClientKeepaliveRate() throws Exception {
         InetSocketAddress anywhere = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         ClientPortTls tls = TestListeners.selfSignedTls();
 
@@ -103,16 +104,16 @@ class PeerEndpointsTest {
     }
 
     private static final class Response extends ClientCall.Listener<StringValue> {
-        final CompletableFuture<StringValue> first = new CompletableFuture<>();
+        final CompletableFuture<StringValue> firstResponse = new CompletableFuture<>();
 
         @Override
         public void onMessage(StringValue message) {
-            first.complete(message);
+            firstResponse.complete(message);
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            first.completeExceptionally(status.asRuntimeException());
+            firstResponse.completeExceptionally(status.asRuntimeException());
         }
     }
 }

@@ -59,8 +59,8 @@ import org.junit.jupiter.api.io.TempDir;
 class PeerTlsTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();
-    private static final String OLD = "the secret of before, long enough";
-    private static final String NEW = "the secret of tomorrow, long enough";
+    private static final String OLD_SECRET = "the secret of before, long enough";
+    private static final String NEW_SECRET = "the secret of tomorrow, long enough";
 
     private static final Context.Key<SSLSession> SESSION = Context.key("session");
 
@@ -85,25 +85,25 @@ class PeerTlsTest {
         final PeerProver prover;
 
         Member(String... secrets) throws IOException {
-            write(secrets);
+            writeSecrets(secrets);
             secret = ClusterSecret.load(file);
             credentials = PeerCredentials.of(secret, RANDOM);
             prover = new PeerProver(credentials, "g1/2", RANDOM, Duration.ofSeconds(60));
         }
 
-        private void write(String... secrets) throws IOException {
+        private void writeSecrets(String... secrets) throws IOException {
             Files.writeString(file, String.join("\n---\n", secrets) + "\n");
         }
 
         void reloadSecrets(String... secrets) throws IOException {
-            write(secrets);
+            writeSecrets(secrets);
             secret.reload();
         }
 
         int listen() throws IOException {
             NettyServerBuilder builder =
                     PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-            new PeerAuthenticator(credentials, RANDOM, System::nanoTime).secure(builder);
+            new PeerAuthenticator(credentials, RANDOM, System::nanoTime).secureListener(builder);
             return start(builder.addService(new EchoTlsService()).intercept(new Sessions()));
         }
 
@@ -167,17 +167,17 @@ class PeerTlsTest {
 
     @Test
     void serversSpeakTlsWithAFastCipher() throws IOException {
-        assertThat(new Member(OLD).call(new Member(OLD).listen())).startsWith("TLSv1.3 TLS_AES_");
+        assertThat(new Member(OLD_SECRET).call(new Member(OLD_SECRET).listen())).startsWith("TLSv1.3 TLS_AES_");
         assertThat(OpenSsl.isAvailable()).as("BoringSSL").isTrue();
     }
 
     @Test
-    void otherSecretIsRejectedInTheHandshake() throws IOException {
-        Member server = new Member(OLD);
+    void wrongSecretIsRejectedInTheHandshake() throws IOException {
+        Member server = new Member(OLD_SECRET);
         List<String> rejected = new CopyOnWriteArrayList<>();
         server.credentials.onRejection((address, reason) -> rejected.add(address + " " + reason));
         int port = server.listen();
-        Member other = new Member(NEW);
+        Member other = new Member(NEW_SECRET);
 
         assertThatThrownBy(() -> other.call(port))
                 .satisfies(failure -> assertThat(codeOf(failure)).isEqualTo(Status.Code.UNAUTHENTICATED))
@@ -190,31 +190,31 @@ class PeerTlsTest {
 
     @Test
     void oneSecretInCommonIsEnoughInBothDirections() throws IOException {
-        Member before = new Member(OLD);
-        Member between = new Member(OLD, NEW);
-        Member after = new Member(NEW);
+        Member before = new Member(OLD_SECRET);
+        Member between = new Member(OLD_SECRET, NEW_SECRET);
+        Member after = new Member(NEW_SECRET);
 
         assertThat(before.call(between.listen())).startsWith("TLS");
         assertThat(after.call(between.listen())).startsWith("TLS");
         assertThat(between.call(before.listen())).startsWith("TLS");
         assertThat(between.call(after.listen())).startsWith("TLS");
-        assertThat(between.call(new Member(NEW, OLD).listen())).startsWith("TLS");
+        assertThat(between.call(new Member(NEW_SECRET, OLD_SECRET).listen())).startsWith("TLS");
     }
 
     /** Each process learns of the new secret at another time, and forgets the old one at another time. */
     @Test
     void openConnectionSurvivesSecretRotation() throws Exception {
-        Member server = new Member(OLD);
-        Member caller = new Member(OLD);
+        Member server = new Member(OLD_SECRET);
+        Member caller = new Member(OLD_SECRET);
         ManagedChannel open = caller.connect(server.listen());
         CountDownLatch lost = new CountDownLatch(1);
         open.notifyWhenStateChanged(ConnectivityState.READY, lost::countDown);
 
-        caller.reloadSecrets(OLD, NEW);
+        caller.reloadSecrets(OLD_SECRET, NEW_SECRET);
         caller.prover.authenticate(open).join(); // Comes after the proof that the change has begun.
-        server.reloadSecrets(OLD, NEW);
-        server.reloadSecrets(NEW);
-        caller.reloadSecrets(NEW);
+        server.reloadSecrets(OLD_SECRET, NEW_SECRET);
+        server.reloadSecrets(NEW_SECRET);
+        caller.reloadSecrets(NEW_SECRET);
         caller.prover.authenticate(open).join();
 
         assertThat(call(open)).startsWith("TLS");
@@ -223,14 +223,14 @@ class PeerTlsTest {
 
     @Test
     void connectionWithOnlyTheOldSecretClosesAfterRotation() throws Exception {
-        Member server = new Member(OLD, NEW);
+        Member server = new Member(OLD_SECRET, NEW_SECRET);
         int port = server.listen();
-        Member late = new Member(OLD);
+        Member late = new Member(OLD_SECRET);
         ManagedChannel open = late.connect(port);
         CountDownLatch lost = new CountDownLatch(1);
         open.notifyWhenStateChanged(ConnectivityState.READY, lost::countDown);
 
-        server.reloadSecrets(NEW);
+        server.reloadSecrets(NEW_SECRET);
 
         lost.await();
         assertThatThrownBy(() -> late.call(port))
@@ -238,23 +238,23 @@ class PeerTlsTest {
     }
 
     @Test
-    void damagedSecretFileChangesNothing() throws IOException {
-        Member server = new Member(OLD);
+    void corruptSecretFileIsIgnoredOnReload() throws IOException {
+        Member server = new Member(OLD_SECRET);
         int port = server.listen();
 
         server.reloadSecrets("short");
-        assertThat(new Member(OLD).call(port)).startsWith("TLS");
-        server.reloadSecrets(OLD, NEW, "a third secret, long enough");
-        assertThat(new Member(OLD).call(port)).startsWith("TLS");
+        assertThat(new Member(OLD_SECRET).call(port)).startsWith("TLS");
+        server.reloadSecrets(OLD_SECRET, NEW_SECRET, "a third secret, long enough");
+        assertThat(new Member(OLD_SECRET).call(port)).startsWith("TLS");
         Files.delete(server.file);
         server.secret.reload();
 
-        assertThat(new Member(OLD).call(port)).startsWith("TLS");
+        assertThat(new Member(OLD_SECRET).call(port)).startsWith("TLS");
     }
 
     @Test
     void plaintextCallersAreRejectedWithTheReason() throws IOException {
-        int port = new Member(OLD).listen();
+        int port = new Member(OLD_SECRET).listen();
         ManagedChannel plaintext = PeerEndpoints.channel(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20)
                 .build();
@@ -265,7 +265,7 @@ class PeerTlsTest {
 
     @Test
     void idleUnauthenticatedConnectionsAreEvictedForMembers() throws IOException {
-        Member server = new Member(OLD);
+        Member server = new Member(OLD_SECRET);
         int port = server.listen();
         List<Socket> silent = new ArrayList<>();
         try {
@@ -278,7 +278,7 @@ class PeerTlsTest {
             assertThat(silent.get(0).getInputStream().read())
                     .as("the first one is ended")
                     .isEqualTo(-1);
-            assertThat(new Member(OLD).call(port)).startsWith("TLS");
+            assertThat(new Member(OLD_SECRET).call(port)).startsWith("TLS");
         } finally {
             for (Socket socket : silent) {
                 socket.close();
@@ -289,7 +289,7 @@ class PeerTlsTest {
     /** The begin of a handshake that never ends; a record holds 16 KiB at most. */
     @Test
     void unauthenticatedCallerCannotExhaustMemory() throws IOException {
-        int port = new Member(OLD).listen();
+        int port = new Member(OLD_SECRET).listen();
         try (Socket socket = rawSocket(port)) {
             byte[] piece = new byte[5 + 1024];
             piece[0] = 0x16;
@@ -310,7 +310,7 @@ class PeerTlsTest {
     /** The RocketMQ Go client sends the address list of a broker group as the server name. */
     @Test
     void clientPortAcceptsAServerNameThatIsNotAHostName() throws Exception {
-        PeerTls group = new Member(OLD).credentials.tls();
+        PeerTls group = new Member(OLD_SECRET).credentials.tls();
         int port =
                 start(clientPort(0, ClientPortTls.of(ServerTlsConfig.DEFAULT, group, "broker", Instant.now(), RANDOM)));
         SSLContext context = SSLContext.getInstance("TLS");
@@ -340,16 +340,16 @@ class PeerTlsTest {
     private String forward(Member caller, int port) {
         NettyChannelBuilder builder =
                 PeerEndpoints.channel(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1 << 20);
-        caller.credentials.tls().onClientPort(builder);
+        caller.credentials.tls().applyToClientPortChannel(builder);
         ManagedChannel channel = builder.build();
         channels.add(channel);
         return call(channel);
     }
 
     @Test
-    void otherBrokerGroupIsVerifiedOnceItHasProvedTheSecret() throws Exception {
-        Member caller = new Member(OLD);
-        PeerTls group = new Member(OLD).credentials.tls();
+    void remoteBrokerGroupCertificateIsAlwaysVerifiedAfterItsFirstAuthentication() throws Exception {
+        Member caller = new Member(OLD_SECRET);
+        PeerTls group = new Member(OLD_SECRET).credentials.tls();
         int port =
                 start(clientPort(0, ClientPortTls.of(ServerTlsConfig.DEFAULT, group, "broker", Instant.now(), RANDOM)));
         assertThat(forward(caller, port)).startsWith("TLS");
@@ -364,7 +364,7 @@ class PeerTlsTest {
                         .as("other replicas are tried")
                         .isEqualTo(Status.Code.UNAVAILABLE))
                 .hasMessageContaining("no longer presents a certificate of this cluster");
-        assertThat(forward(new Member(OLD), port))
+        assertThat(forward(new Member(OLD_SECRET), port))
                 .as("it could be of the release before, which shows no mark there")
                 .startsWith("TLS");
     }
@@ -374,7 +374,7 @@ class PeerTlsTest {
         ClientPortTls tls = ClientPortTls.of(SelfSignedCertificate.create("test", Instant.now(), RANDOM));
         int port = start(ClientListenerFactory.builder(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), tls, ClientLimits.ofProcess(1)));
-        Member caller = new Member(OLD);
+        Member caller = new Member(OLD_SECRET);
 
         assertThatThrownBy(() -> caller.call(port))
                 .satisfies(failure -> assertThat(codeOf(failure)).isEqualTo(Status.Code.UNIMPLEMENTED));

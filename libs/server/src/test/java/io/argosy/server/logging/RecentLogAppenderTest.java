@@ -39,7 +39,7 @@ final class RecentLogAppenderTest {
     }
 
     @Test
-    void omitsDebugEventsAndTheTextsOfLibraries() {
+    void omitsDebugEventsAndThirdPartyMessageText() {
         log("io.argosy.Here", Level.DEBUG, "one message");
         log("io.grpc.Transport", Level.WARN, "bytes of a request");
 

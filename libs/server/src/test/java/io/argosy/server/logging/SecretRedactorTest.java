@@ -33,7 +33,7 @@ final class SecretRedactorTest {
     }
 
     @Test
-    void cutsBetweenLinesAfterRedaction() {
+    void truncatesAtALineBoundaryAfterRedaction() {
         assertThat(redactor.redact("one\nhunter2\nthree\n", 16)).isEqualTo("one\n[redacted]\n[truncated]\n");
         assertThat(redactor.redact("one\n", 0)).isEqualTo("[truncated]\n");
     }

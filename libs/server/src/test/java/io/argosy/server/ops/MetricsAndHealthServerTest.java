@@ -25,11 +25,11 @@ final class MetricsAndHealthServerTest {
     private final HttpClient client = HttpClient.newHttpClient();
     private final ServerMetrics metrics = new ServerMetrics("broker", "1.2.3");
     private final ReadinessChecks readiness = new ReadinessChecks();
-    private final MetricsAndHealthServer ops = MetricsAndHealthServer.start(ANY_PORT, metrics, readiness);
+    private final MetricsAndHealthServer server = MetricsAndHealthServer.start(ANY_PORT, metrics, readiness);
 
     @AfterEach
     void stop() {
-        ops.close();
+        server.close();
         metrics.close();
     }
 
@@ -59,8 +59,8 @@ final class MetricsAndHealthServerTest {
     @Test
     void readinessFollowsItsChecksAndNamesTheReason() throws Exception {
         AtomicReference<Optional<String>> leader = new AtomicReference<>(Optional.of("no leader is known"));
-        readiness.check("leader", leader::get);
-        readiness.open();
+        readiness.addCheck("leader", leader::get);
+        readiness.markStarted();
 
         HttpResponse<String> without = get("/readyz");
         leader.set(Optional.empty());
@@ -77,11 +77,11 @@ final class MetricsAndHealthServerTest {
     }
 
     @Test
-    void excludedCheckIsReportedButOnlyTheOtherChecksDecide() throws Exception {
-        readiness.check("backup", () -> Optional.of("handed over"));
+    void excludedCheckIsReportedButDoesNotAffectReadiness() throws Exception {
+        readiness.addCheck("backup", () -> Optional.of("handed over"));
 
         HttpResponse<String> starting = get("/readyz?exclude=backup");
-        readiness.open();
+        readiness.markStarted();
         HttpResponse<String> started = get("/readyz?exclude=backup");
 
         assertThat(starting.statusCode()).isEqualTo(503);
@@ -91,11 +91,11 @@ final class MetricsAndHealthServerTest {
     }
 
     @Test
-    void noteIsReportedWithoutAffectingReadiness() throws Exception {
-        readiness.addNote("name servers", () -> Optional.of("one refuses this replica"));
+    void infoTextIsReportedWithoutAffectingReadiness() throws Exception {
+        readiness.addInfo("name servers", () -> Optional.of("one refuses this replica"));
 
         HttpResponse<String> starting = get("/readyz");
-        readiness.open();
+        readiness.markStarted();
         HttpResponse<String> ready = get("/readyz");
 
         assertThat(starting.statusCode()).isEqualTo(503);
@@ -122,13 +122,13 @@ final class MetricsAndHealthServerTest {
         List<Socket> strangers = new ArrayList<>();
         try {
             for (int i = 0; i < 20; i++) {
-                strangers.add(new Socket(InetAddress.getLoopbackAddress(), ops.port()));
+                strangers.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
                 strangers.get(i).getOutputStream().write("GET /met".getBytes(StandardCharsets.US_ASCII));
             }
             assertThat(get("/livez").statusCode()).isEqualTo(200);
 
             for (int i = 0; i < HttpServerFactory.CONNECTIONS_MAX; i++) {
-                strangers.add(new Socket(InetAddress.getLoopbackAddress(), ops.port()));
+                strangers.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
             }
             assertThat(strangers.get(strangers.size() - 1).getInputStream().read())
                     .as("the last one is ended at once")
@@ -142,10 +142,10 @@ final class MetricsAndHealthServerTest {
 
     @Test
     void portInUseIsReported() {
-        HostPort taken = new HostPort("127.0.0.1", ops.port());
+        HostPort taken = new HostPort("127.0.0.1", server.port());
 
         assertThatThrownBy(() -> MetricsAndHealthServer.start(taken, metrics, readiness))
-                .hasMessageContaining("cannot listen on ops address 127.0.0.1:" + ops.port());
+                .hasMessageContaining("cannot listen on ops address 127.0.0.1:" + server.port());
     }
 
     private HttpResponse<String> get(String path) throws Exception {
@@ -153,6 +153,6 @@ final class MetricsAndHealthServerTest {
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + ops.port() + path));
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + path));
     }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class MemoryLimitTest {
 
-    private static final String SERVICE = "/system.slice/system-argosy\\x2dbroker.slice/argosy-broker@1.service";
+    private static final String SERVICE_CGROUP = "/system.slice/system-argosy\\x2dbroker.slice/argosy-broker@1.service";
 
     @TempDir
     private Path root;
@@ -26,37 +26,37 @@ final class MemoryLimitTest {
     }
 
     @Test
-    void machineWithoutLimitsHasAllItsMemory() throws Exception {
+    void physicalMemoryIsUsedWithoutACgroupLimit() throws Exception {
         write("/proc/self/cgroup", "0::/user.slice");
         write("/sys/fs/cgroup/user.slice/memory.max", "max");
 
-        assertThat(mebibytes()).isEqualTo(4096);
+        assertThat(detectedLimitMib()).isEqualTo(4096);
     }
 
     @Test
     void systemdServiceLimitApplies() throws Exception {
-        write("/proc/self/cgroup", "0::" + SERVICE);
-        write("/sys/fs/cgroup" + SERVICE + "/memory.max", "1073741824");
+        write("/proc/self/cgroup", "0::" + SERVICE_CGROUP);
+        write("/sys/fs/cgroup" + SERVICE_CGROUP + "/memory.max", "1073741824");
 
-        assertThat(mebibytes()).isEqualTo(1024);
+        assertThat(detectedLimitMib()).isEqualTo(1024);
     }
 
     @Test
-    void limitOfASliceHoldsForItsServices() throws Exception {
-        write("/proc/self/cgroup", "0::" + SERVICE);
-        write("/sys/fs/cgroup" + SERVICE + "/memory.max", "max");
+    void systemdSliceLimitAppliesToItsServices() throws Exception {
+        write("/proc/self/cgroup", "0::" + SERVICE_CGROUP);
+        write("/sys/fs/cgroup" + SERVICE_CGROUP + "/memory.max", "max");
         write("/sys/fs/cgroup/system.slice/memory.max", "2147483648");
 
-        assertThat(mebibytes()).isEqualTo(2048);
+        assertThat(detectedLimitMib()).isEqualTo(2048);
     }
 
     @Test
     void cgroupV1LimitIsRead() throws Exception {
-        write("/proc/self/cgroup", "5:cpu,cpuacct:/\n4:hugetlb,memory:" + SERVICE + "\n0::/");
+        write("/proc/self/cgroup", "5:cpu,cpuacct:/\n4:hugetlb,memory:" + SERVICE_CGROUP + "\n0::/");
         write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
-        write("/sys/fs/cgroup/memory" + SERVICE + "/memory.limit_in_bytes", "805306368");
+        write("/sys/fs/cgroup/memory" + SERVICE_CGROUP + "/memory.limit_in_bytes", "805306368");
 
-        assertThat(mebibytes()).isEqualTo(768);
+        assertThat(detectedLimitMib()).isEqualTo(768);
     }
 
     /** It sees its own group as the top one, and may be told the path that the machine has for it. */
@@ -65,7 +65,7 @@ final class MemoryLimitTest {
         write("/proc/self/cgroup", "0::/docker/0123abcd");
         write("/sys/fs/cgroup/memory.max", "536870912");
 
-        assertThat(mebibytes()).isEqualTo(512);
+        assertThat(detectedLimitMib()).isEqualTo(512);
     }
 
     private void write(String file, String text) throws IOException {
@@ -74,7 +74,7 @@ final class MemoryLimitTest {
         Files.writeString(path, text + "\n");
     }
 
-    private long mebibytes() throws Exception {
+    private long detectedLimitMib() throws Exception {
         Process shell = new ProcessBuilder(
                         "sh",
                         "-c",

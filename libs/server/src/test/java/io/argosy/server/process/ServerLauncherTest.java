@@ -53,7 +53,7 @@ final class ServerLauncherTest {
     }
 
     @Test
-    void expectedFailureOfTheStartHasItsOwnCode() {
+    void knownStartupFailureHasASpecificExitCode() {
         ServerLauncher rejected = new ServerLauncher("namesrv", List.of(PORT), config -> () -> {
             throw new ServerStartException(ExitCode.CANNOT_LISTEN, "port 1 is taken", new IllegalStateException());
         });
@@ -105,9 +105,9 @@ final class ServerLauncherTest {
     }
 
     @Test
-    void checkRejectsWhatTheStartWouldReject() {
+    void checkOptionRejectsConfigurationThatWouldFailAtStartup() {
         ServerLauncher rejected = new ServerLauncher("namesrv", List.of(PORT), config -> {
-            throw new ConfigException(List.of(config.conflict("must be odd", PORT)));
+            throw new ConfigException(List.of(config.conflictMessage("must be odd", PORT)));
         });
 
         ServerLauncher.StartResult started = start(rejected, "--check", "--client.port=2");
@@ -156,7 +156,7 @@ final class ServerLauncherTest {
             }
 
             @Override
-            public boolean mayHaveRun() {
+            public boolean mayHaveRunBefore() {
                 return mayHaveRun.get();
             }
         });
@@ -173,14 +173,14 @@ final class ServerLauncherTest {
     }
 
     @Test
-    void checkShowsDefaultsToo() {
+    void checkOptionPrintsDefaultValues() {
         start(process(), "--check");
 
         assertThat(out.toString(StandardCharsets.UTF_8)).contains("client.port=8081 (default)");
     }
 
     @Test
-    void versionIsTheOneThatWasBuilt() {
+    void versionOptionPrintsTheBuildVersion() {
         start(process(), "--version");
 
         assertThat(out.toString(StandardCharsets.UTF_8)).containsPattern("^argosy namesrv [0-9]+\\.[0-9]+\\.[0-9]+");

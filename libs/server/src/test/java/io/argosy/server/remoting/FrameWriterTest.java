@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 final class FrameWriterTest {
 
     private int flushes;
-    private final List<Integer> written = new ArrayList<>();
+    private final List<Integer> writtenIds = new ArrayList<>();
     private ByteString expected = ByteString.EMPTY;
 
     private final EmbeddedChannel channel = new EmbeddedChannel(
@@ -41,26 +41,26 @@ final class FrameWriterTest {
         for (int opaque = 0; opaque < 1000; opaque++) {
             write(opaque, opaque % 3);
         }
-        assertThat(written).isEmpty();
+        assertThat(writtenIds).isEmpty();
 
         channel.runPendingTasks();
 
         assertThat(flushes).isEqualTo(1);
-        assertThat(written).hasSize(1000).isSorted();
-        assertThat(received()).isEqualTo(expected);
+        assertThat(writtenIds).hasSize(1000).isSorted();
+        assertThat(outboundBytes()).isEqualTo(expected);
     }
 
     @Test
     void largeFrameIsFlushedImmediatelyAndInOrder() {
         write(1, 10);
         write(2, FrameWriter.BUFFER_BYTES);
-        assertThat(written).containsExactly(1, 2);
+        assertThat(writtenIds).containsExactly(1, 2);
 
         write(3, 10);
         channel.runPendingTasks();
 
-        assertThat(written).containsExactly(1, 2, 3);
-        assertThat(received()).isEqualTo(expected);
+        assertThat(writtenIds).containsExactly(1, 2, 3);
+        assertThat(outboundBytes()).isEqualTo(expected);
     }
 
     @Test
@@ -70,17 +70,17 @@ final class FrameWriterTest {
         write(1, 10);
         channel.runPendingTasks();
 
-        assertThat(written).containsExactly(1);
+        assertThat(writtenIds).containsExactly(1);
     }
 
     private void write(int opaque, int bodyBytes) {
         RemotingFrame frame =
                 RemotingFrame.request(1, opaque, false, Map.of(), ByteString.copyFromUtf8("b".repeat(bodyBytes)));
         expected = expected.concat(ByteString.copyFrom(frame.encodeHead())).concat(frame.body());
-        writer.write(frame, () -> written.add(opaque));
+        writer.write(frame, () -> writtenIds.add(opaque));
     }
 
-    private ByteString received() {
+    private ByteString outboundBytes() {
         ByteString all = ByteString.EMPTY;
         for (ByteBuf buffer = channel.readOutbound(); buffer != null; buffer = channel.readOutbound()) {
             all = all.concat(ByteString.copyFrom(buffer.nioBuffer()));

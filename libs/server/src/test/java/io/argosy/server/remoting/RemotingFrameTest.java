@@ -45,7 +45,7 @@ class RemotingFrameTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void headerThatEndsEarlyIsRejectedAtEachByte(boolean binary) {
+    void headerTruncatedAtAnyByteIsRejected(boolean binary) {
         byte[] head = frame(binary).encodeHead();
         int second = ByteBuffer.wrap(head).getInt(4);
         for (int end = 8; end < head.length; end++) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RemotingJsonTest {
 
     @Test
-    void readsWhatClientsSend() {
+    void parsesJsonSentByRocketMqClients() {
         RemotingJson heartbeat = RemotingJson.parse("""
                 {"clientID":"10.0.0.1@7#1","consumerDataSet":[{"groupName":"g","unitMode":false,
                 "subscriptionDataSet":[{"codeSet":[2598],"subString":"a \\"b\\" \\u4e2d","subVersion":1700000000000,

@@ -69,7 +69,7 @@ class RemotingListenerTest {
                         List.of(),
                         routes,
                         () -> Namespaces.NONE,
-                        RemotingAccessControl.ofBrokers(() -> false),
+                        RemotingAccessControl.forNameServer(() -> false),
                         InstantSource.system()),
                 Optional.empty());
         server = ClientListenerFactory.builder(
@@ -96,7 +96,7 @@ class RemotingListenerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void requestThatComesByteAfterByteIsAnswered(boolean binary) throws Exception {
+    void requestSentOneByteAtATimeIsAnswered(boolean binary) throws Exception {
         try (Socket socket = connect()) {
             socket.setTcpNoDelay(true);
             OutputStream out = socket.getOutputStream();
@@ -212,10 +212,10 @@ class RemotingListenerTest {
                 "more",
                 IntStream.range(0, 9).mapToObj(Integer::toString).collect(Collectors.joining()));
         RemotingFrame frame =
-                RemotingFrame.request(RemotingSocket.HEARTBEAT, 1, false, fields, ByteString.copyFromUtf8("text"));
+                RemotingFrame.request(RemotingSocket.HEARTBEAT_CODE, 1, false, fields, ByteString.copyFromUtf8("text"));
 
         RemotingRequest kept = new RemotingRequest(new RemotingConnection(clients, null, Optional.empty()), frame)
-                .detached(reason -> {});
+                .detachedCopy(reason -> {});
 
         assertThat(kept.frame.body().isEmpty()).isTrue();
         assertThat(kept.frame.fields()).containsOnlyKeys("nsd", "ns");
@@ -225,7 +225,7 @@ class RemotingListenerTest {
     @Test
     void nameServerSendsRequestsForBrokersToTheReplicas() throws Exception {
         try (Socket socket = connect()) {
-            socket.getOutputStream().write(request(true, RemotingSocket.PULL, 1, Map.of()));
+            socket.getOutputStream().write(request(true, RemotingSocket.PULL_CODE, 1, Map.of()));
 
             RemotingFrame response = RemotingSocket.read(socket);
 

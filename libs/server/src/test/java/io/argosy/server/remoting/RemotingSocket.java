@@ -28,10 +28,10 @@ import javax.crypto.spec.SecretKeySpec;
 /** A remoting connection on loopback that signs and sends any frame, for tests in all modules. */
 public final class RemotingSocket implements AutoCloseable {
 
-    public static final int SEND = RequestCode.SEND.number();
-    public static final int REPLY = RequestCode.REPLY.number();
-    public static final int PULL = 11;
-    public static final int HEARTBEAT = 34;
+    public static final int SEND_CODE = RequestCode.SEND.number();
+    public static final int REPLY_CODE = RequestCode.REPLY.number();
+    public static final int PULL_CODE = 11;
+    public static final int HEARTBEAT_CODE = 34;
 
     private static final int TIMEOUT_MILLIS = 60_000;
     private static final int VERSION_4_9_8 = 409;
@@ -143,7 +143,8 @@ public final class RemotingSocket implements AutoCloseable {
     }
 
     /** Returns the fields with an access key and a signature. */
-    public static Map<String, String> signed(String user, String secret, Map<String, String> fields, ByteString body) {
+    public static Map<String, String> signedFields(
+            String user, String secret, Map<String, String> fields, ByteString body) {
         Map<String, String> all = new TreeMap<>(fields);
         all.put("AccessKey", user);
         all.put("Signature", signature(secret, String.join("", all.values()), body));
@@ -174,7 +175,7 @@ public final class RemotingSocket implements AutoCloseable {
         return ByteString.copyFrom(batch.flip());
     }
 
-    /** Sends a request and returns its response. Requests of the server are kept for {@link #serverRequest}. */
+    /** Sends a request and returns its response. Requests of the server are kept for {@link #awaitServerRequest}. */
     public Received call(int code, Map<String, String> fields, ByteString body) throws IOException {
         send(code, fields, body);
         RemotingFrame frame = read(socket);
@@ -188,7 +189,7 @@ public final class RemotingSocket implements AutoCloseable {
             }
             frame = read(socket);
         }
-        return received(frame);
+        return toReceived(frame);
     }
 
     public Received call(int code, Map<String, String> fields, String body) throws IOException {
@@ -197,7 +198,7 @@ public final class RemotingSocket implements AutoCloseable {
 
     /** Sends a request without waiting for its response. */
     public void send(int code, Map<String, String> fields, ByteString body) throws IOException {
-        Map<String, String> all = user.isEmpty() ? fields : signed(user, secret, fields, body);
+        Map<String, String> all = user.isEmpty() ? fields : signedFields(user, secret, fields, body);
         write(new RemotingFrame(binaryHeaders, code, 0, VERSION_4_9_8, ++opaque, 0, "", all, body));
     }
 
@@ -216,16 +217,16 @@ public final class RemotingSocket implements AutoCloseable {
     }
 
     /** Waits for the next request that the server sends. */
-    public Received serverRequest() throws IOException {
-        return received(serverRequests.isEmpty() ? read(socket) : serverRequests.remove());
+    public Received awaitServerRequest() throws IOException {
+        return toReceived(serverRequests.isEmpty() ? read(socket) : serverRequests.remove());
     }
 
     /** Returns the next frame of either direction. */
-    public Received next() throws IOException {
-        return received(read(socket));
+    public Received nextFrame() throws IOException {
+        return toReceived(read(socket));
     }
 
-    private static Received received(RemotingFrame frame) {
+    private static Received toReceived(RemotingFrame frame) {
         return new Received(frame.code(), frame.opaque(), frame.remark(), frame.fields(), frame.body());
     }
 

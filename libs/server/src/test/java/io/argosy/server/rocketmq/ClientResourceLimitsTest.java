@@ -72,7 +72,7 @@ final class ClientResourceLimitsTest {
 
     private ServerCall.Listener<ByteString> stream(ServerCall<ByteString, ByteString> call, Metadata headers) {
         if (headers.containsKey(SMALL_ONLY_HEADER)) {
-            ClientConnection.of(call).keepSmall();
+            ClientConnection.of(call).restrictStream();
         }
         call.request(10);
         return new ServerCall.Listener<>() {
@@ -103,8 +103,8 @@ final class ClientResourceLimitsTest {
 
     /** Of a stream gRPC itself collects the messages. */
     @Test
-    void largeMessagesOfStreamsWaitForMemoryAsWell() throws Exception {
-        limits.requests().forceReserve(BUDGET_BYTES * 3 / 4);
+    void largeStreamMessagesWaitForMemory() throws Exception {
+        limits.requestBudget().forceReserve(BUDGET_BYTES * 3 / 4);
         ManagedChannel channel = channel();
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
         stream.sendMessage(command(10));
@@ -115,16 +115,16 @@ final class ClientResourceLimitsTest {
         respondToNext(send(channel, 10, 60));
         assertThat(streamedSizes).isEmpty();
 
-        limits.requests().release(BUDGET_BYTES * 3 / 4);
+        limits.requestBudget().release(BUDGET_BYTES * 3 / 4);
 
         assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isGreaterThan(BODY_BYTES);
         assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
-        assertThat(limits.requests().usedBytes()).isZero();
+        assertThat(limits.requestBudget().usedBytes()).isZero();
     }
 
     @Test
-    void unfinishedMessageOfAStreamCountsUntilItsClientLeaves() throws Exception {
-        limits.requests().forceReserve(BUDGET_BYTES * 3 / 4);
+    void partialStreamMessageHoldsMemoryUntilItsClientDisconnects() throws Exception {
+        limits.requestBudget().forceReserve(BUDGET_BYTES * 3 / 4);
         ManagedChannel channel = channel();
         ClientCall<TelemetryCommand, TelemetryCommand> stream = openStream(channel, new Metadata());
         // Calls that wait for their connection start in any order.
@@ -135,9 +135,9 @@ final class ClientResourceLimitsTest {
 
         stream.cancel("leaves", null);
         assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
-        limits.requests().release(BUDGET_BYTES * 3 / 4);
+        limits.requestBudget().release(BUDGET_BYTES * 3 / 4);
 
-        await().until(() -> limits.requests().usedBytes() == 0);
+        await().until(() -> limits.requestBudget().usedBytes() == 0);
     }
 
     @Test
@@ -151,7 +151,7 @@ final class ClientResourceLimitsTest {
         stream.sendMessage(command(BODY_BYTES));
 
         assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isEqualTo(-1);
-        assertThat(limits.requests().usedBytes()).isZero();
+        assertThat(limits.requestBudget().usedBytes()).isZero();
     }
 
     @AfterEach
@@ -172,20 +172,20 @@ final class ClientResourceLimitsTest {
             IncomingCall call = calls.poll(60, TimeUnit.SECONDS);
             assertThat(call).isNotNull();
             assertThat(call.request().size()).isGreaterThan(BODY_BYTES);
-            assertThat(limits.requests().usedBytes()).isBetween((long) BODY_BYTES, (long) BUDGET_BYTES);
+            assertThat(limits.requestBudget().usedBytes()).isBetween((long) BODY_BYTES, (long) BUDGET_BYTES);
             call.reject(Code.OK, "stored");
         }
         for (Future<SendMessageResponse> response : responses) {
             assertThat(response.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.OK);
         }
-        assertThat(limits.requests().usedBytes()).isZero();
+        assertThat(limits.requestBudget().usedBytes()).isZero();
     }
 
     @Test
     void largeRequestWithoutMemoryIsRejectedInTimeWhileSmallOnesPass() throws Exception {
         List<String> counted = new CopyOnWriteArrayList<>();
         limits.onRejectedSend((method, reason) -> counted.add(method + " " + reason));
-        limits.requests().forceReserve(BUDGET_BYTES * 3 / 4);
+        limits.requestBudget().forceReserve(BUDGET_BYTES * 3 / 4);
 
         Future<SendMessageResponse> large = send(channel(), BODY_BYTES, 8);
         Future<SendMessageResponse> small = send(channel(), 1000, 60);
@@ -193,12 +193,12 @@ final class ClientResourceLimitsTest {
         respondToNext(small);
         assertThat(large.get(60, TimeUnit.SECONDS).getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(counted).containsExactly("SendMessage TOO_MANY_REQUESTS");
-        assertThat(limits.requests().usedBytes()).isEqualTo(BUDGET_BYTES * 3 / 4);
+        assertThat(limits.requestBudget().usedBytes()).isEqualTo(BUDGET_BYTES * 3 / 4);
     }
 
     @Test
     void requestBeyondTheLimitIsRejectedAtItsFirstBytes() throws Exception {
-        limits.requests().forceReserve(BUDGET_BYTES);
+        limits.requestBudget().forceReserve(BUDGET_BYTES);
 
         assertThat(send(channel(), ClientListenerFactory.REQUEST_BYTES_MAX, 60)
                         .get(60, TimeUnit.SECONDS)
@@ -209,7 +209,7 @@ final class ClientResourceLimitsTest {
 
     @Test
     void disconnectDuringARequestLeaksNoMemory() throws Exception {
-        limits.requests().forceReserve(BUDGET_BYTES * 3 / 4);
+        limits.requestBudget().forceReserve(BUDGET_BYTES * 3 / 4);
         ManagedChannel channel = channel();
         Future<SendMessageResponse> leaving = send(channel, BODY_BYTES, 60);
         Future<SendMessageResponse> staying = send(channel, BODY_BYTES, 60);
@@ -218,11 +218,11 @@ final class ClientResourceLimitsTest {
         leaving.cancel(true);
         respondToNext(send(channel, 10, 60));
 
-        limits.requests().release(BUDGET_BYTES * 3 / 4);
+        limits.requestBudget().release(BUDGET_BYTES * 3 / 4);
 
         respondToNext(staying);
         assertThat(calls).isEmpty();
-        assertThat(limits.requests().usedBytes()).isZero();
+        assertThat(limits.requestBudget().usedBytes()).isZero();
     }
 
     private void respondToNext(Future<SendMessageResponse> response) throws Exception {
@@ -233,17 +233,17 @@ final class ClientResourceLimitsTest {
     }
 
     @Test
-    void responsesAreChargedUntilTheClientReadsThem() throws Exception {
+    void responsesHoldMemoryUntilTheClientReadsThem() throws Exception {
         SlowClient slow = new SlowClient();
         CompletableFuture<Void> read = new CompletableFuture<>();
-        slow.answered.onRead(() -> read.complete(null));
+        slow.answeredCall.onRead(() -> read.complete(null));
 
         assertThat(limits.responses().usedBytes()).isGreaterThan(10L * BODY_BYTES);
-        assertThat(limits.requests().usedBytes()).isZero();
+        assertThat(limits.requestBudget().usedBytes()).isZero();
         assertThat(read).isNotDone();
         slow.call.request(10);
         read.get(60, TimeUnit.SECONDS);
-        assertThat(slow.end.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.OK);
+        assertThat(slow.finalStatus.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.OK);
         assertThat(limits.responses().usedBytes()).isZero();
     }
 
@@ -251,12 +251,12 @@ final class ClientResourceLimitsTest {
     void cancelledCallHoldsNoMemory() throws Exception {
         SlowClient slow = new SlowClient();
 
-        slow.answered.resetStream();
+        slow.answeredCall.resetStream();
 
         await().until(() -> limits.responses().usedBytes() == 0);
         slow.call.request(10);
-        assertThat(slow.end.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.CANCELLED);
-        slow.answered.resetStream();
+        assertThat(slow.finalStatus.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.CANCELLED);
+        slow.answeredCall.resetStream();
         respondToNext(send(slow.channel, 10, 60));
     }
 
@@ -266,8 +266,8 @@ final class ClientResourceLimitsTest {
         final ManagedChannel channel = channel();
         final ClientCall<ReceiveMessageRequest, ReceiveMessageResponse> call =
                 channel.newCall(MessagingServiceGrpc.getReceiveMessageMethod(), CallOptions.DEFAULT);
-        final CompletableFuture<Status> end = new CompletableFuture<>();
-        final IncomingCall answered;
+        final CompletableFuture<Status> finalStatus = new CompletableFuture<>();
+        final IncomingCall answeredCall;
 
         SlowClient() throws InterruptedException {
             Metadata headers = new Metadata();
@@ -275,25 +275,25 @@ final class ClientResourceLimitsTest {
             call.start(this, headers);
             call.sendMessage(ReceiveMessageRequest.getDefaultInstance());
             call.halfClose();
-            answered = Objects.requireNonNull(calls.poll(60, TimeUnit.SECONDS));
+            answeredCall = Objects.requireNonNull(calls.poll(60, TimeUnit.SECONDS));
             ByteString message = ReceiveMessageResponse.newBuilder()
                     .setMessage(Message.newBuilder().setBody(ByteString.copyFrom(new byte[BODY_BYTES])))
                     .build()
                     .toByteString();
             for (int i = 0; i < 10; i++) {
-                answered.next(message);
+                answeredCall.sendResponse(message);
             }
-            answered.complete();
+            answeredCall.complete();
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            end.complete(status);
+            finalStatus.complete(status);
         }
     }
 
     @Test
-    void connectionBeyondTheLimitIsToldWhy() throws Exception {
+    void connectionOverTheLimitIsRejectedWithAReason() throws Exception {
         server.shutdownNow();
         limits = ClientLimits.of(BUDGET_BYTES, BUDGET_BYTES, 1);
         server = start();
@@ -326,7 +326,7 @@ final class ClientResourceLimitsTest {
 
     private double value(String gauge) {
         List<Double> values = new ArrayList<>();
-        limits.describeTo((name, description, value) -> {
+        limits.registerGauges((name, description, value) -> {
             if (name.equals(gauge)) {
                 values.add(value.getAsDouble());
             }

@@ -50,7 +50,7 @@ final class LateRequestsTest {
     }
 
     @Test
-    void requestThatArrivesAfterItsCallEndedEndsNoOtherCall() throws Exception {
+    void requestDataForAClosedCallDoesNotAffectOtherCalls() throws Exception {
         int late = client.openStreamThatEndsEarly();
 
         client.writeData(late, Connection.END_OF_STREAM, message(0));
@@ -59,7 +59,7 @@ final class LateRequestsTest {
     }
 
     @Test
-    void paddingAndTrailersOfCallsThatAreOverEndNoOtherCall() throws Exception {
+    void paddingAndTrailersForClosedCallsDoNotAffectOtherCalls() throws Exception {
         int padded = client.openStreamThatEndsEarly();
         int onlyPadding = client.openStreamThatEndsEarly();
         int empty = client.openStreamThatEndsEarly();
@@ -82,22 +82,22 @@ final class LateRequestsTest {
         }
 
         client.assertCallsAreAnswered();
-        assertThat(limits.requests().usedBytes()).isZero();
+        assertThat(limits.requestBudget().usedBytes()).isZero();
         assertThat(client.windowBytes).isGreaterThan(BUDGET_BYTES / 4);
     }
 
     @Test
-    void restOfLargeRequestsThatWereRejectedEndsNoOtherCall() throws Exception {
-        limits.requests().forceReserve(BUDGET_BYTES * 3 / 4);
+    void remainingDataOfRejectedLargeRequestsDoesNotAffectOtherCalls() throws Exception {
+        limits.requestBudget().forceReserve(BUDGET_BYTES * 3 / 4);
         for (int i = 0; i < MANY_CALLS; i++) {
             int large = client.openStream("400m");
-            client.writeData(large, 0, beginningOfMessage(1 << 20));
+            client.writeData(large, 0, messagePrefix(1 << 20));
             client.awaitEndOf(large);
             client.writeData(large, 0, new byte[FRAME_BYTES]);
         }
 
         client.assertCallsAreAnswered();
-        assertThat(limits.requests().usedBytes()).isEqualTo(BUDGET_BYTES * 3 / 4);
+        assertThat(limits.requestBudget().usedBytes()).isEqualTo(BUDGET_BYTES * 3 / 4);
         assertThat(client.windowBytes).isGreaterThan(BUDGET_BYTES / 4);
     }
 
@@ -108,7 +108,7 @@ final class LateRequestsTest {
         return message;
     }
 
-    private static byte[] beginningOfMessage(int bytes) {
+    private static byte[] messagePrefix(int bytes) {
         byte[] beginning = new byte[FRAME_BYTES];
         beginning[1] = (byte) (bytes >> 24);
         beginning[2] = (byte) (bytes >> 16);
@@ -126,7 +126,7 @@ final class LateRequestsTest {
         private static final int PADDED = 8;
         private static final int DATA = 0;
         private static final int HEADERS = 1;
-        private static final int RESET = 3;
+        private static final int RST_STREAM = 3;
         private static final int SETTINGS = 4;
         private static final int PING = 6;
         private static final int GO_AWAY = 7;
@@ -220,7 +220,8 @@ final class LateRequestsTest {
                 } else if (type == WINDOW_UPDATE && stream == 0) {
                     windowBytes += new DataInputStream(new ByteArrayInputStream(payload)).readInt();
                 } else if (stream == wanted
-                        && (type == RESET || ((type == HEADERS || type == DATA) && (flags & END_OF_STREAM) != 0))) {
+                        && (type == RST_STREAM
+                                || ((type == HEADERS || type == DATA) && (flags & END_OF_STREAM) != 0))) {
                     return type;
                 }
             }

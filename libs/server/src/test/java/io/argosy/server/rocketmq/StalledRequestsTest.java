@@ -45,7 +45,7 @@ final class StalledRequestsTest {
     private static final int RESPONSE_BUDGET_BYTES = 10 << 20;
     private static final int STREAMS = 2_000;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final String SEND =
+    private static final String SEND_METHOD =
             MessagingServiceGrpc.getSendMessageMethod().getFullMethodName();
 
     private final ClientLimits limits = ClientLimits.of(BUDGET_BYTES, RESPONSE_BUDGET_BYTES, 100);
@@ -56,10 +56,10 @@ final class StalledRequestsTest {
     void start() throws Exception {
         ClientPortTls tls = TestListeners.selfSignedTls();
         ClientGrpcServiceFactory plane = new ClientGrpcServiceFactory(
-                StalledRequestsTest::admit, () -> Namespaces.NONE, InstantSource.system(), System::nanoTime);
+                StalledRequestsTest::authenticate, () -> Namespaces.NONE, InstantSource.system(), System::nanoTime);
         server = TestListeners.start(
                 tls, limits, plane.messagingService(call -> call.respond(Statuses.OK), (call, headers) -> {
-                    ClientConnection.of(call).expectPromptMessages();
+                    ClientConnection.of(call).enableMessageTimeout();
                     call.request(1);
                     return new ServerCall.Listener<>() {};
                 }));
@@ -76,7 +76,7 @@ final class StalledRequestsTest {
     }
 
     /** The client id says how the caller is admitted. */
-    private static HeaderAuthResult admit(ClientHeaders headers) {
+    private static HeaderAuthResult authenticate(ClientHeaders headers) {
         return switch (headers.clientId()) {
             case "open" -> HeaderAuthResult.OPEN;
             case "unverified" -> HeaderAuthResult.UNVERIFIED;
@@ -115,63 +115,63 @@ final class StalledRequestsTest {
         "unverified, 65533",
         "unverified, 4000000"
     })
-    void anotherUserSendsSmallAndLargeMessagesBesideStalledCalls(String caller, int announcedBytes) throws Exception {
+    void stalledCallsDoNotBlockSendsOfAnotherUser(String caller, int announcedBytes) throws Exception {
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
             stalled.acceptResponses();
             for (int i = 0; i < STREAMS; i++) {
-                stalled.open(SEND, Map.of("x-mq-client-id", caller), announcedBytes);
+                stalled.openStalledCall(SEND_METHOD, Map.of("x-mq-client-id", caller), announcedBytes);
             }
-            await().until(() -> stalled.ended() > STREAMS / 2);
+            await().until(() -> stalled.endedStreams() > STREAMS / 2);
 
             assertThat(send("shop", 1)).isEqualTo(Code.OK);
             assertThat(send("shop", ClientListenerFactory.BODY_BYTES_MAX)).isEqualTo(Code.OK);
             assertThat(send("unverified", 1)).isEqualTo(Code.OK);
-            assertThat(limits.requests().usedBytes())
+            assertThat(limits.requestBudget().usedBytes())
                     .isLessThanOrEqualTo(BUDGET_BYTES * 9L / 16 + ClientListenerFactory.REQUEST_BYTES_MAX);
         }
-        await().until(() -> limits.requests().usedBytes() == 0);
+        await().until(() -> limits.requestBudget().usedBytes() == 0);
     }
 
     @Test
-    void allStalledCallsAndStreamsOfUnauthenticatedCallersEndAndTakeNoRequestMemory() throws Exception {
+    void stalledUnauthenticatedCallsAreClosedAndUseNoRequestMemory() throws Exception {
         String telemetry = MessagingServiceGrpc.getTelemetryMethod().getFullMethodName();
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
             for (int i = 0; i < 100; i++) {
-                stalled.open(SEND, Map.of("x-mq-client-id", "keyless"));
-                stalled.open(SEND, Map.of("x-mq-client-id", "keyless"), 60_000);
-                stalled.open(telemetry, Map.of(), 60_000);
+                stalled.openStalledCall(SEND_METHOD, Map.of("x-mq-client-id", "keyless"));
+                stalled.openStalledCall(SEND_METHOD, Map.of("x-mq-client-id", "keyless"), 60_000);
+                stalled.openStalledCall(telemetry, Map.of(), 60_000);
             }
-            await().until(() -> stalled.ended() > 150);
-            assertThat(limits.requests().usedBytes()).isZero();
+            await().until(() -> stalled.endedStreams() > 150);
+            assertThat(limits.requestBudget().usedBytes()).isZero();
 
-            await().until(() -> stalled.ended() == 300);
+            await().until(() -> stalled.endedStreams() == 300);
         }
     }
 
     @Test
-    void callerThatReadsNoResponsesCannotKeepEverMoreStreamsOpen() throws Exception {
+    void openStreamsAreLimitedForACallerThatReadsNoResponses() throws Exception {
         int streamsMax = RESPONSE_BUDGET_BYTES / UnreadResponseCounter.STREAM_BYTES;
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
             for (int i = 0; i < streamsMax + STREAMS; i++) {
-                stalled.open(SEND, Map.of("x-mq-client-id", "tenant"), Integer.MAX_VALUE);
+                stalled.openStalledCall(SEND_METHOD, Map.of("x-mq-client-id", "tenant"), Integer.MAX_VALUE);
             }
 
-            await().until(() -> stalled.ended() >= STREAMS - 1);
+            await().until(() -> stalled.endedStreams() >= STREAMS - 1);
             assertThat(send("shop", 1)).isEqualTo(Code.OK);
         }
     }
 
     @Test
-    void largeRequestWithoutAKeyIsRejectedWithItsReason() {
+    void largeRequestWithoutAnAccessKeyIsRejectedWithAReason() {
         assertThat(send("keyless", 1 << 20)).isEqualTo(Code.UNAUTHORIZED);
     }
 
     @Test
     void secondRequestOnOneCallIsRejectedAtItsFirstBytes() throws Exception {
         try (StalledStreams stalled = new StalledStreams(server.getPort())) {
-            stalled.open(SEND, Map.of("x-mq-client-id", "tenant"), 0, 16_000_000);
+            stalled.openStalledCall(SEND_METHOD, Map.of("x-mq-client-id", "tenant"), 0, 16_000_000);
 
-            await().until(() -> stalled.ended() == 1);
+            await().until(() -> stalled.endedStreams() == 1);
         }
     }
 }

@@ -9,7 +9,7 @@ final class IgnoredAccessKeyDetectorTest {
 
     private final IgnoredAccessKeyDetector keys = new IgnoredAccessKeyDetector();
 
-    private static Metadata signed(String key) {
+    private static Metadata signedHeaders(String key) {
         Metadata headers = new Metadata();
         headers.put(
                 Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
@@ -19,14 +19,14 @@ final class IgnoredAccessKeyDetectorTest {
 
     @Test
     void clientThatSendsAKeyIsReportedOnce() {
-        assertThat(keys.shouldWarn("billing", signed("key"))).isTrue();
-        assertThat(keys.shouldWarn("billing", signed("key"))).isFalse();
-        assertThat(keys.shouldWarn("orders", signed("key"))).isTrue();
+        assertThat(keys.shouldWarn("billing", signedHeaders("key"))).isTrue();
+        assertThat(keys.shouldWarn("billing", signedHeaders("key"))).isFalse();
+        assertThat(keys.shouldWarn("orders", signedHeaders("key"))).isTrue();
     }
 
     @Test
     void clientWithoutAKeyIsNotReported() {
         assertThat(keys.shouldWarn("java", new Metadata())).isFalse();
-        assertThat(keys.shouldWarn("python", signed(""))).isFalse();
+        assertThat(keys.shouldWarn("python", signedHeaders(""))).isFalse();
     }
 }

@@ -70,14 +70,14 @@ final class TelemetryStreamHandlerTest {
     private volatile Namespaces nextNamespaces = Namespaces.NONE;
 
     private final Queue<Runnable> delayedTasks = new ConcurrentLinkedQueue<>();
-    private final Queue<Runnable> muchLater = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> longDelayedTasks = new ConcurrentLinkedQueue<>();
     private final DelayedActionScheduler scheduler =
-            (delay, action) -> (delay.toSeconds() == 1 ? delayedTasks : muchLater).add(action);
-    private final FakeAuthorizer gate = new FakeAuthorizer();
+            (delay, action) -> (delay.toSeconds() == 1 ? delayedTasks : longDelayedTasks).add(action);
+    private final FakeAuthorizer authorizer = new FakeAuthorizer();
     /** Whom the other servers were told of. */
     private final List<String> broadcastRejections = new CopyOnWriteArrayList<>();
 
-    private final ClientRejectionCache rejected = new ClientRejectionCache(
+    private final ClientRejectionCache rejectionCache = new ClientRejectionCache(
             (client, status, told) -> {
                 broadcastRejections.add(client);
                 told.run();
@@ -86,9 +86,9 @@ final class TelemetryStreamHandlerTest {
     private final TelemetryStreamHandler streams = new TelemetryStreamHandler(
             new ClientSettingsNegotiator(ClientSettingsPolicy.DEFAULT),
             ClientActivityListener.IGNORED,
-            gate,
+            authorizer,
             () -> namespaces.getAndSet(nextNamespaces),
-            rejected,
+            rejectionCache,
             scheduler);
     private final ClientLimits limits = ClientLimits.ofProcess(1 << 10);
     private Server server;
@@ -112,7 +112,7 @@ final class TelemetryStreamHandlerTest {
     private static final class FakeAuthorizer implements ClientSessionAuthorizer {
         private volatile WeakReference<ClientConnection> lastConnection = new WeakReference<>(null);
 
-        private final Set<String> rejected = ConcurrentHashMap.newKeySet();
+        private final Set<String> rejectedUsers = ConcurrentHashMap.newKeySet();
         /** What is asked for beside the settings. */
         private final Set<AccessClaim> rejectedClaims = ConcurrentHashMap.newKeySet();
 
@@ -125,7 +125,7 @@ final class TelemetryStreamHandlerTest {
         public Optional<io.argosy.proto.v2.Status> problem(
                 ClientHeaders headers, ClientConnection connection, AccessClaim claim) {
             lastConnection = new WeakReference<>(connection);
-            return rejected.contains(headers.authorization()) || rejectedClaims.contains(claim)
+            return rejectedUsers.contains(headers.authorization()) || rejectedClaims.contains(claim)
                     ? Optional.of(Statuses.of(Code.FORBIDDEN, "no right to " + claim.group()))
                     : Optional.empty();
         }
@@ -143,7 +143,7 @@ final class TelemetryStreamHandlerTest {
         }
 
         @Override
-        public boolean ignoresKeys() {
+        public boolean isAccessControlOff() {
             return false;
         }
     }
@@ -151,8 +151,8 @@ final class TelemetryStreamHandlerTest {
     /** One stream of a client. */
     private final class TestStream extends ClientCall.Listener<TelemetryCommand> {
         private final ClientCall<TelemetryCommand, TelemetryCommand> call;
-        private final List<TelemetryCommand> received = new CopyOnWriteArrayList<>();
-        private final CompletableFuture<Status> end = new CompletableFuture<>();
+        private final List<TelemetryCommand> receivedCommands = new CopyOnWriteArrayList<>();
+        private final CompletableFuture<Status> finalStatus = new CompletableFuture<>();
 
         TestStream(String clientId) {
             this(channel, clientId);
@@ -182,31 +182,31 @@ final class TelemetryStreamHandlerTest {
         }
 
         TelemetryCommand awaitResponse(int number) {
-            await().until(() -> received.size() > number);
-            return received.get(number);
+            await().until(() -> receivedCommands.size() > number);
+            return receivedCommands.get(number);
         }
 
         @Override
         public void onMessage(TelemetryCommand command) {
-            received.add(command);
+            receivedCommands.add(command);
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            end.complete(status);
+            finalStatus.complete(status);
         }
     }
 
     @Test
     void pendingTimersDoNotKeepAClosedConnectionInMemory() {
         new TestStream("c1").send(PRODUCER).awaitResponse(0);
-        assertThat(gate.lastConnection.get()).isNotNull();
+        assertThat(authorizer.lastConnection.get()).isNotNull();
 
         channel.shutdownNow();
 
         await().untilAsserted(() -> {
             System.gc();
-            assertThat(gate.lastConnection.get()).isNull();
+            assertThat(authorizer.lastConnection.get()).isNull();
         });
     }
 
@@ -254,7 +254,7 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
-    void nodeGetsExponentialDelays() {
+    void nodeJsClientGetsExponentialBackoff() {
         Metadata node = new Metadata();
         node.put(Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER), "grpc-node-js/1.9");
         ClientSettingsNegotiator.Outcome outcome =
@@ -270,7 +270,7 @@ final class TelemetryStreamHandlerTest {
 
     /** It waits for its settings only once it knows the routes of all topics. */
     @Test
-    void nodeClientWithSeveralTopicsGetsItsSettingsAgain() {
+    void settingsAreResentToANodeJsClientWithSeveralTopics() {
         Settings several = CONSUMER.toBuilder()
                 .setSubscription(CONSUMER.getSubscription().toBuilder()
                         .addSubscriptions(subscription("a"))
@@ -313,7 +313,7 @@ final class TelemetryStreamHandlerTest {
 
     /** Node.js opens each stream that ends again after a second: two that end each other would do so for ever. */
     @Test
-    void twoStreamsOfAClientLiveSideBySideAndTheNewestTakesCommands() {
+    void commandsGoToTheNewestOfAClientsOpenStreams() {
         TestStream older = new TestStream("c1").send(PRODUCER);
         older.awaitResponse(0);
         TestStream newer = new TestStream("c1").send(PRODUCER);
@@ -323,11 +323,11 @@ final class TelemetryStreamHandlerTest {
         assertThat(offerCommand("c1", PRINT_STACK_TRACE)).isTrue();
         assertThat(newer.awaitResponse(1)).isEqualTo(PRINT_STACK_TRACE);
         newer.call.halfClose();
-        newer.end.join();
+        newer.finalStatus.join();
         await().until(() -> offerCommand("c1", PRINT_STACK_TRACE));
 
         assertThat(older.awaitResponse(1)).isEqualTo(PRINT_STACK_TRACE);
-        assertThat(older.end).isNotDone();
+        assertThat(older.finalStatus).isNotDone();
     }
 
     @Test
@@ -339,7 +339,7 @@ final class TelemetryStreamHandlerTest {
             new TestStream("c1").send(PRODUCER).awaitResponse(0);
         }
 
-        assertThat(oldest.end.join().isOk()).isTrue();
+        assertThat(oldest.finalStatus.join().isOk()).isTrue();
     }
 
     @Test
@@ -349,7 +349,7 @@ final class TelemetryStreamHandlerTest {
 
         conversation.call.halfClose();
 
-        assertThat(conversation.end.join().isOk()).isTrue();
+        assertThat(conversation.finalStatus.join().isOk()).isTrue();
         await().until(() -> streams.size() == 0);
     }
 
@@ -389,9 +389,9 @@ final class TelemetryStreamHandlerTest {
     /** The server keeps what each consumer reads. */
     @Test
     void longListsOfSubscriptionsAreRejectedWithTheLimit() {
-        TestStream most = new TestStream("c1").send(subscribing(4096, "a"));
-        TestStream tooMany = new TestStream("c2").send(subscribing(4097, "a"));
-        TestStream tooLong = new TestStream("c3").send(subscribing(65, "x".repeat(4096)));
+        TestStream most = new TestStream("c1").send(consumerSettings(4096, "a"));
+        TestStream tooMany = new TestStream("c2").send(consumerSettings(4097, "a"));
+        TestStream tooLong = new TestStream("c3").send(consumerSettings(65, "x".repeat(4096)));
 
         assertThat(most.awaitResponse(0).getStatus().getCode()).isEqualTo(Code.OK);
         assertRejected(tooMany, Code.BAD_REQUEST);
@@ -402,7 +402,7 @@ final class TelemetryStreamHandlerTest {
                 .contains("262144 characters in total, but this consumer's filters have 266240");
     }
 
-    private static Settings subscribing(int topics, String expression) {
+    private static Settings consumerSettings(int topics, String expression) {
         Subscription.Builder subscription = CONSUMER.getSubscription().toBuilder();
         for (int i = 0; i < topics; i++) {
             subscription
@@ -416,14 +416,14 @@ final class TelemetryStreamHandlerTest {
     private static void assertRejected(TestStream conversation, Code code) {
         assertThat(conversation.awaitResponse(0).getStatus().getCode()).isEqualTo(code);
         assertThat(conversation.awaitResponse(0).hasSettings()).isFalse();
-        assertThat(conversation.end.join().isOk()).isTrue();
+        assertThat(conversation.finalStatus.join().isOk()).isTrue();
     }
 
     @Test
     void settingsWithoutAValidClientAreAnInvalidArgument() {
         assertThat(new TestStream("c1")
                         .send(Settings.getDefaultInstance())
-                        .end
+                        .finalStatus
                         .join()
                         .getCode())
                 .isEqualTo(Status.Code.INVALID_ARGUMENT);
@@ -431,7 +431,7 @@ final class TelemetryStreamHandlerTest {
 
     /** The pass that ends streams with old names may come before such a stream has any. */
     @Test
-    void streamEndsIfItsNamesChangeWhileItsSettingsAreRead() {
+    void streamClosesIfNamespacesChangeDuringSettingsNegotiation() {
         nextNamespaces = Namespaces.of(List.of("shop"));
         Settings inShop = PRODUCER.toBuilder()
                 .setPublishing(Publishing.newBuilder()
@@ -442,11 +442,12 @@ final class TelemetryStreamHandlerTest {
 
         TestStream renamed = new TestStream("c1").send(inShop);
         assertThat(renamed.awaitResponse(0).hasSettings()).isTrue();
-        assertThat(renamed.end.orTimeout(60, TimeUnit.SECONDS).join().isOk()).isTrue();
+        assertThat(renamed.finalStatus.orTimeout(60, TimeUnit.SECONDS).join().isOk())
+                .isTrue();
 
         TestStream next = new TestStream("c1").send(inShop);
         assertThat(next.awaitResponse(0).hasSettings()).isTrue();
-        assertThat(next.end).isNotDone();
+        assertThat(next.finalStatus).isNotDone();
     }
 
     private static final TelemetryCommand COMMAND = TelemetryCommand.newBuilder()
@@ -459,24 +460,24 @@ final class TelemetryStreamHandlerTest {
                 == TelemetryStreamHandler.OfferResult.SENT;
     }
 
-    private TestStream of(String user) {
+    private TestStream openStreamAs(String user) {
         return new TestStream(channel, "c1", user, "JAVA");
     }
 
     @Test
-    void topicsOfAUsersStreamsAreLimitedByItsShareOfTheSessionMemory() {
-        ByteBudget memory = limits.sessions();
-        TestStream first = of("tenant").send(subscribing(4_000, "*"));
+    void declaredTopicsAreLimitedByPerUserSessionMemory() {
+        ByteBudget memory = limits.sessionBudget();
+        TestStream first = openStreamAs("tenant").send(consumerSettings(4_000, "*"));
         first.awaitResponse(0);
         assertThat(memory.usedBytes()).isGreaterThan(4_000 * 64);
-        memory.of("tenant").forceReserve(memory.max() / 2);
+        memory.forUser("tenant").forceReserve(memory.max() / 2);
 
-        Status rejection = of("tenant")
-                .send(subscribing(4_000, "*"))
-                .end
+        Status rejection = openStreamAs("tenant")
+                .send(consumerSettings(4_000, "*"))
+                .finalStatus
                 .orTimeout(60, TimeUnit.SECONDS)
                 .join();
-        TestStream shop = of("shop").send(subscribing(4_000, "*"));
+        TestStream shop = openStreamAs("shop").send(consumerSettings(4_000, "*"));
 
         assertThat(rejection.getDescription()).contains("session memory");
         assertThat(shop.awaitResponse(0).hasSettings()).isTrue();
@@ -485,108 +486,108 @@ final class TelemetryStreamHandlerTest {
     }
 
     @Test
-    void twoUsersWithTheSameIdAreTwoClients() {
-        TestStream shop = of("shop").send(PRODUCER);
+    void sameClientIdUnderTwoUsersIdentifiesTwoClients() {
+        TestStream shop = openStreamAs("shop").send(PRODUCER);
         shop.awaitResponse(0);
         List<TestStream> others = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
-            others.add(of("neighbour").send(PRODUCER));
+            others.add(openStreamAs("neighbour").send(PRODUCER));
             others.get(i).awaitResponse(0);
         }
 
         assertThat(streams.size()).isEqualTo(2);
         assertThat(offerCommand(ClientKey.of("shop", "c1"), COMMAND)).isTrue();
         assertThat(shop.awaitResponse(1)).isEqualTo(COMMAND);
-        assertThat(shop.end).isNotDone();
-        assertThat(others).allMatch(other -> other.received.size() == 1);
+        assertThat(shop.finalStatus).isNotDone();
+        assertThat(others).allMatch(other -> other.receivedCommands.size() == 1);
         assertThat(offerCommand("c1", COMMAND)).as("of no user").isFalse();
     }
 
     @Test
-    void streamsCountAfterTheirFirstSettingsAndEndWithoutThem() {
-        TestStream known = of("shop").send(PRODUCER);
+    void streamRegistersOnItsFirstSettingsAndTimesOutWithoutThem() {
+        TestStream known = openStreamAs("shop").send(PRODUCER);
         known.awaitResponse(0);
         List<TestStream> silent =
-                IntStream.range(0, 10).mapToObj(i -> of("shop")).toList();
-        await().until(() -> muchLater.size() == 11);
+                IntStream.range(0, 10).mapToObj(i -> openStreamAs("shop")).toList();
+        await().until(() -> longDelayedTasks.size() == 11);
 
         assertThat(offerCommand(ClientKey.of("shop", "c1"), COMMAND)).isTrue();
         assertThat(known.awaitResponse(1)).isEqualTo(COMMAND);
-        muchLater.forEach(Runnable::run);
+        longDelayedTasks.forEach(Runnable::run);
 
-        assertThat(silent).allMatch(stream -> stream.end.join().isOk());
-        assertThat(known.end).isNotDone();
+        assertThat(silent).allMatch(stream -> stream.finalStatus.join().isOk());
+        assertThat(known.finalStatus).isNotDone();
     }
 
     @Test
-    void commandGoesOnlyToAClientThatMaySeeIt() {
-        ClientSessionAuthorizer.AccessClaim needs = ClientSessionAuthorizer.AccessClaim.toWrite("secrets");
-        TestStream producer = of("shop").send(PRODUCER);
+    void commandIsSentOnlyToAnAuthorizedClient() {
+        ClientSessionAuthorizer.AccessClaim needs = ClientSessionAuthorizer.AccessClaim.forPublishing("secrets");
+        TestStream producer = openStreamAs("shop").send(PRODUCER);
         producer.awaitResponse(0);
         String client = ClientKey.of("shop", "c1");
 
-        gate.rejectedClaims.add(needs);
+        authorizer.rejectedClaims.add(needs);
         assertThat(streams.offer(client, "", COMMAND, needs)).isEqualTo(TelemetryStreamHandler.OfferResult.GONE);
-        gate.rejectedClaims.clear();
+        authorizer.rejectedClaims.clear();
         assertThat(streams.offer(client, "", COMMAND, needs)).isEqualTo(TelemetryStreamHandler.OfferResult.SENT);
 
         assertThat(producer.awaitResponse(1)).isEqualTo(COMMAND);
-        gate.rejected.add("shop");
+        authorizer.rejectedUsers.add("shop");
         assertThat(offerCommand(client, COMMAND)).isFalse();
-        assertThat(producer.end.join().isOk()).isTrue();
-        assertThat(producer.received).hasSize(2);
+        assertThat(producer.finalStatus.join().isOk()).isTrue();
+        assertThat(producer.receivedCommands).hasSize(2);
     }
 
     /** Clients that make calls hear why from those. */
     @Test
     void unauthorizedClientGetsSettingsButNoCommands() {
-        gate.rejected.add("shop");
-        TestStream producer = of("shop").send(PRODUCER);
+        authorizer.rejectedUsers.add("shop");
+        TestStream producer = openStreamAs("shop").send(PRODUCER);
         TestStream python = new TestStream(channel, "p1", "shop", "PYTHON").send(CONSUMER);
 
         assertThat(producer.awaitResponse(0).hasSettings()).isTrue();
         assertThat(python.awaitResponse(0).hasSettings()).isTrue();
         assertThat(streams.size()).isZero();
-        assertThat(producer.end).isNotDone();
-        muchLater.forEach(Runnable::run);
-        assertThat(producer.end.join().isOk()).isTrue();
-        assertThat(python.end.join().isOk()).isTrue();
+        assertThat(producer.finalStatus).isNotDone();
+        longDelayedTasks.forEach(Runnable::run);
+        assertThat(producer.finalStatus.join().isOk()).isTrue();
+        assertThat(python.finalStatus.join().isOk()).isTrue();
         assertThat(broadcastRejections).isEmpty();
     }
 
     @Test
     void rejectedPushConsumerGetsTheReasonWithItsNextRoute() {
-        gate.rejected.add("shop");
-        TestStream consumer = of("shop").send(CONSUMER);
+        authorizer.rejectedUsers.add("shop");
+        TestStream consumer = openStreamAs("shop").send(CONSUMER);
 
-        assertThat(consumer.end.join().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
-        assertThat(consumer.end.join().getDescription()).isEqualTo("FORBIDDEN: no right to g");
+        assertThat(consumer.finalStatus.join().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
+        assertThat(consumer.finalStatus.join().getDescription()).isEqualTo("FORBIDDEN: no right to g");
         String client = ClientKey.of("shop", "c1");
         assertThat(broadcastRejections).containsExactly(client);
-        assertThat(rejected.why(client)).contains(Statuses.of(Code.FORBIDDEN, "no right to g"));
+        assertThat(rejectionCache.reasonOf(client)).contains(Statuses.of(Code.FORBIDDEN, "no right to g"));
 
-        List.copyOf(muchLater).forEach(Runnable::run);
-        assertThat(rejected.why(client)).isPresent();
-        List.copyOf(muchLater).forEach(Runnable::run);
-        assertThat(rejected.why(client)).isEmpty();
+        List.copyOf(longDelayedTasks).forEach(Runnable::run);
+        assertThat(rejectionCache.reasonOf(client)).isPresent();
+        List.copyOf(longDelayedTasks).forEach(Runnable::run);
+        assertThat(rejectionCache.reasonOf(client)).isEmpty();
     }
 
     /** It would open its stream again for ever, also when it is closed. */
     @Test
-    void nodeClientThatIsRejectedKeepsItsStream() {
+    void rejectedNodeJsClientKeepsItsStream() {
         ManagedChannel node = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
                 .userAgent("grpc-node-js/1.0")
                 .usePlaintext()
                 .build();
         try {
-            gate.rejected.add("shop");
+            authorizer.rejectedUsers.add("shop");
             TestStream consumer = new TestStream(node, "n1", "shop", "HTTP").send(CONSUMER);
 
             assertThat(consumer.awaitResponse(0).getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
             assertThat(consumer.awaitResponse(0).hasSettings()).isFalse();
             consumer.call.halfClose();
-            assertThat(consumer.end.join().isOk()).isTrue();
-            assertThat(consumer.received).hasSize(1);
+            assertThat(consumer.finalStatus.join().isOk()).isTrue();
+            assertThat(consumer.receivedCommands).hasSize(1);
         } finally {
             node.shutdownNow();
         }
@@ -601,9 +602,9 @@ final class TelemetryStreamHandlerTest {
         TestStream late = new TestStream("c1").send(PRODUCER);
 
         assertThat(late.awaitResponse(0).hasSettings()).isTrue();
-        assertThat(late.end.join().isOk()).isTrue();
+        assertThat(late.finalStatus.join().isOk()).isTrue();
         TestStream next = new TestStream("c1").send(PRODUCER);
         assertThat(next.awaitResponse(0).hasSettings()).isTrue();
-        assertThat(next.end).isNotDone();
+        assertThat(next.finalStatus).isNotDone();
     }
 }

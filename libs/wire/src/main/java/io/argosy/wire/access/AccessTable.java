@@ -29,11 +29,11 @@ public final class AccessTable {
 
     private final AccessMode mode;
     private final Map<String, Account> accounts;
-    private final PermissionSet everyone;
-    private final boolean canVerify;
+    private final PermissionSet wildcardPermissions;
+    private final boolean canVerifySignatures;
     private final boolean signaturesExpire;
-    private final SignatureCache recentCalls = new SignatureCache();
-    private final Consumer<String> olderSecrets;
+    private final SignatureCache signatureCache = new SignatureCache();
+    private final Consumer<String> oldSecretListener;
 
     private record Account(
             boolean superuser,
@@ -41,28 +41,28 @@ public final class AccessTable {
             boolean remotingAdmin,
             List<byte[]> secrets,
             long certificatesSinceMillis,
-            PermissionSet granted) {}
+            PermissionSet permissions) {}
 
     /** The permissions granted to one user. Prefix permissions are rare, so they are searched linearly. */
     private static final class PermissionSet {
-        private final Set<AccessPermission> exact = new HashSet<>();
-        private final List<AccessPermission> prefixes = new ArrayList<>();
+        private final Set<AccessPermission> exactGrants = new HashSet<>();
+        private final List<AccessPermission> prefixGrants = new ArrayList<>();
 
         void add(AccessPermission permission) {
             if (permission.prefix()) {
-                prefixes.add(permission);
+                prefixGrants.add(permission);
             } else {
-                exact.add(permission);
+                exactGrants.add(permission);
             }
         }
 
         Optional<AccessPermission> findCovering(AccessPermission wanted) {
-            if (exact.contains(wanted)) {
+            if (exactGrants.contains(wanted)) {
                 return Optional.of(wanted);
             }
             return wanted.managePermission()
-                    .filter(exact::contains)
-                    .or(() -> prefixes.stream()
+                    .filter(exactGrants::contains)
+                    .or(() -> prefixGrants.stream()
                             .filter(permission -> permission.implies(wanted))
                             .findFirst());
         }
@@ -71,16 +71,16 @@ public final class AccessTable {
     private AccessTable(
             AccessMode mode,
             Map<String, Account> accounts,
-            PermissionSet everyone,
-            boolean canVerify,
+            PermissionSet wildcardPermissions,
+            boolean canVerifySignatures,
             boolean signaturesExpire,
-            Consumer<String> olderSecrets) {
+            Consumer<String> oldSecretListener) {
         this.mode = mode;
         this.accounts = accounts;
-        this.everyone = everyone;
-        this.canVerify = canVerify;
+        this.wildcardPermissions = wildcardPermissions;
+        this.canVerifySignatures = canVerifySignatures;
         this.signaturesExpire = signaturesExpire;
-        this.olderSecrets = olderSecrets;
+        this.oldSecretListener = oldSecretListener;
     }
 
     /**
@@ -129,7 +129,7 @@ public final class AccessTable {
         for (Grant grant : settings.getGrantsList()) {
             Optional<PermissionSet> holder = grant.getUser().equals(EVERYONE)
                     ? Optional.of(everyone)
-                    : Optional.ofNullable(accounts.get(grant.getUser())).map(Account::granted);
+                    : Optional.ofNullable(accounts.get(grant.getUser())).map(Account::permissions);
             toPermission(grant).ifPresent(permission -> holder.ifPresent(granted -> granted.add(permission)));
         }
         return new AccessTable(
@@ -181,8 +181,8 @@ public final class AccessTable {
      * Returns whether this table can verify request signatures, which requires that the users' secrets could be
      * decrypted with the cluster secret.
      */
-    public boolean canVerify() {
-        return canVerify;
+    public boolean canVerifySignatures() {
+        return canVerifySignatures;
     }
 
     /**
@@ -195,19 +195,19 @@ public final class AccessTable {
         if (authorization.isEmpty() || accounts.isEmpty()) {
             return AuthenticationResult.NONE;
         }
-        return recentCalls.identify(authorization, signed, () -> check(authorization, signed));
+        return signatureCache.identify(authorization, signed, () -> verifySignature(authorization, signed));
     }
 
-    private AuthenticationResult check(String authorization, String signed) {
+    private AuthenticationResult verifySignature(String authorization, String signed) {
         Optional<RequestSignature> signature = RequestSignature.parse(authorization);
         if (signature.isEmpty()) {
             return AuthenticationResult.NONE;
         }
-        if (SignatureDateValidator.isUnreadable(signed)) {
-            return AuthenticationResult.invalid(SignatureDateValidator.UNREADABLE);
+        if (SignatureDateValidator.hasNonAsciiDigits(signed)) {
+            return AuthenticationResult.invalid(SignatureDateValidator.NON_ASCII_DATE_TEXT);
         }
         String user = signature.get().accessKey();
-        return signedBy(user, secret -> signature.get().matches(secret, signed));
+        return authenticateSigner(user, secret -> signature.get().matches(secret, signed));
     }
 
     /**
@@ -238,8 +238,8 @@ public final class AccessTable {
 
     private AuthenticationResult identify(ClientHeaders client, boolean dateCounts, boolean inUtc) {
         AuthenticationResult key = identify(client.authorization(), client.dateTime());
-        if (key.equals(AuthenticationResult.NONE) && !client.certifiedUser().isEmpty()) {
-            return identifyByCertificate(client.certifiedUser(), client.certifiedMillis());
+        if (key.equals(AuthenticationResult.NONE) && !client.certificateUser().isEmpty()) {
+            return identifyByCertificate(client.certificateUser(), client.certIssuedMillis());
         }
         return key.isAuthenticated() && dateCounts
                 ? SignatureDateValidator.problem(client.dateTime(), client.arrivalMillis(), inUtc)
@@ -269,12 +269,12 @@ public final class AccessTable {
      * @param signature the Base64-encoded HMAC-SHA1 of the signed bytes
      */
     public AuthenticationResult identify(String accessKey, byte[] signed, String signature) {
-        return signedBy(accessKey, secret -> RequestSignature.matches(secret, signed, signature));
+        return authenticateSigner(accessKey, secret -> RequestSignature.matches(secret, signed, signature));
     }
 
-    private AuthenticationResult signedBy(String user, Predicate<byte[]> isBy) {
+    private AuthenticationResult authenticateSigner(String user, Predicate<byte[]> isBy) {
         Account account = accounts.get(user);
-        if (account == null || !hasSigned(user, account, isBy)) {
+        if (account == null || !isSignatureValid(user, account, isBy)) {
             return unknownUser(user);
         }
         return account.disabled
@@ -286,14 +286,14 @@ public final class AccessTable {
      * Returns whether the request's signature was made with one of the user's secrets, of which there are two during a
      * rotation. The newest secret is tried first.
      */
-    private boolean hasSigned(String user, Account account, Predicate<byte[]> isBy) {
+    private boolean isSignatureValid(String user, Account account, Predicate<byte[]> isBy) {
         for (int i = account.secrets.size() - 1; i >= 0; i--) {
             byte[] secret = account.secrets.get(i);
             // Also try the secret with or without a byte order mark. Older versions stored a secret file's byte order
             // mark as part of the secret, and applications may include it when they sign.
             if (isBy.test(secret) || isBy.test(TextFileDecoder.toggleBom(secret))) {
                 if (i < account.secrets.size() - 1) {
-                    olderSecrets.accept(user);
+                    oldSecretListener.accept(user);
                 }
                 return true;
             }
@@ -302,7 +302,7 @@ public final class AccessTable {
     }
 
     private AuthenticationResult unknownUser(String user) {
-        return canVerify
+        return canVerifySignatures
                 ? AuthenticationResult.unknownKey(user)
                 : AuthenticationResult.invalid(
                         "the servers cannot read the users' secrets: the cluster secret was changed without"
@@ -337,7 +337,7 @@ public final class AccessTable {
      */
     public Optional<String> explainGrant(String user, AccessPermission wanted) {
         if (user.equals(EVERYONE)) {
-            return ofEveryone(wanted);
+            return explainWildcardGrant(wanted);
         }
         Account account = accounts.get(user);
         if (account == null || account.disabled) {
@@ -346,13 +346,13 @@ public final class AccessTable {
         if (account.superuser) {
             return Optional.of(user + " is a superuser");
         }
-        return account.granted
+        return account.permissions
                 .findCovering(wanted)
                 .map(permission -> user + ' ' + permission)
-                .or(() -> ofEveryone(wanted));
+                .or(() -> explainWildcardGrant(wanted));
     }
 
-    private Optional<String> ofEveryone(AccessPermission wanted) {
-        return everyone.findCovering(wanted).map(permission -> EVERYONE + " " + permission);
+    private Optional<String> explainWildcardGrant(AccessPermission wanted) {
+        return wildcardPermissions.findCovering(wanted).map(permission -> EVERYONE + " " + permission);
     }
 }

@@ -12,8 +12,8 @@ public record AuthenticationResult(String user, String problem) {
 
     private static final String REJECTION_TEXT =
             "this port needs a user from clients on other machines (client.openTo): ";
-    private static final String UNKNOWN_BEGIN = "there is no user '";
-    private static final String UNKNOWN_END = "' with this secret";
+    private static final String UNKNOWN_KEY_PREFIX = "there is no user '";
+    private static final String UNKNOWN_KEY_SUFFIX = "' with this secret";
 
     /**
      * The maximum length of a user name in an error message. An unauthenticated client can send a name of any length.
@@ -64,7 +64,7 @@ public record AuthenticationResult(String user, String problem) {
      */
     static AuthenticationResult unknownKey(String user) {
         String shown = user.length() <= NAME_CHARS_MAX ? user : user.substring(0, NAME_CHARS_MAX) + "...";
-        return invalid(UNKNOWN_BEGIN + shown + UNKNOWN_END);
+        return invalid(UNKNOWN_KEY_PREFIX + shown + UNKNOWN_KEY_SUFFIX);
     }
 
     /**
@@ -72,7 +72,7 @@ public record AuthenticationResult(String user, String problem) {
      * because that text is all that other servers and tools receive of this result.
      */
     public boolean isUnknownKey() {
-        return problem.startsWith(UNKNOWN_BEGIN) && problem.endsWith(UNKNOWN_END);
+        return problem.startsWith(UNKNOWN_KEY_PREFIX) && problem.endsWith(UNKNOWN_KEY_SUFFIX);
     }
 
     public boolean isAuthenticated() {

@@ -25,13 +25,13 @@ public final class ClusterSettingsValidator {
      * The pattern of valid user names. Commas and slashes are excluded, because some clients use them as delimiters in
      * the authorization header.
      */
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._:@+=-]{0,126}");
+    private static final Pattern USER_NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._:@+=-]{0,126}");
 
     private ClusterSettingsValidator() {}
 
     /** Returns why the user name is invalid, or empty if it is valid. */
     public static Optional<String> nameProblem(String name) {
-        return NAME.matcher(name).matches()
+        return USER_NAME.matcher(name).matches()
                 ? Optional.empty()
                 : Optional.of("'" + name
                         + "' is not a valid user name: use up to 127 letters, digits and . _ : @ + = -, starting"
@@ -96,7 +96,7 @@ public final class ClusterSettingsValidator {
     }
 
     /** Returns whether the new settings add or change the reserve of a namespace, which needs feature level 16. */
-    public static boolean addsReserves(ClusterSettings before, ClusterSettings next) {
+    public static boolean addsReservedSpace(ClusterSettings before, ClusterSettings next) {
         return !before.getNamespaceReservesMap()
                 .entrySet()
                 .containsAll(next.getNamespaceReservesMap().entrySet());
@@ -113,8 +113,8 @@ public final class ClusterSettingsValidator {
                 limits.add(user.getName() + " remoting-admin");
             }
             for (Quota quota : List.of(Quota.TOPICS, Quota.GROUPS)) {
-                if (quota.of(user) != 0) {
-                    limits.add(user.getName() + " " + quota.text(quota.of(user)));
+                if (quota.limitOf(user) != 0) {
+                    limits.add(user.getName() + " " + quota.text(quota.limitOf(user)));
                 }
             }
         }

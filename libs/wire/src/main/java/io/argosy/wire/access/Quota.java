@@ -17,7 +17,7 @@ public enum Quota {
      * The phrase that the error message of every quota rejection contains. It distinguishes a quota rejection from an
      * overload rejection, which has the same status code.
      */
-    public static final String USED_UP = "has used up its quota";
+    public static final String EXCEEDED_TEXT = "has used up its quota";
 
     private final String label;
     private final String unit;
@@ -42,7 +42,7 @@ public enum Quota {
         };
     }
 
-    public long of(User user) {
+    public long limitOf(User user) {
         return switch (this) {
             case BYTES_IN -> user.getBytesIn();
             case MESSAGES_IN -> user.getMessagesIn();
@@ -55,7 +55,7 @@ public enum Quota {
         };
     }
 
-    public void set(User.Builder user, long limit) {
+    public void setLimit(User.Builder user, long limit) {
         switch (this) {
             case BYTES_IN -> user.setBytesIn(limit);
             case MESSAGES_IN -> user.setMessagesIn(limit);

@@ -13,9 +13,9 @@ final class SignatureCache {
 
     private static final int SLOTS = 256;
 
-    private record Call(String authorization, String signed, AuthenticationResult identity) {
+    private record Call(String authorization, String signedText, AuthenticationResult identity) {
         boolean matches(String otherAuthorization, String otherSigned) {
-            return authorization.equals(otherAuthorization) && signed.equals(otherSigned);
+            return authorization.equals(otherAuthorization) && signedText.equals(otherSigned);
         }
     }
 

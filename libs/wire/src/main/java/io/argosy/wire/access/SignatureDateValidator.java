@@ -25,25 +25,25 @@ final class SignatureDateValidator {
     private static final Duration ZONE_AHEAD_MAX = Duration.ofHours(14);
     private static final Duration ZONE_BEHIND_MAX = Duration.ofHours(12);
 
-    private static final int COMPACT_CHARS = "20260131T120000Z".length();
+    private static final int COMPACT_DATE_LENGTH = "20260131T120000Z".length();
 
     /**
      * The number of years by which the Thai Buddhist calendar is ahead of the Gregorian one. RocketMQ's Java and C#
      * clients sign their dates in that calendar in a Thai locale.
      */
-    private static final int BUDDHIST_YEARS = 543;
+    private static final int BUDDHIST_YEAR_OFFSET = 543;
 
     /**
      * If a signed date differs from the current date by more than this many days, the client is assumed to use a
      * non-Gregorian calendar rather than to have a wrong clock.
      */
-    private static final long CALENDAR_DAYS = 100 * 365L;
+    private static final long CALENDAR_MISMATCH_DAYS = 100 * 365L;
 
     /**
-     * The date of a request signature. {@code millis} is its value when read as UTC, and {@code local} says whether the
+     * The date of a request signature. {@code millis} is its value when read as UTC, and {@code isLocalTime} says whether the
      * client may have written it in its local time zone instead.
      */
-    private record ParsedDate(long millis, boolean local) {}
+    private record ParsedDate(long millis, boolean isLocalTime) {}
 
     private SignatureDateValidator() {}
 
@@ -51,12 +51,12 @@ final class SignatureDateValidator {
      * Returns whether the client wrote its signed date in non-ASCII digits. A gRPC header cannot carry such digits, so
      * the received date differs from the signed one and the signature cannot be verified.
      */
-    static boolean isUnreadable(String signed) {
+    static boolean hasNonAsciiDigits(String signed) {
         return signed.chars().anyMatch(one -> one == '?' || one > 0x7e);
     }
 
     /** The error message for a date in non-ASCII digits. */
-    static final String UNREADABLE =
+    static final String NON_ASCII_DATE_TEXT =
             "it signs a date in the digits of its language, which servers cannot read: start it with"
                     + " -Duser.language=en, or with another language that writes 0 to 9";
 
@@ -72,7 +72,7 @@ final class SignatureDateValidator {
             return Optional.of("it signs '" + truncate(signed) + "', which is not a date");
         }
         long ahead = read.get().millis - nowMillis;
-        boolean anywhere = read.get().local && !inUtc;
+        boolean anywhere = read.get().isLocalTime && !inUtc;
         long early = TOLERANCE.plus(anywhere ? ZONE_BEHIND_MAX : Duration.ZERO).toMillis();
         long late = TOLERANCE.plus(anywhere ? ZONE_AHEAD_MAX : Duration.ZERO).toMillis();
         if (-early <= ahead && ahead <= late) {
@@ -81,14 +81,14 @@ final class SignatureDateValidator {
         Duration off = Duration.ofMillis(Math.abs(ahead));
         return Optional.of("your clock differs by " + formatOffset(off)
                 + " from the broker's: correct it, because signatures expire"
-                + (off.toDays() > CALENDAR_DAYS
+                + (off.toDays() > CALENDAR_MISMATCH_DAYS
                         ? ". If it is right, the client writes the years of another calendar: start it with -Duser.language=en"
                         : ""));
     }
 
     private static Optional<ParsedDate> read(String signed, long nowMillis) {
         try {
-            if (signed.length() != COMPACT_CHARS || signed.charAt(8) != 'T' || !signed.endsWith("Z")) {
+            if (signed.length() != COMPACT_DATE_LENGTH || signed.charAt(8) != 'T' || !signed.endsWith("Z")) {
                 return Optional.of(
                         new ParsedDate(OffsetDateTime.parse(signed).toInstant().toEpochMilli(), false));
             }
@@ -100,8 +100,8 @@ final class SignatureDateValidator {
                     number(signed, 11, 13),
                     number(signed, 13, 15));
             long millis = millis(date);
-            boolean buddhist = Duration.ofMillis(millis - nowMillis).toDays() > CALENDAR_DAYS;
-            return Optional.of(new ParsedDate(buddhist ? millis(date.minusYears(BUDDHIST_YEARS)) : millis, true));
+            boolean buddhist = Duration.ofMillis(millis - nowMillis).toDays() > CALENDAR_MISMATCH_DAYS;
+            return Optional.of(new ParsedDate(buddhist ? millis(date.minusYears(BUDDHIST_YEAR_OFFSET)) : millis, true));
         } catch (DateTimeException e) {
             return Optional.empty();
         }

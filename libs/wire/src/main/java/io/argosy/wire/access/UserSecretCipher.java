@@ -14,7 +14,7 @@ import java.util.Optional;
  */
 public final class UserSecretCipher {
 
-    private static final String PURPOSE = "keys of users";
+    private static final String KEY_DERIVATION_LABEL = "keys of users";
 
     private final byte[] key;
 
@@ -27,7 +27,7 @@ public final class UserSecretCipher {
      * that the given cluster secret can decrypt.
      */
     public static Optional<UserSecretCipher> of(ClusterSettings settings, ClusterSecret secret) {
-        List<byte[]> locks = secret.derive(PURPOSE);
+        List<byte[]> locks = secret.deriveKeys(KEY_DERIVATION_LABEL);
         return settings.getLockedKeysList().stream()
                 .flatMap(locked ->
                         locks.stream().flatMap(lock -> AesGcmCipher.decrypt(lock, locked.toByteArray()).stream()))
@@ -37,7 +37,7 @@ public final class UserSecretCipher {
 
     /**
      * Creates a cipher with a new random key. The caller must store that key in the cluster settings, in the encrypted
-     * form that {@link #wrappedWith} returns.
+     * form that {@link #wrapKey} returns.
      */
     public static UserSecretCipher withRandomKey(SecureRandom random) {
         byte[] key = new byte[AesGcmCipher.KEY_BYTES];
@@ -49,8 +49,8 @@ public final class UserSecretCipher {
      * Returns this cipher's key in encrypted form, once for each accepted cluster secret. There are two cluster secrets
      * during a rotation.
      */
-    public List<ByteString> wrappedWith(ClusterSecret secret, SecureRandom random) {
-        return secret.derive(PURPOSE).stream()
+    public List<ByteString> wrapKey(ClusterSecret secret, SecureRandom random) {
+        return secret.deriveKeys(KEY_DERIVATION_LABEL).stream()
                 .map(lock -> ByteString.copyFrom(AesGcmCipher.encrypt(lock, key, random)))
                 .toList();
     }

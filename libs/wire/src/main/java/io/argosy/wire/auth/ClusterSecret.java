@@ -82,7 +82,7 @@ public final class ClusterSecret {
      *
      * @throws FileAlreadyExistsException if the file exists
      */
-    public static void writeNew(Path file, SecureRandom random) throws IOException {
+    public static void generateFile(Path file, SecureRandom random) throws IOException {
         byte[] secret = new byte[2 * BYTES_MIN];
         random.nextBytes(secret);
         FileAttribute<?>[] closed =
@@ -221,7 +221,7 @@ public final class ClusterSecret {
      * Derives one 32-byte key for the given purpose from each accepted cluster secret, using HMAC-SHA256. The HMAC
      * input has a prefix that the authentication handshake never uses, so a handshake cannot reveal a derived key.
      */
-    public List<byte[]> derive(String purpose) {
+    public List<byte[]> deriveKeys(String purpose) {
         return macs(("key for " + purpose).getBytes(StandardCharsets.UTF_8)).stream()
                 .map(ByteString::toByteArray)
                 .toList();

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 final class PeerAuthSession {
 
     /** The action that closes this session's connection. */
-    private final Runnable end;
+    private final Runnable closeAction;
 
     /**
      * The action to run once the caller has authenticated. It removes the limits on lifetime and received bytes that
@@ -37,8 +37,8 @@ final class PeerAuthSession {
      */
     record Proof(Challenge challenge, List<ByteString> proofs) {}
 
-    PeerAuthSession(Runnable end, Runnable onAuthenticated) {
-        this.end = end;
+    PeerAuthSession(Runnable closeAction, Runnable onAuthenticated) {
+        this.closeAction = closeAction;
         this.onAuthenticated = onAuthenticated;
     }
 
@@ -58,7 +58,7 @@ final class PeerAuthSession {
     }
 
     /** Returns whether the caller received a challenge and has not answered it. */
-    synchronized boolean gaveUp() {
+    synchronized boolean hasUnansweredChallenge() {
         return challenge.isPresent() && proof.isEmpty();
     }
 
@@ -76,7 +76,7 @@ final class PeerAuthSession {
      */
     void closeUnless(Predicate<Proof> counts) {
         if (proof.filter(counts.negate()).isPresent()) {
-            end.run();
+            closeAction.run();
         }
     }
 }

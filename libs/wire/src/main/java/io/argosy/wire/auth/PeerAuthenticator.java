@@ -85,7 +85,7 @@ public final class PeerAuthenticator {
     }
 
     /** Enables TLS and authentication on the listener. Call this once, before the listener is built. */
-    public void secure(NettyServerBuilder listener) {
+    public void secureListener(NettyServerBuilder listener) {
         tls.applyTo(listener, rejections::onRejected);
         listener.addTransportFilter(new SessionFilter())
                 .intercept(new AuthInterceptor())
@@ -141,7 +141,7 @@ public final class PeerAuthenticator {
                 return;
             }
             sessions.remove(session);
-            if (session.gaveUp()) {
+            if (session.hasUnansweredChallenge()) {
                 // A caller abandons the handshake when it finds that this server has a different cluster secret.
                 rejections.onRejected(
                         attributes.get(TRANSPORT_ATTR_REMOTE_ADDR),
@@ -217,7 +217,8 @@ public final class PeerAuthenticator {
             proofs.addAll(request.getMoreClientProofsList());
             Proof proof = new Proof(begun, List.copyOf(proofs));
             if (proofs.size() > ClusterSecret.SECRETS_MAX || !isValid(proof)) {
-                rejections.onRejected(REMOTE_ADDRESS.get(), "wrong cluster secret, called itself " + printable(begun));
+                rejections.onRejected(
+                        REMOTE_ADDRESS.get(), "wrong cluster secret, called itself " + sanitizeName(begun));
                 response.onError(Status.UNAUTHENTICATED
                         .withDescription("wrong cluster secret")
                         .asRuntimeException());
@@ -231,7 +232,7 @@ public final class PeerAuthenticator {
     }
 
     /** Sanitizes the unauthenticated caller's name, so that it cannot forge log lines. */
-    private static String printable(Challenge begun) {
+    private static String sanitizeName(Challenge begun) {
         return begun.principal().replaceAll("[^\\x20-\\x7e]", "?");
     }
 }

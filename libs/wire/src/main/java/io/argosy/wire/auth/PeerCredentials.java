@@ -16,11 +16,11 @@ import java.util.function.BiConsumer;
  */
 public final class PeerCredentials {
 
-    private static final String PURPOSE = "certificates of servers";
+    private static final String KEY_DERIVATION_LABEL = "certificates of servers";
 
     private final ClusterSecret secret;
     private final PeerTls tls;
-    private volatile BiConsumer<String, String> rejections = (address, reason) -> {};
+    private volatile BiConsumer<String, String> rejectionListener = (address, reason) -> {};
 
     private PeerCredentials(ClusterSecret secret, PeerTls tls) {
         this.secret = secret;
@@ -32,11 +32,11 @@ public final class PeerCredentials {
      * once per process.
      */
     public static PeerCredentials of(ClusterSecret secret, SecureRandom random) {
-        return with(secret, PeerTls.of(secret.derive(PURPOSE), random));
+        return create(secret, PeerTls.of(secret.deriveKeys(KEY_DERIVATION_LABEL), random));
     }
 
     /** Registers the gauge for the number of cluster secrets that this server accepts. */
-    public void describeTo(GaugeRegistry gauges) {
+    public void registerGauges(GaugeRegistry gauges) {
         gauges.add(
                 "argosy.cluster.secrets",
                 "Number of cluster secrets that the server accepts; 2 during a secret rotation",
@@ -62,20 +62,20 @@ public final class PeerCredentials {
         if (files.isEmpty()) {
             return of(secret, random);
         }
-        return with(secret, PeerTls.of(secret.derive(PURPOSE), files.get(), use, random));
+        return create(secret, PeerTls.of(secret.deriveKeys(KEY_DERIVATION_LABEL), files.get(), use, random));
     }
 
-    private static PeerCredentials with(ClusterSecret secret, PeerTls tls) {
-        secret.onChange(() -> tls.updateKeys(secret.derive(PURPOSE)));
+    private static PeerCredentials create(ClusterSecret secret, PeerTls tls) {
+        secret.onChange(() -> tls.updateKeys(secret.deriveKeys(KEY_DERIVATION_LABEL)));
         return new PeerCredentials(secret, tls);
     }
 
     public void onRejection(BiConsumer<String, String> listener) {
-        rejections = listener;
+        rejectionListener = listener;
     }
 
     void reportRejection(String address, String reason) {
-        rejections.accept(address, reason);
+        rejectionListener.accept(address, reason);
     }
 
     ClusterSecret secret() {

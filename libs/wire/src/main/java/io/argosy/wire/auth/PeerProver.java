@@ -42,7 +42,7 @@ public final class PeerProver {
     private final Duration timeout;
 
     /** The latest authentication attempt of each channel. Guarded by the map itself. */
-    private final Map<Channel, CompletableFuture<Void>> proofs = new WeakHashMap<>();
+    private final Map<Channel, CompletableFuture<Void>> handshakesByChannel = new WeakHashMap<>();
 
     /** Creates the client side of cluster-secret authentication, with a new self-signed TLS certificate. */
     public PeerProver(ClusterSecret secret, String principal, SecureRandom random, Duration timeout) {
@@ -94,8 +94,8 @@ public final class PeerProver {
      */
     private void reauthenticate() {
         List<ManagedChannel> open = new ArrayList<>();
-        synchronized (proofs) {
-            proofs.keySet().forEach(channel -> {
+        synchronized (handshakesByChannel) {
+            handshakesByChannel.keySet().forEach(channel -> {
                 if (channel instanceof ManagedChannel managed
                         && !managed.isShutdown()
                         && managed.getState(false) == ConnectivityState.READY) {
@@ -115,18 +115,19 @@ public final class PeerProver {
      * @return a future that fails with status UNAUTHENTICATED if either side finds that the secrets differ
      */
     public CompletableFuture<Void> authenticate(Channel channel) {
-        synchronized (proofs) {
+        synchronized (handshakesByChannel) {
             // Run one handshake at a time per channel, because the server keeps only the latest challenge of a
             // connection.
-            CompletableFuture<Void> before = proofs.getOrDefault(channel, CompletableFuture.completedFuture(null));
+            CompletableFuture<Void> before =
+                    handshakesByChannel.getOrDefault(channel, CompletableFuture.completedFuture(null));
             CompletableFuture<Void> next =
-                    before.handle((done, failure) -> channel).thenCompose(this::proveNow);
-            proofs.put(channel, next);
+                    before.handle((done, failure) -> channel).thenCompose(this::startHandshake);
+            handshakesByChannel.put(channel, next);
             return next;
         }
     }
 
-    private CompletableFuture<Void> proveNow(Channel channel) {
+    private CompletableFuture<Void> startHandshake(Channel channel) {
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
         ByteString clientNonce = PeerAuthenticator.nonce(random);
         AuthBeginRequest begin = AuthBeginRequest.newBuilder()
@@ -135,10 +136,10 @@ public final class PeerProver {
                 .build();
         UnaryResponseFuture<AuthBeginResponse> begun = new UnaryResponseFuture<>();
         ClientCalls.asyncUnaryCall(channel.newCall(PeerAuthGrpc.getBeginMethod(), options), begin, begun);
-        return begun.future().thenCompose(response -> finish(channel, options, clientNonce, response));
+        return begun.future().thenCompose(response -> finishHandshake(channel, options, clientNonce, response));
     }
 
-    private CompletableFuture<Void> finish(
+    private CompletableFuture<Void> finishHandshake(
             Channel channel, CallOptions options, ByteString clientNonce, AuthBeginResponse begun) {
         ByteString serverNonce = begun.getServerNonce();
         ClusterSecret now = secret.snapshot();
@@ -146,7 +147,7 @@ public final class PeerProver {
         List<ByteString> given = new ArrayList<>(List.of(begun.getServerProof()));
         given.addAll(begun.getMoreServerProofsList());
         int common = 0;
-        while (common < expected.size() && !isAmong(given, expected.get(common))) {
+        while (common < expected.size() && !containsProof(given, expected.get(common))) {
             common++;
         }
         if (serverNonce.size() != PeerAuthenticator.NONCE_BYTES || common == expected.size()) {
@@ -168,7 +169,7 @@ public final class PeerProver {
         return finished.future().thenApply(response -> null);
     }
 
-    private static boolean isAmong(List<ByteString> given, ByteString expected) {
+    private static boolean containsProof(List<ByteString> given, ByteString expected) {
         return given.stream().anyMatch(proof -> ClusterSecret.constantTimeEquals(expected, proof));
     }
 }

@@ -19,20 +19,20 @@ final class PeerRejectionLog {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final LongSupplier nanoClock;
-    private final BiConsumer<String, String> others;
-    private long nextNanos;
-    private long suppressed;
+    private final BiConsumer<String, String> listener;
+    private long nextLogNanos;
+    private long suppressedCount;
 
     /**
      * Creates a rate-limited log of rejected peers.
      *
-     * @param others a listener that is called for every rejection, logged or not, with the peer's address (empty if
+     * @param listener a listener that is called for every rejection, logged or not, with the peer's address (empty if
      *     unknown) and the reason
      */
-    PeerRejectionLog(LongSupplier nanoClock, BiConsumer<String, String> others) {
+    PeerRejectionLog(LongSupplier nanoClock, BiConsumer<String, String> listener) {
         this.nanoClock = nanoClock;
-        this.others = others;
-        this.nextNanos = nanoClock.getAsLong();
+        this.listener = listener;
+        this.nextLogNanos = nanoClock.getAsLong();
     }
 
     /**
@@ -41,18 +41,18 @@ final class PeerRejectionLog {
      * @param address the peer's address, or null if the transport does not provide it
      */
     void onRejected(@Nullable SocketAddress address, String reason) {
-        others.accept(address instanceof InetSocketAddress from ? HostPortFormat.text(from) : "", reason);
+        listener.accept(address instanceof InetSocketAddress from ? HostPortFormat.text(from) : "", reason);
         write(address, reason);
     }
 
     private synchronized void write(@Nullable SocketAddress address, String reason) {
         long now = nanoClock.getAsLong();
-        if (now - nextNanos < 0) {
-            suppressed++;
+        if (now - nextLogNanos < 0) {
+            suppressedCount++;
             return;
         }
-        log.warn("rejected a peer address={} reason={} refusedSinceLastLine={}", address, reason, suppressed);
-        nextNanos = now + INTERVAL_NANOS;
-        suppressed = 0;
+        log.warn("rejected a peer address={} reason={} refusedSinceLastLine={}", address, reason, suppressedCount);
+        nextLogNanos = now + INTERVAL_NANOS;
+        suppressedCount = 0;
     }
 }

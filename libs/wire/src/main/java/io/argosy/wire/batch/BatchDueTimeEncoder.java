@@ -1,6 +1,6 @@
 package io.argosy.wire.batch;
 
-import static io.argosy.wire.batch.CompactBatch.HALF;
+import static io.argosy.wire.batch.CompactBatch.HALF_MESSAGE;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -20,22 +20,24 @@ final class BatchDueTimeEncoder {
     private long[] millis = NONE;
 
     private int count;
-    private long first;
-    private long last;
+    private long earliestMillis;
+    private long latestMillis;
 
     boolean accepts(long time) {
         return count == 0
-                || ((time == HALF) == (first == HALF)
-                        && Math.max(last, time) - Math.min(first, time) < CompactBatch.DUE_WITHIN_MILLIS);
+                || ((time == HALF_MESSAGE) == (earliestMillis == HALF_MESSAGE)
+                        && Math.max(latestMillis, time) - Math.min(earliestMillis, time)
+                                < CompactBatch.DUE_WITHIN_MILLIS);
     }
 
     void add(long time) {
         if (time < 0 || !accepts(time)) {
-            throw new IllegalArgumentException("the time " + time + " in a batch from " + first + " to " + last);
+            throw new IllegalArgumentException(
+                    "the time " + time + " in a batch from " + earliestMillis + " to " + latestMillis);
         }
-        first = count == 0 ? time : Math.min(first, time);
-        last = Math.max(last, time);
-        if (time != HALF) {
+        earliestMillis = count == 0 ? time : Math.min(earliestMillis, time);
+        latestMillis = Math.max(latestMillis, time);
+        if (time != HALF_MESSAGE) {
             if (count == millis.length) {
                 millis = Arrays.copyOf(millis, Math.max(8, 2 * count));
             }
@@ -45,7 +47,7 @@ final class BatchDueTimeEncoder {
     }
 
     long get(int ordinal) {
-        return first == HALF ? HALF : millis[ordinal];
+        return earliestMillis == HALF_MESSAGE ? HALF_MESSAGE : millis[ordinal];
     }
 
     int count() {
@@ -53,15 +55,15 @@ final class BatchDueTimeEncoder {
     }
 
     int sizeBytes() {
-        return count == 0 ? 0 : Long.BYTES + (first == HALF ? 0 : count * Character.BYTES);
+        return count == 0 ? 0 : Long.BYTES + (earliestMillis == HALF_MESSAGE ? 0 : count * Character.BYTES);
     }
 
     void writeTo(ByteBuffer target) {
-        for (int i = 0; first != HALF && i < count; i++) {
-            target.putChar((char) (millis[i] - first));
+        for (int i = 0; earliestMillis != HALF_MESSAGE && i < count; i++) {
+            target.putChar((char) (millis[i] - earliestMillis));
         }
         if (count > 0) {
-            target.putLong(first);
+            target.putLong(earliestMillis);
         }
     }
 }

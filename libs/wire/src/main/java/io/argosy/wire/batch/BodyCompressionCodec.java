@@ -50,16 +50,16 @@ public enum BodyCompressionCodec {
             try {
                 return Zstandard.compress(source, length);
             } catch (LinkageError e) {
-                throw withoutZstandard(e);
+                throw missingZstdError(e);
             }
         }
 
         @Override
         Optional<byte[]> decompress(byte[] compressed, int openedBytes) {
             try {
-                return Zstandard.open(compressed, openedBytes);
+                return Zstandard.decompress(compressed, openedBytes);
             } catch (LinkageError e) {
-                throw withoutZstandard(e);
+                throw missingZstdError(e);
             }
         }
     };
@@ -92,7 +92,7 @@ public enum BodyCompressionCodec {
             return Arrays.copyOf(target, (int) bytes);
         }
 
-        static Optional<byte[]> open(byte[] compressed, int openedBytes) {
+        static Optional<byte[]> decompress(byte[] compressed, int openedBytes) {
             byte[] opened = new byte[openedBytes];
             try {
                 long bytes = Zstd.decompressByteArray(opened, 0, openedBytes, compressed, 0, compressed.length);
@@ -103,7 +103,7 @@ public enum BodyCompressionCodec {
         }
     }
 
-    private static LinkageError withoutZstandard(LinkageError cause) {
+    private static LinkageError missingZstdError(LinkageError cause) {
         return new LinkageError(
                 "Zstandard needs the dependency com.github.luben:zstd-jni, which is missing or cannot be loaded ("
                         + cause + ")",

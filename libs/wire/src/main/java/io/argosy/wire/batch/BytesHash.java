@@ -57,15 +57,15 @@ public final class BytesHash {
      * Different tags can have the same hash.
      */
     public static int ofTag(ByteBuffer bytes, int position, int length) {
-        return length == 0 ? 0 : nonZero(hash(bytes, position, length, SEED_HIGH));
+        return length == 0 ? 0 : foldToNonZero(hash(bytes, position, length, SEED_HIGH));
     }
 
     /** Returns the same hash as {@link #ofTag(ByteBuffer, int, int)} for a tag given as a string. */
     public static int ofTag(String tag) {
-        return tag.isEmpty() ? 0 : nonZero(hash(tag, SEED_HIGH));
+        return tag.isEmpty() ? 0 : foldToNonZero(hash(tag, SEED_HIGH));
     }
 
-    private static int nonZero(long hash) {
+    private static int foldToNonZero(long hash) {
         int folded = (int) (hash ^ (hash >>> 32));
         return folded == 0 ? 1 : folded;
     }

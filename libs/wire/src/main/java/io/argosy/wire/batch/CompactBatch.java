@@ -15,7 +15,7 @@ public final class CompactBatch {
      * The value of the first byte of every batch. It is also the batch's command type in the Raft log, so a batch is
      * appended as a log entry without a wrapper.
      */
-    public static final byte KIND = 6;
+    public static final byte TYPE_BYTE = 6;
 
     public static final byte VERSION = 1;
 
@@ -32,7 +32,7 @@ public final class CompactBatch {
      * The special delivery time that marks an uncommitted transactional message, which RocketMQ calls a half message.
      * Such a message is not delivered until its transaction commits.
      */
-    public static final long HALF = 0;
+    public static final long HALF_MESSAGE = 0;
 
     public static final int HEADER_BYTES = 68;
     public static final int COUNT_MAX = 0xffff;
@@ -40,28 +40,28 @@ public final class CompactBatch {
     /** The maximum uncompressed size of all bodies, which bounds the memory needed to decompress a batch. */
     public static final int BODIES_BYTES_MAX = 16 << 20;
 
-    static final int TIMESTAMP_AT = 2;
-    static final int TOPIC_ID_AT = 10;
-    static final int QUEUE_ID_AT = 14;
-    static final int PRODUCER_AT = 18;
-    static final int SEQUENCE_AT = 26;
-    static final int BORN_AT = 34;
-    static final int ID_SECONDS_AT = 42;
-    static final int ID_COUNTER_AT = 46;
-    static final int COUNT_AT = 50;
-    static final int FLAGS_AT = 54;
-    static final int CODEC_AT = 55;
-    static final int BODIES_BYTES_AT = 56;
-    static final int META_BYTES_AT = 60;
-    static final int CRC_AT = 64;
+    static final int TIMESTAMP_POS = 2;
+    static final int TOPIC_ID_POS = 10;
+    static final int QUEUE_ID_POS = 14;
+    static final int PRODUCER_POS = 18;
+    static final int SEQUENCE_POS = 26;
+    static final int BORN_TIME_POS = 34;
+    static final int ID_SECONDS_POS = 42;
+    static final int ID_COUNTER_POS = 46;
+    static final int COUNT_POS = 50;
+    static final int FLAGS_POS = 54;
+    static final int CODEC_POS = 55;
+    static final int BODIES_BYTES_POS = 56;
+    static final int META_BYTES_POS = 60;
+    static final int CRC_POS = 64;
 
-    static final int FLAG_UNIFORM = 1;
+    static final int FLAG_UNIFORM_LENGTH = 1;
     static final int FLAG_ATTRIBUTES = 2;
-    static final int FLAG_TIMES = 4;
+    static final int FLAG_DUE_TIMES = 4;
     static final int FLAG_GROUPS = 8;
 
-    private static final int FLAGS_OF_VERSION_1 = FLAG_UNIFORM | FLAG_ATTRIBUTES;
-    private static final int FLAGS_KNOWN = FLAGS_OF_VERSION_1 | FLAG_TIMES | FLAG_GROUPS;
+    private static final int FLAGS_OF_VERSION_1 = FLAG_UNIFORM_LENGTH | FLAG_ATTRIBUTES;
+    private static final int FLAGS_KNOWN = FLAGS_OF_VERSION_1 | FLAG_DUE_TIMES | FLAG_GROUPS;
 
     /**
      * The latest delivery time that a well-formed batch may contain, which keeps arithmetic on these times from
@@ -71,12 +71,12 @@ public final class CompactBatch {
 
     private final ByteBuffer bytes;
     private final int start;
-    private final int end;
+    private final int endPosition;
 
     private CompactBatch(ByteBuffer bytes) {
         this.bytes = bytes;
         this.start = bytes.position();
-        this.end = bytes.limit();
+        this.endPosition = bytes.limit();
     }
 
     /**
@@ -112,38 +112,38 @@ public final class CompactBatch {
             return new CheckResult.Invalid(problem);
         }
         CompactBatch batch = new CompactBatch(bytes);
-        if (batch.crc() != bytes.getInt(batch.start + CRC_AT)) {
+        if (batch.crc() != bytes.getInt(batch.start + CRC_POS)) {
             return new CheckResult.Invalid("the checksum of the batch is wrong");
         }
         return batch.checkMeta();
     }
 
     /** Returns the message count in the header of a batch that has not been validated yet. */
-    public static int claimedCount(byte[] bytes, int at, int sizeBytes) {
+    public static int declaredCount(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes < HEADER_BYTES
                 ? 0
-                : Math.max(0, Math.min(COUNT_MAX, ByteBuffer.wrap(bytes).getInt(at + COUNT_AT)));
+                : Math.max(0, Math.min(COUNT_MAX, ByteBuffer.wrap(bytes).getInt(at + COUNT_POS)));
     }
 
     /**
      * Returns the uncompressed size of the message bodies according to the header of a batch that has not been
      * validated yet.
      */
-    public static int claimedBodiesBytes(byte[] bytes, int at, int sizeBytes) {
-        return sizeBytes < HEADER_BYTES ? 0 : Math.max(0, ByteBuffer.wrap(bytes).getInt(at + BODIES_BYTES_AT));
+    public static int declaredBodiesBytes(byte[] bytes, int at, int sizeBytes) {
+        return sizeBytes < HEADER_BYTES ? 0 : Math.max(0, ByteBuffer.wrap(bytes).getInt(at + BODIES_BYTES_POS));
     }
 
     /**
      * Returns whether an unvalidated batch declares format version 1. That version supports only plain messages: no
      * delayed, transactional or FIFO messages.
      */
-    public static boolean claimsVersion1(byte[] bytes, int at, int sizeBytes) {
+    public static boolean declaresVersion1(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes >= HEADER_BYTES && bytes[at + 1] == VERSION;
     }
 
     /** Returns the producer ID in the header of a batch that has not been validated yet, or 0 if there is none. */
-    public static long claimedProducer(byte[] bytes, int at, int sizeBytes) {
-        return sizeBytes < HEADER_BYTES ? 0 : ByteBuffer.wrap(bytes).getLong(at + PRODUCER_AT);
+    public static long declaredProducer(byte[] bytes, int at, int sizeBytes) {
+        return sizeBytes < HEADER_BYTES ? 0 : ByteBuffer.wrap(bytes).getLong(at + PRODUCER_POS);
     }
 
     private static String headerProblem(ByteBuffer bytes) {
@@ -152,32 +152,32 @@ public final class CompactBatch {
         if (size < HEADER_BYTES) {
             return "a batch of " + size + " bytes";
         }
-        int flags = bytes.get(start + FLAGS_AT);
+        int flags = bytes.get(start + FLAGS_POS);
         if ((flags & ~FLAGS_KNOWN) != 0) {
             return "unknown flags " + flags + " in a batch";
         }
-        if (bytes.get(start) != KIND || bytes.get(start + 1) != versionWith(flags)) {
-            return "not a compact batch of version " + versionWith(flags);
+        if (bytes.get(start) != TYPE_BYTE || bytes.get(start + 1) != minVersionFor(flags)) {
+            return "not a compact batch of version " + minVersionFor(flags);
         }
-        int count = bytes.getInt(start + COUNT_AT);
+        int count = bytes.getInt(start + COUNT_POS);
         if (count < 1 || count > COUNT_MAX) {
             return "a batch of " + count + " messages, 1 to " + COUNT_MAX + " are allowed";
         }
-        byte codec = bytes.get(start + CODEC_AT);
+        byte codec = bytes.get(start + CODEC_POS);
         if (BodyCompressionCodec.ofCode(codec).isEmpty()) {
             return "codec " + codec + " of a batch is unknown";
         }
-        if ((flags & FLAG_TIMES) != 0 && codec != BodyCompressionCodec.NONE.code()) {
+        if ((flags & FLAG_DUE_TIMES) != 0 && codec != BodyCompressionCodec.NONE.code()) {
             return "the bodies of messages that wait are compressed";
         }
-        if ((flags & FLAG_TIMES) != 0 && (flags & FLAG_GROUPS) != 0) {
+        if ((flags & FLAG_DUE_TIMES) != 0 && (flags & FLAG_GROUPS) != 0) {
             return "messages that wait have message groups";
         }
-        int bodiesBytes = bytes.getInt(start + BODIES_BYTES_AT);
+        int bodiesBytes = bytes.getInt(start + BODIES_BYTES_POS);
         if (bodiesBytes < 0 || bodiesBytes > BODIES_BYTES_MAX) {
             return "bodies of " + bodiesBytes + " bytes, at most " + BODIES_BYTES_MAX + " are allowed in a batch";
         }
-        int metaBytes = bytes.getInt(start + META_BYTES_AT);
+        int metaBytes = bytes.getInt(start + META_BYTES_POS);
         if (metaBytes < 0 || metaBytes > size - HEADER_BYTES) {
             return "meta section of " + metaBytes + " bytes in a batch of " + size;
         }
@@ -195,15 +195,15 @@ public final class CompactBatch {
      * Returns the lowest format version that supports the given header flags. A batch must use that version, so that
      * older readers can read as many batches as possible.
      */
-    static byte versionWith(int flags) {
+    static byte minVersionFor(int flags) {
         return (flags & ~FLAGS_OF_VERSION_1) == 0 ? VERSION : VERSION_2;
     }
 
     private int crc() {
         CRC32C crc = new CRC32C();
         ByteBuffer part = bytes.duplicate();
-        crc.update(part.limit(start + CRC_AT).position(start + QUEUE_ID_AT));
-        crc.update(part.limit(end).position(start + HEADER_BYTES));
+        crc.update(part.limit(start + CRC_POS).position(start + QUEUE_ID_POS));
+        crc.update(part.limit(endPosition).position(start + HEADER_BYTES));
         return (int) crc.getValue();
     }
 
@@ -212,11 +212,11 @@ public final class CompactBatch {
      * the lengths must add up to the sizes in the header.
      */
     private CheckResult checkMeta() {
-        if (isPending() && !hasValidTimes()) {
+        if (isPending() && !hasValidDueTimes()) {
             return new CheckResult.Invalid(
                     "the times in a batch are truncated, or more than " + DUE_WITHIN_MILLIS + " ms apart");
         }
-        VarintReader meta = new VarintReader(bytes, start + HEADER_BYTES, timesPosition());
+        VarintReader meta = new VarintReader(bytes, start + HEADER_BYTES, dueTimesPosition());
         meta.skip(meta.next());
         int lengthsEnd = meta.sectionEnd(meta.next());
         int shortest = Integer.MAX_VALUE;
@@ -242,19 +242,19 @@ public final class CompactBatch {
                 meta.skip(meta.next());
             }
         }
-        if (meta.malformed() || meta.position() != timesPosition()) {
+        if (meta.malformed() || meta.position() != dueTimesPosition()) {
             return new CheckResult.Invalid("the attributes in a batch do not fill their section");
         }
         return new CheckResult.Valid(this, shortest, longest);
     }
 
-    private boolean hasValidTimes() {
-        if (bodiesPosition() - metaPosition() < Long.BYTES || timesPosition() < metaPosition()) {
+    private boolean hasValidDueTimes() {
+        if (bodiesPosition() - metaPosition() < Long.BYTES || dueTimesPosition() < metaPosition()) {
             return false;
         }
         long first = firstDueMillis();
         boolean sound = first >= 0 && first <= TIME_MAX_MILLIS;
-        for (int i = 0; sound && first != HALF && i < count(); i++) {
+        for (int i = 0; sound && first != HALF_MESSAGE && i < count(); i++) {
             sound = dueMillis(i) - first < DUE_WITHIN_MILLIS;
         }
         return sound;
@@ -264,13 +264,15 @@ public final class CompactBatch {
      * Writes the leader's timestamp and the topic ID into the header of an encoded batch. The checksum does not cover
      * these fields, so it stays valid. No other thread may be reading the array.
      */
-    public static void stamp(byte[] target, int batchAt, long timestampMillis, int topicId) {
-        ByteBuffer.wrap(target).putLong(batchAt + TIMESTAMP_AT, timestampMillis).putInt(batchAt + TOPIC_ID_AT, topicId);
+    public static void stampHeader(byte[] target, int batchAt, long timestampMillis, int topicId) {
+        ByteBuffer.wrap(target)
+                .putLong(batchAt + TIMESTAMP_POS, timestampMillis)
+                .putInt(batchAt + TOPIC_ID_POS, topicId);
     }
 
-    /** Reads the topic ID from the header of an encoded batch, where the leader wrote it with {@link #stamp}. */
+    /** Reads the topic ID from the header of an encoded batch, where the leader wrote it with {@link #stampHeader}. */
     public static int stampedTopicId(byte[] bytes, int batchAt) {
-        return ByteBuffer.wrap(bytes).getInt(batchAt + TOPIC_ID_AT);
+        return ByteBuffer.wrap(bytes).getInt(batchAt + TOPIC_ID_POS);
     }
 
     public byte version() {
@@ -278,45 +280,45 @@ public final class CompactBatch {
     }
 
     public long timestampMillis() {
-        return bytes.getLong(start + TIMESTAMP_AT);
+        return bytes.getLong(start + TIMESTAMP_POS);
     }
 
     public int topicId() {
-        return bytes.getInt(start + TOPIC_ID_AT);
+        return bytes.getInt(start + TOPIC_ID_POS);
     }
 
     public int queueId() {
-        return bytes.getInt(start + QUEUE_ID_AT);
+        return bytes.getInt(start + QUEUE_ID_POS);
     }
 
     /** Returns the ID of the producer that sent the batch, or 0 if the broker should not deduplicate the batch. */
     public long producer() {
-        return bytes.getLong(start + PRODUCER_AT);
+        return bytes.getLong(start + PRODUCER_POS);
     }
 
     public long sequence() {
-        return bytes.getLong(start + SEQUENCE_AT);
+        return bytes.getLong(start + SEQUENCE_POS);
     }
 
     public long bornMillis() {
-        return bytes.getLong(start + BORN_AT);
+        return bytes.getLong(start + BORN_TIME_POS);
     }
 
     public int idSeconds() {
-        return bytes.getInt(start + ID_SECONDS_AT);
+        return bytes.getInt(start + ID_SECONDS_POS);
     }
 
     /** Returns the counter part of the first message's ID. The counter increases by one for each further message. */
     public int idCounter() {
-        return bytes.getInt(start + ID_COUNTER_AT);
+        return bytes.getInt(start + ID_COUNTER_POS);
     }
 
     public int count() {
-        return bytes.getInt(start + COUNT_AT);
+        return bytes.getInt(start + COUNT_POS);
     }
 
     public boolean hasAttributes() {
-        return (bytes.get(start + FLAGS_AT) & FLAG_ATTRIBUTES) != 0;
+        return (bytes.get(start + FLAGS_POS) & FLAG_ATTRIBUTES) != 0;
     }
 
     /**
@@ -324,16 +326,18 @@ public final class CompactBatch {
      * messages or only uncommitted transactional messages.
      */
     public boolean isPending() {
-        return (bytes.get(start + FLAGS_AT) & FLAG_TIMES) != 0;
+        return (bytes.get(start + FLAGS_POS) & FLAG_DUE_TIMES) != 0;
     }
 
     /**
      * Returns the delivery time, in epoch milliseconds, of the delayed message at the given index in the batch. Returns
-     * {@link #HALF} if the batch holds transactional messages.
+     * {@link #HALF_MESSAGE} if the batch holds transactional messages.
      */
     public long dueMillis(int ordinal) {
         long first = firstDueMillis();
-        return first == HALF ? HALF : first + bytes.getChar(timesPosition() + ordinal * Character.BYTES);
+        return first == HALF_MESSAGE
+                ? HALF_MESSAGE
+                : first + bytes.getChar(dueTimesPosition() + ordinal * Character.BYTES);
     }
 
     private long firstDueMillis() {
@@ -344,9 +348,9 @@ public final class CompactBatch {
      * Returns the buffer position of the delayed messages' delivery times, which directly precede the bodies. If the
      * batch has no such times, returns the position of the bodies.
      */
-    private int timesPosition() {
+    private int dueTimesPosition() {
         return isPending()
-                ? bodiesPosition() - Long.BYTES - (firstDueMillis() == HALF ? 0 : count() * Character.BYTES)
+                ? bodiesPosition() - Long.BYTES - (firstDueMillis() == HALF_MESSAGE ? 0 : count() * Character.BYTES)
                 : bodiesPosition();
     }
 
@@ -354,36 +358,36 @@ public final class CompactBatch {
      * Returns a copy of the batch without the delivery times of its delayed messages. Consumers get this copy, because
      * they may not be able to parse those times.
      */
-    public ByteBuffer withoutTimes() {
-        int headBytes = timesPosition() - start;
-        int flags = bytes.get(start + FLAGS_AT) & ~FLAG_TIMES;
-        ByteBuffer copy = ByteBuffer.allocate(headBytes + end - bodiesPosition())
+    public ByteBuffer withoutDueTimes() {
+        int headBytes = dueTimesPosition() - start;
+        int flags = bytes.get(start + FLAGS_POS) & ~FLAG_DUE_TIMES;
+        ByteBuffer copy = ByteBuffer.allocate(headBytes + endPosition - bodiesPosition())
                 .put(bytes.slice(start, headBytes))
                 .put(storedBodies())
                 .flip();
-        copy.put(1, versionWith(flags)).put(FLAGS_AT, (byte) flags).putInt(META_BYTES_AT, headBytes - HEADER_BYTES);
-        return copy.putInt(CRC_AT, new CompactBatch(copy).crc());
+        copy.put(1, minVersionFor(flags)).put(FLAGS_POS, (byte) flags).putInt(META_BYTES_POS, headBytes - HEADER_BYTES);
+        return copy.putInt(CRC_POS, new CompactBatch(copy).crc());
     }
 
     /**
      * Returns whether the messages have message groups (FIFO ordering keys). Either all messages of a batch have a
      * message group, or none does.
      */
-    public boolean hasGroups() {
-        return (bytes.get(start + FLAGS_AT) & FLAG_GROUPS) != 0;
+    public boolean hasMessageGroups() {
+        return (bytes.get(start + FLAGS_POS) & FLAG_GROUPS) != 0;
     }
 
     boolean hasUniformLengths() {
-        return (bytes.get(start + FLAGS_AT) & FLAG_UNIFORM) != 0;
+        return (bytes.get(start + FLAGS_POS) & FLAG_UNIFORM_LENGTH) != 0;
     }
 
     public BodyCompressionCodec codec() {
-        return BodyCompressionCodec.ofCode(bytes.get(start + CODEC_AT)).orElseThrow();
+        return BodyCompressionCodec.ofCode(bytes.get(start + CODEC_POS)).orElseThrow();
     }
 
     /** Returns the uncompressed size of all bodies. */
     public int bodiesBytes() {
-        return bytes.getInt(start + BODIES_BYTES_AT);
+        return bytes.getInt(start + BODIES_BYTES_POS);
     }
 
     /**
@@ -391,11 +395,11 @@ public final class CompactBatch {
      * lengths and message attributes.
      */
     public int metaBytes() {
-        return bytes.getInt(start + META_BYTES_AT);
+        return bytes.getInt(start + META_BYTES_POS);
     }
 
     public int sizeBytes() {
-        return end - start;
+        return endPosition - start;
     }
 
     /**
@@ -411,7 +415,7 @@ public final class CompactBatch {
     }
 
     int bodiesPosition() {
-        return start + HEADER_BYTES + bytes.getInt(start + META_BYTES_AT);
+        return start + HEADER_BYTES + bytes.getInt(start + META_BYTES_POS);
     }
 
     /** Returns the producer's host name, which can be empty. */
@@ -424,7 +428,7 @@ public final class CompactBatch {
 
     /** Returns the bodies as the producer sent them, possibly compressed. */
     private ByteBuffer storedBodies() {
-        return bytes.slice(bodiesPosition(), end - bodiesPosition());
+        return bytes.slice(bodiesPosition(), endPosition - bodiesPosition());
     }
 
     /**
@@ -432,7 +436,7 @@ public final class CompactBatch {
      *
      * @return the bodies, or empty if the producer's compressed data is invalid
      */
-    public Optional<ByteBuffer> openBodies() {
+    public Optional<ByteBuffer> decompressBodies() {
         ByteBuffer stored = storedBodies();
         if (codec() == BodyCompressionCodec.NONE) {
             return Optional.of(stored);

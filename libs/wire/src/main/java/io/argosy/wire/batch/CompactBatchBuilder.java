@@ -44,7 +44,7 @@ public final class CompactBatchBuilder {
 
     private final ProtoBuffer attributes = new ProtoBuffer();
     private boolean hasAttributes;
-    private boolean hasGroups;
+    private boolean hasMessageGroups;
 
     private final BatchDueTimeEncoder times = new BatchDueTimeEncoder();
 
@@ -112,7 +112,7 @@ public final class CompactBatchBuilder {
             system.text(SYSTEM_KEY, key);
         }
         if (messageGroup.isPresent()) {
-            hasGroups = true;
+            hasMessageGroups = true;
             system.text(SYSTEM_MESSAGE_GROUP, messageGroup.get());
         }
         attributes.writeSection(system);
@@ -122,7 +122,7 @@ public final class CompactBatchBuilder {
      * Returns whether a message with the given delivery time can be added to this batch. Delayed messages in one batch
      * must be due within one second of each other, and cannot be mixed with transactional messages.
      */
-    public boolean acceptsDue(long millis) {
+    public boolean acceptsDueTime(long millis) {
         return times.accepts(millis);
     }
 
@@ -130,7 +130,7 @@ public final class CompactBatchBuilder {
      * Sets the delivery time of the message that was added last. Either all messages of a batch must have a delivery
      * time, or none.
      *
-     * @param millis the delivery time in epoch milliseconds, or {@link CompactBatch#HALF} for a transactional message
+     * @param millis the delivery time in epoch milliseconds, or {@link CompactBatch#HALF_MESSAGE} for a transactional message
      */
     public void setDueTime(long millis) {
         times.add(millis);
@@ -179,7 +179,7 @@ public final class CompactBatchBuilder {
      * Returns the array that holds the message bodies. The encoded batch shares this array unless its bodies were
      * compressed.
      */
-    public byte[] array() {
+    public byte[] bodiesArray() {
         return bodies;
     }
 
@@ -253,29 +253,29 @@ public final class CompactBatchBuilder {
         head.writeRaw(lengths.bytes, lengths.size);
         head.writeRaw(attributes.bytes, attributes.size);
         times.writeTo(ByteBuffer.wrap(head.bytes).position(head.size));
-        int flags = (lengthsDiffer ? 0 : CompactBatch.FLAG_UNIFORM)
+        int flags = (lengthsDiffer ? 0 : CompactBatch.FLAG_UNIFORM_LENGTH)
                 | (hasAttributes ? CompactBatch.FLAG_ATTRIBUTES : 0)
-                | (hasGroups ? CompactBatch.FLAG_GROUPS : 0)
-                | (waits ? CompactBatch.FLAG_TIMES : 0);
+                | (hasMessageGroups ? CompactBatch.FLAG_GROUPS : 0)
+                | (waits ? CompactBatch.FLAG_DUE_TIMES : 0);
         ByteBuffer header = ByteBuffer.wrap(head.bytes);
-        header.put(0, CompactBatch.KIND)
-                .put(1, CompactBatch.versionWith(flags))
-                .putInt(CompactBatch.QUEUE_ID_AT, labels.queueId)
-                .putLong(CompactBatch.PRODUCER_AT, labels.producer)
-                .putLong(CompactBatch.SEQUENCE_AT, labels.sequence)
-                .putLong(CompactBatch.BORN_AT, labels.bornMillis)
-                .putInt(CompactBatch.ID_SECONDS_AT, labels.idSeconds)
-                .putInt(CompactBatch.ID_COUNTER_AT, labels.idCounter)
-                .putInt(CompactBatch.COUNT_AT, count)
-                .put(CompactBatch.FLAGS_AT, (byte) flags)
-                .put(CompactBatch.CODEC_AT, codec.code())
-                .putInt(CompactBatch.BODIES_BYTES_AT, bodiesBytes)
-                .putInt(CompactBatch.META_BYTES_AT, metaBytes);
+        header.put(0, CompactBatch.TYPE_BYTE)
+                .put(1, CompactBatch.minVersionFor(flags))
+                .putInt(CompactBatch.QUEUE_ID_POS, labels.queueId)
+                .putLong(CompactBatch.PRODUCER_POS, labels.producer)
+                .putLong(CompactBatch.SEQUENCE_POS, labels.sequence)
+                .putLong(CompactBatch.BORN_TIME_POS, labels.bornMillis)
+                .putInt(CompactBatch.ID_SECONDS_POS, labels.idSeconds)
+                .putInt(CompactBatch.ID_COUNTER_POS, labels.idCounter)
+                .putInt(CompactBatch.COUNT_POS, count)
+                .put(CompactBatch.FLAGS_POS, (byte) flags)
+                .put(CompactBatch.CODEC_POS, codec.code())
+                .putInt(CompactBatch.BODIES_BYTES_POS, bodiesBytes)
+                .putInt(CompactBatch.META_BYTES_POS, metaBytes);
         CRC32C crc = new CRC32C();
-        crc.update(head.bytes, CompactBatch.QUEUE_ID_AT, CompactBatch.CRC_AT - CompactBatch.QUEUE_ID_AT);
+        crc.update(head.bytes, CompactBatch.QUEUE_ID_POS, CompactBatch.CRC_POS - CompactBatch.QUEUE_ID_POS);
         crc.update(head.bytes, CompactBatch.HEADER_BYTES, metaBytes);
         crc.update(stored, 0, storedBytes);
-        header.putInt(CompactBatch.CRC_AT, (int) crc.getValue());
+        header.putInt(CompactBatch.CRC_POS, (int) crc.getValue());
         return new SealedBatch(head.bytes, stored, storedBytes);
     }
 
@@ -315,7 +315,7 @@ public final class CompactBatchBuilder {
         }
 
         void writeVarint(int value) {
-            reserve(varintBytes(value));
+            ensureCapacity(varintBytes(value));
             int rest = value;
             while ((rest & ~0x7f) != 0) {
                 bytes[size++] = (byte) ((rest & 0x7f) | 0x80);
@@ -342,12 +342,12 @@ public final class CompactBatchBuilder {
         }
 
         void writeRaw(byte[] source, int length) {
-            reserve(length);
+            ensureCapacity(length);
             System.arraycopy(source, 0, bytes, size, length);
             size += length;
         }
 
-        private void reserve(int more) {
+        private void ensureCapacity(int more) {
             if (bytes.length - size < more) {
                 bytes = Arrays.copyOf(bytes, Math.max(size + more, Math.max(64, bytes.length * 2)));
             }

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 
 /**
  * Iterates over the messages of a batch, and reports where each message's data lies. Body positions refer to the buffer
- * from {@link CompactBatch#openBodies}. The positions of properties, tags and keys refer to the buffer from
+ * from {@link CompactBatch#decompressBodies}. The positions of properties, tags and keys refer to the buffer from
  * {@link CompactBatch#bytes}. Not thread-safe.
  */
 public final class CompactBatchCursor {

@@ -11,18 +11,18 @@ final class VarintReader {
     private static final int BITS_MAX = 31;
 
     private final ByteBuffer in;
-    private final int end;
+    private final int endPosition;
     private int position;
     private boolean malformed;
 
-    VarintReader(ByteBuffer in, int position, int end) {
+    VarintReader(ByteBuffer in, int position, int endPosition) {
         this.in = in;
         this.position = position;
-        this.end = end;
+        this.endPosition = endPosition;
     }
 
     VarintReader copy() {
-        VarintReader copy = new VarintReader(in, position, end);
+        VarintReader copy = new VarintReader(in, position, endPosition);
         copy.malformed = malformed;
         return copy;
     }
@@ -30,7 +30,7 @@ final class VarintReader {
     /** Reads a number from 0 to 2^31 - 1, or returns 0 after marking the input as malformed. */
     int next() {
         int value = 0;
-        for (int shift = 0; shift < BITS_MAX && position < end; shift += 7) {
+        for (int shift = 0; shift < BITS_MAX && position < endPosition; shift += 7) {
             byte b = in.get(position++);
             value |= (b & 0x7f) << shift;
             if (b >= 0) {
@@ -56,7 +56,7 @@ final class VarintReader {
      * malformed if that position is beyond the end of the range.
      */
     int sectionEnd(int lengthBytes) {
-        if (malformed || lengthBytes > end - position) {
+        if (malformed || lengthBytes > endPosition - position) {
             malformed = true;
             return position;
         }

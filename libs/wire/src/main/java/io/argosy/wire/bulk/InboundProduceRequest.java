@@ -11,11 +11,11 @@ import java.util.List;
  * owns.
  *
  * @param bytes the whole encoded request
- * @param correlation the correlation ID of the first batch; the other batches have consecutive IDs
+ * @param correlationId the correlation ID of the first batch; the other batches have consecutive IDs
  * @param batches the batches in the order in which they must be stored
  */
 @SuppressWarnings("ArrayRecordComponent") // The request is not copied, and instances are never compared.
-public record InboundProduceRequest(byte[] bytes, long correlation, String topic, List<BatchRange> batches) {
+public record InboundProduceRequest(byte[] bytes, long correlationId, String topic, List<BatchRange> batches) {
 
     public static final int BATCHES_MAX = 1024;
 

@@ -37,12 +37,12 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
      * reached its thread limit. Guarded by {@code queuesByCaller}.
      */
     private static final class CallerQueue {
-        private final Deque<Runnable> waiting = new ArrayDeque<>();
-        private int running;
+        private final Deque<Runnable> queuedTasks = new ArrayDeque<>();
+        private int runningTasks;
     }
 
     private final ThreadPoolExecutor threads;
-    private final int waitingMax;
+    private final int queuedMax;
     private final int threadsPerCaller;
     private final Map<String, CallerQueue> queuesByCaller = new HashMap<>();
     private final String rejection;
@@ -51,13 +51,13 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
      * Creates a pool of {@code count} threads.
      *
      * @param name the prefix of the thread names
-     * @param waitingMax the maximum number of queued calls; further calls are rejected
+     * @param queuedMax the maximum number of queued calls; further calls are rejected
      */
-    public BlockingRpcExecutor(String name, int count, int waitingMax) {
-        this.waitingMax = waitingMax;
+    public BlockingRpcExecutor(String name, int count, int queuedMax) {
+        this.queuedMax = queuedMax;
         this.threadsPerCaller = Math.max(1, count / 2);
-        threads = DaemonThreads.pool(name, count, IDLE_SECONDS, new ArrayBlockingQueue<>(waitingMax));
-        rejection = count + " calls are in flight and " + waitingMax + (waitingMax == 1 ? " waits" : " wait")
+        threads = DaemonThreads.pool(name, count, IDLE_SECONDS, new ArrayBlockingQueue<>(queuedMax));
+        rejection = count + " calls are in flight and " + queuedMax + (queuedMax == 1 ? " waits" : " wait")
                 + ": nothing was done, try again in a moment";
     }
 
@@ -65,7 +65,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
      * Returns a gRPC context that attributes its calls to the given caller. One caller may use at most half of the
      * pool's threads, so that its slow calls cannot starve other callers. Its further calls wait.
      */
-    public static Context inShareOf(String caller, Context context) {
+    public static Context callerContext(String caller, Context context) {
         return context.withValue(CALLER, caller);
     }
 
@@ -94,7 +94,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
 
     /**
      * Runs a task on behalf of a caller. One caller can use at most half of the pool's threads, and its further tasks
-     * wait; see {@link #inShareOf}.
+     * wait; see {@link #callerContext}.
      *
      * @throws RejectedExecutionException if too many tasks wait
      */
@@ -109,15 +109,15 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
         }
         synchronized (queuesByCaller) {
             CallerQueue own = queuesByCaller.getOrDefault(caller, new CallerQueue());
-            if (own.running == threadsPerCaller) {
-                if (own.waiting.size() == waitingMax) {
+            if (own.runningTasks == threadsPerCaller) {
+                if (own.queuedTasks.size() == queuedMax) {
                     throw new RejectedExecutionException();
                 }
-                own.waiting.add(task);
+                own.queuedTasks.add(task);
                 return;
             }
             threads.execute(() -> run(caller, task));
-            own.running++;
+            own.runningTasks++;
             queuesByCaller.put(caller, own);
         }
     }
@@ -126,7 +126,7 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
         try {
             task.run();
         } finally {
-            end(caller).ifPresent(next -> {
+            finishAndPollNext(caller).ifPresent(next -> {
                 try {
                     // The caller's next task queues behind the tasks of other callers.
                     threads.execute(() -> run(caller, next));
@@ -140,14 +140,14 @@ public final class BlockingRpcExecutor implements ServerInterceptor, AutoCloseab
     }
 
     /** Records that a task of the caller has ended, and returns the caller's next queued task. */
-    private Optional<Runnable> end(String caller) {
+    private Optional<Runnable> finishAndPollNext(String caller) {
         synchronized (queuesByCaller) {
             CallerQueue own = queuesByCaller.get(caller);
             if (own == null) {
                 return Optional.empty();
             }
-            Runnable next = own.waiting.poll();
-            if (next == null && --own.running == 0) {
+            Runnable next = own.queuedTasks.poll();
+            if (next == null && --own.runningTasks == 0) {
                 queuesByCaller.remove(caller);
             }
             return Optional.ofNullable(next);

@@ -14,7 +14,7 @@ import java.io.OutputStream;
  */
 public final class DrainableMessageStream extends InputStream implements Drainable, KnownLength {
 
-    private static final InputStream DRAINED = new ByteArrayInputStream(new byte[0]);
+    private static final InputStream EMPTY_STREAM = new ByteArrayInputStream(new byte[0]);
 
     /** Writes the bytes of the message. It is called at most once. */
     @FunctionalInterface
@@ -25,7 +25,7 @@ public final class DrainableMessageStream extends InputStream implements Drainab
     private final int sizeBytes;
     private final Content content;
     // A copy of the message, created only if gRPC calls read() instead of drainTo().
-    private InputStream bytes = DRAINED;
+    private InputStream bytes = EMPTY_STREAM;
     private boolean started;
 
     /**

@@ -68,8 +68,8 @@ public final class PeerChannels implements AutoCloseable {
     }
 
     /** Returns the channel for one call or stream, once its connection is authenticated. */
-    public CompletableFuture<Channel> authenticated(InetSocketAddress address) {
-        return connection(address).authenticated();
+    public CompletableFuture<Channel> authenticatedChannel(InetSocketAddress address) {
+        return connection(address).authenticatedChannel();
     }
 
     /** Makes a unary call without headers. */
@@ -95,11 +95,11 @@ public final class PeerChannels implements AutoCloseable {
                     response);
             return response.future();
         };
-        return authenticated(address)
+        return authenticatedChannel(address)
                 .thenCompose(channel -> send.apply(channel)
                         .exceptionallyCompose(
                                 failure -> Status.fromThrowable(failure).getCode() == Status.Code.UNAUTHENTICATED
-                                        ? authenticated(address).thenCompose(send)
+                                        ? authenticatedChannel(address).thenCompose(send)
                                         : CompletableFuture.failedFuture(failure)));
     }
 
@@ -152,7 +152,7 @@ public final class PeerChannels implements AutoCloseable {
             return !channel.isShutdown() && (state == ConnectivityState.CONNECTING || state == ConnectivityState.READY);
         }
 
-        CompletableFuture<Channel> authenticated() {
+        CompletableFuture<Channel> authenticatedChannel() {
             CompletableFuture<Channel> result = new CompletableFuture<>();
             CompletableFuture<Channel> existing = handshake.compareAndExchange(null, result);
             if (existing != null) {

@@ -59,7 +59,7 @@ public final class PeerEndpoints {
         public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
             // Switch to the root context for both newCall and start, because each of them captures the current gRPC
             // context.
-            return new SimpleForwardingClientCall<>(inRoot(() -> next.newCall(method, options))) {
+            return new SimpleForwardingClientCall<>(inRootContext(() -> next.newCall(method, options))) {
                 @Override
                 public void start(Listener<A> responses, Metadata headers) {
                     Context.ROOT.run(() -> super.start(responses, headers));
@@ -67,7 +67,7 @@ public final class PeerEndpoints {
             };
         }
 
-        private static <T> T inRoot(Supplier<T> made) {
+        private static <T> T inRootContext(Supplier<T> made) {
             Context before = Context.ROOT.attach();
             try {
                 return made.get();
@@ -86,7 +86,7 @@ public final class PeerEndpoints {
      */
     public static NettyChannelBuilder channel(InetSocketAddress peer, int inboundBytesMax) {
         NettyChannelBuilder builder = peer.isUnresolved()
-                ? UnderscoreHostChannels.to(peer.getHostString(), peer.getPort())
+                ? UnderscoreHostChannels.builderFor(peer.getHostString(), peer.getPort())
                 : NettyChannelBuilder.forAddress(peer);
         return NetworkBuffers.configure(builder)
                 .usePlaintext()

@@ -27,7 +27,7 @@ public final class ProtobufFieldLimit {
     public static final int FIELDS_MAX = 500_000;
 
     /** The error message for a request that has more protobuf fields than allowed. */
-    public static final String EXCEEDED =
+    public static final String LIMIT_EXCEEDED_TEXT =
             "the request has more than " + FIELDS_MAX + " fields; split it into smaller requests";
 
     /** Requests up to this size are not checked, because they are too small to exceed the field limit. */
@@ -103,7 +103,9 @@ public final class ProtobufFieldLimit {
         public T parse(InputStream stream) {
             ByteString request = RawBytesMarshaller.INSTANCE.parse(stream);
             if (isExceeded(type, request)) {
-                throw Status.INVALID_ARGUMENT.withDescription(EXCEEDED).asRuntimeException();
+                throw Status.INVALID_ARGUMENT
+                        .withDescription(LIMIT_EXCEEDED_TEXT)
+                        .asRuntimeException();
             }
             return parser.parse(RawBytesMarshaller.INSTANCE.stream(request));
         }

@@ -42,48 +42,48 @@ public final class RawBytesMarshaller implements MethodDescriptor.Marshaller<Byt
     /** A stream that reports its length and writes directly into gRPC's buffers, without an intermediate copy. */
     private static final class RawStream extends InputStream implements Drainable, KnownLength {
 
-        private static final InputStream DRAINED = new ByteArrayInputStream(new byte[0]);
+        private static final InputStream EMPTY_STREAM = new ByteArrayInputStream(new byte[0]);
 
         private final ByteString message;
-        private InputStream rest;
-        private boolean read;
+        private InputStream remainingInput;
+        private boolean readStarted;
 
         RawStream(ByteString message) {
             this.message = message;
-            this.rest = message.newInput();
+            this.remainingInput = message.newInput();
         }
 
         boolean isUnread() {
-            return rest != DRAINED && !read;
+            return remainingInput != EMPTY_STREAM && !readStarted;
         }
 
         @Override
         public int drainTo(OutputStream target) throws IOException {
-            int size = rest.available();
+            int size = remainingInput.available();
             if (size == message.size()) {
                 message.writeTo(target);
             } else {
-                rest.transferTo(target);
+                remainingInput.transferTo(target);
             }
-            rest = DRAINED;
+            remainingInput = EMPTY_STREAM;
             return size;
         }
 
         @Override
         public int read() throws IOException {
-            read = true;
-            return rest.read();
+            readStarted = true;
+            return remainingInput.read();
         }
 
         @Override
         public int read(byte[] target, int offset, int length) throws IOException {
-            read = true;
-            return rest.read(target, offset, length);
+            readStarted = true;
+            return remainingInput.read(target, offset, length);
         }
 
         @Override
         public int available() throws IOException {
-            return rest.available();
+            return remainingInput.available();
         }
     }
 }

@@ -37,17 +37,17 @@ public final class UnderscoreHostChannels {
      *
      * @param host a host name or IP address; a name is resolved again after a lost connection
      */
-    public static NettyChannelBuilder to(String host, int port) {
-        return host.indexOf('_') < 0 ? NettyChannelBuilder.forAddress(host, port) : to(SCHEME, host, port);
+    public static NettyChannelBuilder builderFor(String host, int port) {
+        return host.indexOf('_') < 0 ? NettyChannelBuilder.forAddress(host, port) : builderFor(SCHEME, host, port);
     }
 
-    static NettyChannelBuilder to(String scheme, String host, int port) {
+    static NettyChannelBuilder builderFor(String scheme, String host, int port) {
         return NettyChannelBuilder.forTarget(scheme + ":///" + host + ":" + port);
     }
 
     /** Resolves a host name to its addresses, and may block. */
     interface Lookup {
-        InetAddress[] find(String host) throws UnknownHostException;
+        InetAddress[] lookUp(String host) throws UnknownHostException;
     }
 
     /** Provides name resolvers for targets such as {@code scheme:///my_host:8081}. */
@@ -140,15 +140,15 @@ public final class UnderscoreHostChannels {
             if (!resolving && !closed) {
                 resolving = true;
                 args.getOffloadExecutor().execute(() -> {
-                    StatusOr<List<EquivalentAddressGroup>> found = find();
-                    context.execute(() -> found(found));
+                    StatusOr<List<EquivalentAddressGroup>> found = lookUp();
+                    context.execute(() -> onResolved(found));
                 });
             }
         }
 
-        private StatusOr<List<EquivalentAddressGroup>> find() {
+        private StatusOr<List<EquivalentAddressGroup>> lookUp() {
             try {
-                return StatusOr.fromValue(Stream.of(lookup.find(host))
+                return StatusOr.fromValue(Stream.of(lookup.lookUp(host))
                         .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, port)))
                         .toList());
             } catch (UnknownHostException e) {
@@ -158,7 +158,7 @@ public final class UnderscoreHostChannels {
             }
         }
 
-        private void found(StatusOr<List<EquivalentAddressGroup>> addresses) {
+        private void onResolved(StatusOr<List<EquivalentAddressGroup>> addresses) {
             resolving = false;
             if (closed || listener == null) {
                 return;

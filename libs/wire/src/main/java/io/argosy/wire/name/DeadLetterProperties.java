@@ -41,7 +41,7 @@ public final class DeadLetterProperties {
     public static final String REDRIVES = "DLQ_RETURNS";
 
     /** The properties that identify the origin of a dead-letter message. */
-    public static final Set<String> ORIGIN =
+    public static final Set<String> ORIGIN_PROPERTIES =
             Set.of(ORIGIN_TOPIC, ORIGIN_MESSAGE_ID, ORIGIN_QUEUE, ORIGIN_OFFSET, RETRY_TOPIC);
 
     /**
@@ -49,7 +49,7 @@ public final class DeadLetterProperties {
      * delivery).
      */
     public static final Set<String> REMOVED_ON_REDRIVE = Stream.concat(
-                    ORIGIN.stream(), Stream.of(REASON, ATTEMPTS, FAILURE, FAILURE_KIND))
+                    ORIGIN_PROPERTIES.stream(), Stream.of(REASON, ATTEMPTS, FAILURE, FAILURE_KIND))
             .collect(Collectors.toUnmodifiableSet());
 
     private DeadLetterProperties() {}

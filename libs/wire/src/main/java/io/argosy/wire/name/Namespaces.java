@@ -72,7 +72,7 @@ public final class Namespaces {
      */
     public static String join(String namespace, String name) {
         int at = prefixStart(name);
-        return namespace.isEmpty() || name.length() == at || isWithin(namespace, name, at)
+        return namespace.isEmpty() || name.length() == at || hasPrefixAt(namespace, name, at)
                 ? name
                 : name.substring(0, at) + namespace + SEPARATOR + name.substring(at);
     }
@@ -81,9 +81,9 @@ public final class Namespaces {
      * Removes the prefix of the namespace {@code namespace} from a topic or consumer group name, which reverses
      * {@link #join}.
      */
-    public static String strip(String namespace, String full) {
+    public static String stripPrefix(String namespace, String full) {
         int at = prefixStart(full);
-        return !namespace.isEmpty() && isWithin(namespace, full, at)
+        return !namespace.isEmpty() && hasPrefixAt(namespace, full, at)
                 ? full.substring(0, at) + full.substring(at + namespace.length() + 1)
                 : full;
     }
@@ -102,7 +102,7 @@ public final class Namespaces {
         return full.substring(begin, Math.max(begin, full.indexOf(SEPARATOR, begin)));
     }
 
-    private static boolean isWithin(String namespace, String name, int at) {
+    private static boolean hasPrefixAt(String namespace, String name, int at) {
         int end = at + namespace.length();
         return name.length() > end && name.charAt(end) == SEPARATOR && name.startsWith(namespace, at);
     }

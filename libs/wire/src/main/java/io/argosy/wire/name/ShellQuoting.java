@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  */
 public final class ShellQuoting {
 
-    private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
+    private static final Pattern SHELL_SAFE = Pattern.compile("[\\w@%+=:,./-]+");
 
     /** Matches text that needs no escaping inside double quotes, which all shells support. */
     private static final Pattern QUOTABLE = Pattern.compile("[^\"$`\\\\!]*");
@@ -16,14 +16,14 @@ public final class ShellQuoting {
     private ShellQuoting() {}
 
     public static String quote(String text) {
-        if (PLAIN.matcher(text).matches()) {
+        if (SHELL_SAFE.matcher(text).matches()) {
             return text;
         }
         return QUOTABLE.matcher(text).matches() ? '"' + text + '"' : "'" + text.replace("'", "'\\''") + "'";
     }
 
     /** Quotes the last argument of a command, and puts {@code --} before a name that looks like an option. */
-    public static String quoteLast(String name) {
+    public static String quoteLastArgument(String name) {
         return (name.startsWith("-") ? "-- " : "") + quote(name);
     }
 }

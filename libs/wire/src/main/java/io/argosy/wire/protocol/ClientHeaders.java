@@ -15,8 +15,8 @@ import java.util.Optional;
  * @param requestId the request ID, for logging
  * @param authorization the client's signature, or empty if it has no access key
  * @param dateTime the date that the client signed
- * @param certifiedUser the user named by the client's certificate, or empty if it presented none
- * @param certifiedMillis the issue time of that certificate
+ * @param certificateUser the user named by the client's certificate, or empty if it presented none
+ * @param certIssuedMillis the issue time of that certificate
  * @param arrivalMillis the time at which the call or stream reached this server; 0 on ports without client authentication
  * @param forwarded whether another server of the cluster forwarded the call
  * @param plaintext whether the client of a forwarded call connected without TLS
@@ -31,8 +31,8 @@ public record ClientHeaders(
         String requestId,
         String authorization,
         String dateTime,
-        String certifiedUser,
-        long certifiedMillis,
+        String certificateUser,
+        long certIssuedMillis,
         long arrivalMillis,
         boolean forwarded,
         boolean plaintext,
@@ -55,10 +55,10 @@ public record ClientHeaders(
      * The header with the user named in the client's TLS certificate. The server sets it when a call arrives, and
      * discards any value that a client sent.
      */
-    public static final Metadata.Key<String> CERTIFIED_USER = key("x-argosy-certified-user");
+    public static final Metadata.Key<String> CERTIFICATE_USER = key("x-argosy-certified-user");
 
     /** The header with the issue time of the client's TLS certificate. Only servers set it, never clients. */
-    public static final Metadata.Key<Long> CERTIFIED_MILLIS =
+    public static final Metadata.Key<Long> CERT_ISSUED_MILLIS =
             Metadata.Key.of("x-argosy-certified-since", new MillisMarshaller());
 
     /**
@@ -125,8 +125,8 @@ public record ClientHeaders(
                 text(metadata, REQUEST_ID),
                 text(metadata, AUTHORIZATION),
                 text(metadata, DATE_TIME),
-                text(metadata, CERTIFIED_USER),
-                millis(metadata, CERTIFIED_MILLIS),
+                text(metadata, CERTIFICATE_USER),
+                millis(metadata, CERT_ISSUED_MILLIS),
                 millis(metadata, ARRIVAL_MILLIS),
                 metadata.containsKey(FORWARDED),
                 text(metadata, FORWARDED).equals(PLAINTEXT),
@@ -149,9 +149,9 @@ public record ClientHeaders(
             metadata.put(AUTHORIZATION, authorization);
             metadata.put(DATE_TIME, dateTime);
         }
-        if (!certifiedUser.isEmpty()) {
-            metadata.put(CERTIFIED_USER, certifiedUser);
-            metadata.put(CERTIFIED_MILLIS, certifiedMillis);
+        if (!certificateUser.isEmpty()) {
+            metadata.put(CERTIFICATE_USER, certificateUser);
+            metadata.put(CERT_ISSUED_MILLIS, certIssuedMillis);
         }
         // Forward the client's user agent in a separate header, because gRPC overwrites the standard user-agent header.
         metadata.put(ORIGINAL_USER_AGENT, userAgent);
@@ -161,7 +161,7 @@ public record ClientHeaders(
     }
 
     /** Returns the error status for a missing or overlong client ID, or empty if the ID is valid. */
-    public Optional<Status> idProblem() {
+    public Optional<Status> clientIdProblem() {
         if (clientId.isEmpty()) {
             return Optional.of(Statuses.of(Code.CLIENT_ID_REQUIRED, "the header x-mq-client-id is missing"));
         }

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  */
 public final class ClientRpcMethod {
 
-    private static final Map<String, ClientRpcMethod> ALL = Stream.of(
+    private static final Map<String, ClientRpcMethod> METHODS_BY_NAME = Stream.of(
                     MessagingServiceGrpc.getServiceDescriptor(),
                     CallsGrpc.getServiceDescriptor(),
                     ClassicGrpc.getServiceDescriptor())
@@ -78,12 +78,12 @@ public final class ClientRpcMethod {
     }
 
     public static Collection<ClientRpcMethod> all() {
-        return ALL.values();
+        return METHODS_BY_NAME.values();
     }
 
     /** Returns the method with the given name, which excludes the service name. */
     public static Optional<ClientRpcMethod> named(String bareName) {
-        return Optional.ofNullable(ALL.get(bareName));
+        return Optional.ofNullable(METHODS_BY_NAME.get(bareName));
     }
 
     public MethodDescriptor<?, ?> descriptor() {
@@ -108,7 +108,7 @@ public final class ClientRpcMethod {
         return this != SEND_MESSAGE && ProtobufFieldLimit.isExceeded(request.getDescriptorForType(), bytes);
     }
 
-    public Message read(ByteString bytes) throws InvalidProtocolBufferException {
+    public Message parseRequest(ByteString bytes) throws InvalidProtocolBufferException {
         return request.getParserForType().parseFrom(bytes);
     }
 
@@ -121,7 +121,7 @@ public final class ClientRpcMethod {
         Message.Builder reply = response.newBuilderForType()
                 .setField(response.getDescriptorForType().findFieldByName("status"), status);
         if (this == CHANGE_INVISIBLE_DURATION) {
-            keepHandle(reply, hasTooManyFields(rejected) ? ByteString.EMPTY : rejected);
+            copyReceiptHandle(reply, hasTooManyFields(rejected) ? ByteString.EMPTY : rejected);
         }
         ByteString said = reply.build().toByteString();
         return this == RECEIVE_MESSAGE ? List.of(said, deliveryResponse(now)) : List.of(said);
@@ -139,7 +139,7 @@ public final class ClientRpcMethod {
      * Java and Go clients replace their handle with the returned one before they check the status. With an empty
      * handle, they could no longer acknowledge the message.
      */
-    private static void keepHandle(Message.Builder response, ByteString rejected) {
+    private static void copyReceiptHandle(Message.Builder response, ByteString rejected) {
         try {
             String handle = ChangeInvisibleDurationRequest.parseFrom(rejected).getReceiptHandle();
             response.setField(response.getDescriptorForType().findFieldByName("receipt_handle"), handle);

@@ -28,7 +28,7 @@ public final class ConsumerFailureText {
      * The protobuf field number under which the failure text is added to a ChangeInvisibleDuration request. It is far
      * from the numbers that RocketMQ's protocol uses.
      */
-    private static final int FIELD = 7001;
+    private static final int FIELD_NUMBER = 7001;
 
     /** The maximum number of causes to follow, because a cause chain can be cyclic. */
     private static final int CAUSES_MAX = 16;
@@ -71,7 +71,7 @@ public final class ConsumerFailureText {
         }
         String text = describe(thrown);
         String cause = describe(root);
-        return inOneLine(text.contains(cause) ? text : text + "; caused by " + cause);
+        return toSingleLine(text.contains(cause) ? text : text + "; caused by " + cause);
     }
 
     private static String describe(Throwable thrown) {
@@ -84,7 +84,7 @@ public final class ConsumerFailureText {
         if (!failure.isEmpty()) {
             request.setUnknownFields(UnknownFieldSet.newBuilder()
                     .addField(
-                            FIELD,
+                            FIELD_NUMBER,
                             UnknownFieldSet.Field.newBuilder()
                                     .addLengthDelimited(ByteString.copyFromUtf8(failure))
                                     .build())
@@ -93,14 +93,15 @@ public final class ConsumerFailureText {
     }
 
     /** Returns the request's failure text, sanitized and truncated, or an empty string if it has none. */
-    public static String in(ChangeInvisibleDurationRequest request) {
-        List<ByteString> sent = request.getUnknownFields().getField(FIELD).getLengthDelimitedList();
+    public static String readFrom(ChangeInvisibleDurationRequest request) {
+        List<ByteString> sent =
+                request.getUnknownFields().getField(FIELD_NUMBER).getLengthDelimitedList();
         if (sent.isEmpty()) {
             return "";
         }
         ByteString bytes = sent.get(0);
         // Decode only as many bytes as the truncated text can need. A character takes at most four bytes in UTF-8.
-        return inOneLine(
+        return toSingleLine(
                 bytes.substring(0, Math.min(bytes.size(), 4 * (CHARS_MAX + 1))).toStringUtf8());
     }
 
@@ -110,15 +111,15 @@ public final class ConsumerFailureText {
      */
     public static String kind(String failure) {
         String general = ADDRESS.matcher(failure).replaceAll("$1#");
-        return truncate(VARIABLE_PARTS.matcher(general).replaceAll(ConsumerFailureText::masked), KIND_CHARS_MAX);
+        return truncate(VARIABLE_PARTS.matcher(general).replaceAll(ConsumerFailureText::maskMatch), KIND_CHARS_MAX);
     }
 
-    private static String masked(MatchResult found) {
+    private static String maskMatch(MatchResult found) {
         return found.group(1) == null ? "#" : Matcher.quoteReplacement(found.group());
     }
 
     /** Truncates the text and replaces control characters, which message properties must not contain. */
-    private static String inOneLine(String text) {
+    private static String toSingleLine(String text) {
         return CONTROL_CHARACTERS
                 .matcher(truncate(text, CHARS_MAX))
                 .replaceAll(" ")

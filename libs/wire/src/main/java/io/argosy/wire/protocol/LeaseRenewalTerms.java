@@ -8,7 +8,7 @@ import java.time.Duration;
  * Defines lease renewal for push consumers. A lease is the time for which a delivered message stays invisible to other
  * consumers. A consumer that supports renewal gets short leases and extends them with {@code RenewLeases}.
  *
- * <p>The consumer announces its support in field {@value #FIELD} of its receive requests. The public protocol lacks
+ * <p>The consumer announces its support in field {@value #FIELD_NUMBER} of its receive requests. The public protocol lacks
  * that field, so servers forward it unchanged, and a broker that cannot renew ignores it and grants a long lease.
  */
 public final class LeaseRenewalTerms {
@@ -29,28 +29,30 @@ public final class LeaseRenewalTerms {
      * The time after a delivery at which the consumer stops renewing the message's lease, so that the message is
      * redelivered if the application's listener hangs.
      */
-    public static final Duration TOTAL_MAX = Duration.ofHours(3);
+    public static final Duration TOTAL_LEASE_MAX = Duration.ofHours(3);
 
     /**
      * The maximum number of leases that one renewal request can extend. Each lease is identified by its receipt handle.
      */
     public static final int HANDLES_MAX = 4096;
 
-    private static final int FIELD = 7002;
+    private static final int FIELD_NUMBER = 7002;
 
-    private static final UnknownFieldSet ANNOUNCEMENT = UnknownFieldSet.newBuilder()
-            .addField(FIELD, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+    private static final UnknownFieldSet RENEWAL_FLAG = UnknownFieldSet.newBuilder()
+            .addField(
+                    FIELD_NUMBER,
+                    UnknownFieldSet.Field.newBuilder().addVarint(1).build())
             .build();
 
     private LeaseRenewalTerms() {}
 
     /** Adds the field to a receive request that tells the broker that this push consumer renews its message leases. */
-    public static ReceiveMessageRequest.Builder announce(ReceiveMessageRequest.Builder request) {
-        return request.mergeUnknownFields(ANNOUNCEMENT);
+    public static ReceiveMessageRequest.Builder setRenewalFlag(ReceiveMessageRequest.Builder request) {
+        return request.mergeUnknownFields(RENEWAL_FLAG);
     }
 
     /** Returns whether the request comes from a push consumer that renews its leases. */
-    public static boolean isAnnounced(ReceiveMessageRequest request) {
-        return request.getAutoRenew() && request.getUnknownFields().hasField(FIELD);
+    public static boolean hasRenewalFlag(ReceiveMessageRequest request) {
+        return request.getAutoRenew() && request.getUnknownFields().hasField(FIELD_NUMBER);
     }
 }

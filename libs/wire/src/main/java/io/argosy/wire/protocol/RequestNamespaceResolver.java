@@ -23,7 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class RequestNamespaceResolver {
 
-    private static final int MESSAGES = 1;
+    private static final int MESSAGES_FIELD = 1;
     private static final int TOPIC = 1;
 
     /**
@@ -43,10 +43,10 @@ public final class RequestNamespaceResolver {
     /**
      * A request whose topic and consumer group names have been prefixed with the client's namespace.
      *
-     * @param isolated the client's namespace if it has its own topics and consumer groups, and otherwise empty
-     * @param mixed whether the request refers to more than one namespace, which is invalid
+     * @param isolatedNamespace the client's namespace if it has its own topics and consumer groups, and otherwise empty
+     * @param mixedNamespaces whether the request refers to more than one namespace, which is invalid
      */
-    public record Qualified<M>(M request, String isolated, boolean mixed) {
+    public record Qualified<M>(M request, String isolatedNamespace, boolean mixedNamespaces) {
 
         /** The error status for a request that refers to more than one namespace. */
         public static final Status MIXED_NAMESPACES = Statuses.of(
@@ -58,7 +58,7 @@ public final class RequestNamespaceResolver {
      *
      * @param header the namespace in the call's headers; a namespace in the request takes precedence
      */
-    public static Qualified<ByteString> in(
+    public static Qualified<ByteString> qualify(
             ClientRpcMethod method, ByteString request, String header, Namespaces namespaces) {
         if (namespaces.isEmpty()) {
             return new Qualified<>(request, "", false);
@@ -66,16 +66,16 @@ public final class RequestNamespaceResolver {
         try {
             boolean sends = method == ClientRpcMethod.SEND_MESSAGE || method == ClientRpcMethod.SEND_TOGETHER;
             Qualified<String> ofMessages =
-                    sends ? ofMessages(request, header, namespaces) : new Qualified<>(header, header, false);
+                    sends ? messagesNamespace(request, header, namespaces) : new Qualified<>(header, header, false);
             if (method == ClientRpcMethod.SEND_MESSAGE) {
-                return new Qualified<>(request, ofMessages.isolated, ofMessages.mixed);
+                return new Qualified<>(request, ofMessages.isolatedNamespace, ofMessages.mixedNamespaces);
             }
-            Message sent = method.read(request);
-            Qualified<Message> named = in(sent, ofMessages.request, namespaces);
+            Message sent = method.parseRequest(request);
+            Qualified<Message> named = qualify(sent, ofMessages.request, namespaces);
             return new Qualified<>(
                     named.request == sent ? request : named.request.toByteString(),
-                    named.isolated,
-                    named.mixed || ofMessages.mixed);
+                    named.isolatedNamespace,
+                    named.mixedNamespaces || ofMessages.mixedNamespaces);
         } catch (IOException e) {
             return new Qualified<>(request, "", false); // The handler reports the malformed request.
         }
@@ -83,14 +83,14 @@ public final class RequestNamespaceResolver {
 
     /** Adds the client's namespace to the topic and consumer group names in a parsed request. */
     @SuppressWarnings("unchecked") // A builder returns the type of the message that it was created from.
-    public static <M extends Message> Qualified<M> in(M request, String header, Namespaces namespaces) {
+    public static <M extends Message> Qualified<M> qualify(M request, String header, Namespaces namespaces) {
         NameRewriter rewriter = new NameRewriter(header, namespaces);
         Message.Builder named = request.toBuilder();
         rewriter.visitFields(named);
         return new Qualified<>(
                 rewriter.changed ? (M) named.build() : request,
                 namespaces.isolated(rewriter.namespace),
-                rewriter.ofSeveral);
+                rewriter.mixedNamespaces);
     }
 
     /**
@@ -107,24 +107,24 @@ public final class RequestNamespaceResolver {
      * Returns the namespace of the first message in a send request, and whether any other message belongs to a
      * different namespace. Reads only the topic of each message and skips the other fields, which can be large.
      */
-    private static Qualified<String> ofMessages(ByteString request, String header, Namespaces namespaces)
+    private static Qualified<String> messagesNamespace(ByteString request, String header, Namespaces namespaces)
             throws IOException {
         CodedInputStream in = request.newCodedInput();
-        if (!find(in, MESSAGES)) {
+        if (!seekField(in, MESSAGES_FIELD)) {
             return new Qualified<>(header, namespaces.isolated(header), false);
         }
-        String first = ofNextMessage(in, header);
+        String first = nextMessageNamespace(in, header);
         String apart = namespaces.isolated(first);
         boolean ofSeveral = false;
-        while (find(in, MESSAGES)) {
-            ofSeveral |= !namespaces.isolated(ofNextMessage(in, header)).equals(apart);
+        while (seekField(in, MESSAGES_FIELD)) {
+            ofSeveral |= !namespaces.isolated(nextMessageNamespace(in, header)).equals(apart);
         }
         return new Qualified<>(first, apart, ofSeveral);
     }
 
-    private static String ofNextMessage(CodedInputStream in, String header) throws IOException {
+    private static String nextMessageNamespace(CodedInputStream in, String header) throws IOException {
         int outside = in.pushLimit(in.readRawVarint32());
-        String own = find(in, TOPIC) ? lastString(in, Resource.RESOURCE_NAMESPACE_FIELD_NUMBER) : "";
+        String own = seekField(in, TOPIC) ? lastString(in, Resource.RESOURCE_NAMESPACE_FIELD_NUMBER) : "";
         in.skipRawBytes(in.getBytesUntilLimit());
         in.popLimit(outside);
         return own.isEmpty() ? header : own;
@@ -133,11 +133,11 @@ public final class RequestNamespaceResolver {
     /** Returns the topic of the first message of a SendMessage request without parsing the request; empty if it has none. */
     public static String topicOfSend(ByteString request) throws IOException {
         CodedInputStream in = request.newCodedInput();
-        if (!find(in, MESSAGES)) {
+        if (!seekField(in, MESSAGES_FIELD)) {
             return "";
         }
         in.pushLimit(in.readRawVarint32());
-        return find(in, TOPIC) ? lastString(in, Resource.NAME_FIELD_NUMBER) : "";
+        return seekField(in, TOPIC) ? lastString(in, Resource.NAME_FIELD_NUMBER) : "";
     }
 
     /**
@@ -147,7 +147,7 @@ public final class RequestNamespaceResolver {
     private static String lastString(CodedInputStream in, int field) throws IOException {
         int outside = in.pushLimit(in.readRawVarint32());
         String text = "";
-        while (find(in, field)) {
+        while (seekField(in, field)) {
             text = in.readStringRequireUtf8();
         }
         in.popLimit(outside);
@@ -155,7 +155,7 @@ public final class RequestNamespaceResolver {
     }
 
     /** Advances to the next field with the given number, and returns false if there is none. */
-    private static boolean find(CodedInputStream in, int field) throws IOException {
+    private static boolean seekField(CodedInputStream in, int field) throws IOException {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             if (tag >>> 3 == field) {
                 return true;
@@ -170,7 +170,7 @@ public final class RequestNamespaceResolver {
         if (known == null) {
             known = new ArrayList<>();
             for (FieldDescriptor field : type.getFields()) {
-                if (isName(field) || holdsNames(field)) {
+                if (isNameField(field) || containsNameFields(field)) {
                     known.add(field);
                 }
             }
@@ -179,13 +179,13 @@ public final class RequestNamespaceResolver {
         return known;
     }
 
-    private static boolean isName(FieldDescriptor field) {
+    private static boolean isNameField(FieldDescriptor field) {
         return field.getJavaType() == FieldDescriptor.JavaType.STRING
                 && field.getFile().equals(CallsOuterClass.getDescriptor())
                 && NAME_FIELDS.contains(field.getName());
     }
 
-    private static boolean holdsNames(FieldDescriptor field) {
+    private static boolean containsNameFields(FieldDescriptor field) {
         if (field.getJavaType() != FieldDescriptor.JavaType.MESSAGE) {
             return false;
         }
@@ -202,7 +202,7 @@ public final class RequestNamespaceResolver {
         private final String header;
         private String namespace;
         private boolean changed;
-        private boolean ofSeveral;
+        private boolean mixedNamespaces;
 
         NameRewriter(String header, Namespaces namespaces) {
             this.header = header;
@@ -220,7 +220,7 @@ public final class RequestNamespaceResolver {
                             builder.setRepeatedField(field, i, after);
                         }
                     }
-                } else if (isName(field) || builder.hasField(field)) {
+                } else if (isNameField(field) || builder.hasField(field)) {
                     Object before = builder.getField(field);
                     Object after = qualifyName(before);
                     if (after != before) {
@@ -251,7 +251,8 @@ public final class RequestNamespaceResolver {
             if (!own.isEmpty()) {
                 // Ignore an empty namespace, because some clients set the namespace on only some of the topics and
                 // consumer groups in a request.
-                ofSeveral |= !namespace.isEmpty() && !namespaces.isolated(own).equals(namespaces.isolated(namespace));
+                mixedNamespaces |=
+                        !namespace.isEmpty() && !namespaces.isolated(own).equals(namespaces.isolated(namespace));
                 namespace = own;
             }
             String full = changed(resource.getName(), namespaces.fullName(own, resource.getName()));

@@ -33,7 +33,7 @@ public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
         for (BrokerGroup group : source.groups()) {
             response.addGroups(view(group).setBatchVersion(source.batchVersion(group.name())));
         }
-        for (RejectedReplica rejected : source.rejected()) {
+        for (RejectedReplica rejected : source.rejectedReplicas()) {
             response.addRefused(RefusedReplica.newBuilder()
                     .setGroupName(rejected.groupName())
                     .setGroupUuid(bytes(rejected.groupUuid()))

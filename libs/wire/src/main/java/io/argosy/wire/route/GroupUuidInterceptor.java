@@ -17,33 +17,37 @@ import java.util.function.Function;
 public final class GroupUuidInterceptor implements ServerInterceptor {
 
     /** The header with the UUID that the client expects (16 bytes), followed by the broker group's name in UTF-8. */
-    private static final Metadata.Key<byte[]> EXPECTED =
+    private static final Metadata.Key<byte[]> EXPECTED_UUID =
             Metadata.Key.of("x-argosy-group-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
     private static final int UUID_BYTES = 16;
 
-    private final Function<String, Optional<ByteString>> uuids;
+    private final Function<String, Optional<ByteString>> uuidByGroup;
 
-    /** @param uuids returns the UUID of the named broker group, if this server is one of its replicas */
-    public GroupUuidInterceptor(Function<String, Optional<ByteString>> uuids) {
-        this.uuids = uuids;
+    /** @param uuidByGroup returns the UUID of the named broker group, if this server is one of its replicas */
+    public GroupUuidInterceptor(Function<String, Optional<ByteString>> uuidByGroup) {
+        this.uuidByGroup = uuidByGroup;
     }
 
     /** Adds the header with which a call fails with FAILED_PRECONDITION if the broker group has another UUID. */
-    public static void expect(Metadata headers, String group, ByteString uuid) {
+    public static void setExpectedUuid(Metadata headers, String group, ByteString uuid) {
         if (uuid.size() == UUID_BYTES) {
-            headers.put(EXPECTED, uuid.concat(ByteString.copyFromUtf8(group)).toByteArray());
+            headers.put(
+                    EXPECTED_UUID, uuid.concat(ByteString.copyFromUtf8(group)).toByteArray());
         }
     }
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        byte[] header = headers.get(EXPECTED);
+        byte[] header = headers.get(EXPECTED_UUID);
         if (header != null && header.length > UUID_BYTES) {
             ByteString expected = ByteString.copyFrom(header);
             String group = expected.substring(UUID_BYTES).toStringUtf8();
-            if (uuids.apply(group).filter(own -> !expected.startsWith(own)).isPresent()) {
+            if (uuidByGroup
+                    .apply(group)
+                    .filter(own -> !expected.startsWith(own))
+                    .isPresent()) {
                 call.close(
                         Status.FAILED_PRECONDITION.withDescription("broker group " + group + " was restored from a"
                                 + " backup or created again, so the consumer's offsets are invalid; its next poll"

@@ -55,12 +55,12 @@ public enum GrpcClientType {
     }
 
     private final MultiAddressSupport multiAddress;
-    private final boolean liveOnly;
+    private final boolean liveReplicasOnly;
     private final boolean bracketsIpv6;
 
-    GrpcClientType(MultiAddressSupport multiAddress, boolean liveOnly, boolean bracketsIpv6) {
+    GrpcClientType(MultiAddressSupport multiAddress, boolean liveReplicasOnly, boolean bracketsIpv6) {
         this.multiAddress = multiAddress;
-        this.liveOnly = liveOnly;
+        this.liveReplicasOnly = liveReplicasOnly;
         this.bracketsIpv6 = bracketsIpv6;
     }
 
@@ -105,7 +105,7 @@ public enum GrpcClientType {
      * Returns whether the client can use several addresses for one broker. If the client cannot, the route must list
      * each replica as a separate broker.
      */
-    boolean acceptsSeveral(boolean literalsOfOneFamily) {
+    boolean acceptsMultipleAddresses(boolean literalsOfOneFamily) {
         return multiAddress == MultiAddressSupport.NAMES_TOO
                 || (multiAddress == MultiAddressSupport.LITERALS && literalsOfOneFamily);
     }
@@ -114,8 +114,8 @@ public enum GrpcClientType {
      * Returns whether routes for this client must list only live replicas, because an unresponsive address delays the
      * client for a long time.
      */
-    boolean liveOnly() {
-        return liveOnly;
+    boolean liveReplicasOnly() {
+        return liveReplicasOnly;
     }
 
     /**

@@ -53,8 +53,8 @@ public final class HandleBrokerGroupParser {
      * Returns the hash ({@link #groupHash}) of the broker group that issued a receipt handle. Returns 0 if the handle is
      * invalid, or comes from an older broker that did not include the hash.
      */
-    public static int ofReceipt(String handle) {
-        return decoded(handle)
+    public static int groupHashOfReceipt(String handle) {
+        return decodeBase64(handle)
                 .filter(bytes -> bytes.length == RECEIPT_BYTES)
                 .map(bytes -> (int) (ByteBuffer.wrap(bytes).getLong(RECEIPT_MARK_AT) >>> RECEIPT_MARK_SHIFT))
                 .orElse(0);
@@ -64,14 +64,14 @@ public final class HandleBrokerGroupParser {
      * Returns the name of the broker group that issued a transaction ID or a recall handle (which cancels a delayed
      * message), or empty if the handle is malformed.
      */
-    public static Optional<String> ofPending(String handle) {
-        return decoded(handle)
+    public static Optional<String> groupOfPendingHandle(String handle) {
+        return decodeBase64(handle)
                 .filter(bytes -> bytes.length > WAITING_NAME_AT
                         && bytes.length > WAITING_NAME_AT + (bytes[WAITING_NAME_AT] & 0xff))
                 .map(bytes -> new String(bytes, WAITING_NAME_AT + 1, bytes[WAITING_NAME_AT] & 0xff, UTF_8));
     }
 
-    private static Optional<byte[]> decoded(String handle) {
+    private static Optional<byte[]> decodeBase64(String handle) {
         try {
             return Optional.of(Base64.getUrlDecoder().decode(handle));
         } catch (IllegalArgumentException notBase64) {

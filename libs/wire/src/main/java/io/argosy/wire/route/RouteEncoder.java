@@ -72,7 +72,7 @@ public final class RouteEncoder {
      * differ in how often they repeat the replica's address. A restart changes the list, which makes clients resolve
      * the host name again ({@link #withRestartSalt}).
      */
-    private static final int REPEATED_ALONE = 16;
+    private static final int ADDRESS_LIST_VARIANTS = 16;
 
     private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
@@ -82,9 +82,9 @@ public final class RouteEncoder {
         this.source = source;
     }
 
-    /** Runs the callback once the topic's route is up to date; see {@link RouteSource#whenFresh}. */
-    public void whenFresh(Resource topic, Runnable callback) {
-        source.whenFresh(topic.getName(), callback);
+    /** Runs the callback once the topic's route is up to date; see {@link RouteSource#whenRouteFresh}. */
+    public void whenRouteFresh(Resource topic, Runnable callback) {
+        source.whenRouteFresh(topic.getName(), callback);
     }
 
     /**
@@ -176,7 +176,7 @@ public final class RouteEncoder {
         return namespace.isEmpty()
                 ? topic
                 : topic.toBuilder()
-                        .setName(Namespaces.strip(namespace, topic.getName()))
+                        .setName(Namespaces.stripPrefix(namespace, topic.getName()))
                         .build();
     }
 
@@ -201,7 +201,7 @@ public final class RouteEncoder {
      * overtake earlier messages in the unavailable group.
      */
     public List<TopicQueues> placements(String topic, GrpcClientType caller) {
-        List<TopicQueues> placements = closeDraining(placements(topic));
+        List<TopicQueues> placements = makeDrainingReadOnly(placements(topic));
         if (placements.size() <= 1 || !caller.needsAllGroups()) {
             return placements;
         }
@@ -216,8 +216,8 @@ public final class RouteEncoder {
      * Removes write permission from the queues of a broker group that is being drained before its removal, provided
      * that another broker group can accept the topic's new messages.
      */
-    private static List<TopicQueues> closeDraining(List<TopicQueues> placements) {
-        if (placements.size() <= 1 || placements.stream().noneMatch(TopicQueues::canTakeOver)) {
+    private static List<TopicQueues> makeDrainingReadOnly(List<TopicQueues> placements) {
+        if (placements.size() <= 1 || placements.stream().noneMatch(TopicQueues::canTakeOverSends)) {
             return placements;
         }
         return placements.stream()
@@ -279,12 +279,12 @@ public final class RouteEncoder {
      * replica, so that they can fail over. Both forms work because every replica accepts requests for all queues.
      */
     static List<Broker> brokers(BrokerGroup group, GrpcClientType caller) {
-        List<Replica> replicas = onePerAddress(caller.liveOnly() ? liveReplicas(group) : group.replicas());
-        if (replicas.size() == 1 || caller.acceptsSeveral(areLiteralsOfOneFamily(replicas))) {
+        List<Replica> replicas = distinctByAddress(caller.liveReplicasOnly() ? liveReplicas(group) : group.replicas());
+        if (replicas.size() == 1 || caller.acceptsMultipleAddresses(areLiteralsOfOneFamily(replicas))) {
             List<Replica> order = caller == GrpcClientType.CPP ? leaderFirst(group, replicas) : replicas;
             return List.of(broker(group.name(), order, caller));
         }
-        return onePerAddress(leaderFirst(group, liveReplicas(group))).stream()
+        return distinctByAddress(leaderFirst(group, liveReplicas(group))).stream()
                 .map(replica -> broker(group.name() + "/" + replica.id(), List.of(replica), caller))
                 .toList();
     }
@@ -293,7 +293,7 @@ public final class RouteEncoder {
      * Returns only the first replica for each distinct client address. Replicas share an address when they are behind a
      * load balancer. A route with a single host name lets clients resolve that name again whenever they reconnect.
      */
-    private static List<Replica> onePerAddress(List<Replica> replicas) {
+    private static List<Replica> distinctByAddress(List<Replica> replicas) {
         Map<String, Replica> byAddress = new LinkedHashMap<>();
         replicas.forEach(replica -> byAddress.putIfAbsent(replica.clientAddress(), replica));
         return List.copyOf(byAddress.values());
@@ -323,10 +323,10 @@ public final class RouteEncoder {
         AddressScheme scheme = scheme(replicas, caller);
         boolean findsNamesOnce = caller.isJava()
                 && (replicas.size() > 1 || scheme == AddressScheme.IPv4)
-                && replicas.stream().noneMatch(replica -> isIpv4(literal(replica.clientHost())));
+                && replicas.stream().noneMatch(replica -> isIpv4(resolveLocalhost(replica.clientHost())));
         Endpoints.Builder endpoints = Endpoints.newBuilder().setScheme(scheme);
         for (Replica replica : findsNamesOnce ? withRestartSalt(replicas) : replicas) {
-            String host = literal(replica.clientHost());
+            String host = resolveLocalhost(replica.clientHost());
             endpoints.addAddresses(Address.newBuilder()
                     .setHost(caller.bracketsIpv6() && isIpv6(host) ? "[" + host + "]" : host)
                     .setPort(replica.clientPort()));
@@ -350,7 +350,8 @@ public final class RouteEncoder {
         }
         List<Replica> all = new ArrayList<>(replicas);
         if (replicas.size() == 1) {
-            all.addAll(Collections.nCopies((int) Long.remainderUnsigned(processes, REPEATED_ALONE), replicas.get(0)));
+            all.addAll(Collections.nCopies(
+                    (int) Long.remainderUnsigned(processes, ADDRESS_LIST_VARIANTS), replicas.get(0)));
             return all;
         }
         for (int i = 0; i < SALT_ADDRESSES && processes != 0; i++) {
@@ -370,13 +371,13 @@ public final class RouteEncoder {
         if (replicas.stream().anyMatch(replica -> isIpv6(replica.clientHost()))) {
             return AddressScheme.IPv6;
         }
-        String first = literal(replicas.get(0).clientHost());
+        String first = resolveLocalhost(replicas.get(0).clientHost());
         boolean name = !isIpv4(first) && !(caller.isJava() && first.indexOf('_') >= 0);
         return replicas.size() == 1 && name ? AddressScheme.DOMAIN_NAME : AddressScheme.IPv4;
     }
 
     private static boolean areLiteralsOfOneFamily(List<Replica> replicas) {
-        return replicas.stream().allMatch(replica -> isIpv4(literal(replica.clientHost())))
+        return replicas.stream().allMatch(replica -> isIpv4(resolveLocalhost(replica.clientHost())))
                 || replicas.stream().allMatch(replica -> isIpv6(replica.clientHost()));
     }
 
@@ -388,7 +389,7 @@ public final class RouteEncoder {
         return host.indexOf(':') >= 0;
     }
 
-    private static String literal(String host) {
+    private static String resolveLocalhost(String host) {
         return host.equals("localhost") ? "127.0.0.1" : host;
     }
 }

@@ -31,7 +31,7 @@ public interface RouteSource {
     }
 
     /** On a broker, returns only the broker's own broker group. On a name server, returns all broker groups. */
-    default List<BrokerGroup> ownGroups() {
+    default List<BrokerGroup> localGroups() {
         return groups();
     }
 
@@ -79,7 +79,7 @@ public interface RouteSource {
      * Runs the callback once the topic's route ({@link #placements}) is up to date, which is normally immediately. If this
      * server does not know the topic but other servers may, the callback runs later on another thread.
      */
-    default void whenFresh(String topic, Runnable callback) {
+    default void whenRouteFresh(String topic, Runnable callback) {
         callback.run();
     }
 
@@ -87,7 +87,7 @@ public interface RouteSource {
      * Returns the replicas whose registration the name server rejected, because another broker group already uses their
      * group name or another process their replica ID.
      */
-    default List<RejectedReplica> rejected() {
+    default List<RejectedReplica> rejectedReplicas() {
         return List.of();
     }
 
@@ -183,7 +183,7 @@ public interface RouteSource {
      * @param connected whether the responding server has a live connection from the replica
      * @param process a value that changes when the replica restarts, after which its host name may resolve to another
      *     address; 0 if unknown
-     * @param remoting whether the replica is known to accept remoting clients
+     * @param supportsRemoting whether the replica is known to accept remoting clients
      * @param createsByName whether the replica is registered and runs an older version, which auto-creates topics only
      *     in the first broker group by name
      */
@@ -194,7 +194,7 @@ public interface RouteSource {
             String adminAddress,
             boolean connected,
             long process,
-            boolean remoting,
+            boolean supportsRemoting,
             boolean createsByName) {
         public Replica(
                 int id, String clientHost, int clientPort, String adminAddress, boolean connected, long process) {
@@ -229,7 +229,7 @@ public interface RouteSource {
          * Returns whether these queues can accept the new messages that would otherwise go to a broker group that is
          * being drained.
          */
-        public boolean canTakeOver() {
+        public boolean canTakeOverSends() {
             return !group.draining && isReplaceable() && group.available();
         }
 

@@ -28,7 +28,7 @@ public final class TextFileDecoder {
      * @throws IOException if the file cannot be read or is not text
      */
     public static String read(Path file) throws IOException {
-        return decoded(toUtf8(Files.readAllBytes(file)), UTF_8)
+        return tryDecode(toUtf8(Files.readAllBytes(file)), UTF_8)
                 .filter(text -> text.indexOf(0) < 0)
                 .orElseThrow(() -> new IOException("it is not UTF-8 text; save it again in that encoding"));
     }
@@ -43,7 +43,7 @@ public final class TextFileDecoder {
             return Arrays.copyOfRange(saved, mark, saved.length);
         }
         for (Charset order : List.of(UTF_16LE, UTF_16BE)) {
-            Optional<String> text = decoded(saved, order).filter(TextFileDecoder::isMostlyAscii);
+            Optional<String> text = tryDecode(saved, order).filter(TextFileDecoder::isMostlyAscii);
             if (text.isPresent()) {
                 return text.get().replaceFirst("^" + BYTE_ORDER_MARK, "").getBytes(UTF_8);
             }
@@ -71,7 +71,7 @@ public final class TextFileDecoder {
         return 2 * text.chars().filter(c -> c > 0 && c < 0x80).count() > text.length();
     }
 
-    private static Optional<String> decoded(byte[] bytes, Charset charset) {
+    private static Optional<String> tryDecode(byte[] bytes, Charset charset) {
         try {
             return Optional.of(
                     charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());

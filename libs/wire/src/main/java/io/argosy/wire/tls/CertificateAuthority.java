@@ -29,17 +29,17 @@ import java.util.stream.Stream;
 public record CertificateAuthority(PrivateKey key, X509Certificate certificate) {
 
     /** The time by which certificates are backdated, because a client's clock may be behind. */
-    private static final Duration BACKDATED = Duration.ofDays(1);
+    private static final Duration BACKDATING = Duration.ofDays(1);
 
     private static final String NAME = "Argosy";
 
-    private static final String SUBJECT_KEY = "2.5.29.14";
+    private static final String SUBJECT_KEY_OID = "2.5.29.14";
     private static final String KEY_USAGE = "2.5.29.15";
     private static final String BASIC_CONSTRAINTS = "2.5.29.19";
-    private static final String AUTHORITY_KEY = "2.5.29.35";
+    private static final String AUTHORITY_KEY_OID = "2.5.29.35";
     private static final String EXTENDED_KEY_USAGE = "2.5.29.37";
-    private static final String SERVER = "1.3.6.1.5.5.7.3.1";
-    private static final String CLIENT = "1.3.6.1.5.5.7.3.2";
+    private static final String SERVER_AUTH_OID = "1.3.6.1.5.5.7.3.1";
+    private static final String CLIENT_AUTH_OID = "1.3.6.1.5.5.7.3.2";
 
     private static final int KEY_BYTES = 20;
     private static final int KEY_ID_TAG = 0x80;
@@ -78,10 +78,10 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
                 CertificateWriter.criticalExtension(BASIC_CONSTRAINTS, DerEncoder.sequence(DerEncoder.booleanTrue())),
                 // The key usages are keyCertSign and cRLSign.
                 CertificateWriter.criticalExtension(KEY_USAGE, DerEncoder.bits(1, new byte[] {0x06})),
-                CertificateWriter.extension(SUBJECT_KEY, DerEncoder.octets(keyId(keys.getPublic()))));
+                CertificateWriter.extension(SUBJECT_KEY_OID, DerEncoder.octets(keyId(keys.getPublic()))));
         return new CertificateAuthority(
                 keys.getPrivate(),
-                new CertificateWriter(name, keys.getPublic(), name, now.minus(BACKDATED), now.plus(valid), extensions)
+                new CertificateWriter(name, keys.getPublic(), name, now.minus(BACKDATING), now.plus(valid), extensions)
                         .sign(keys.getPrivate(), random));
     }
 
@@ -104,7 +104,7 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
                 .toArray(byte[][]::new);
         return issue(
                 hosts.get(0),
-                List.of(SERVER, CLIENT), // The servers of a cluster are also each other's clients.
+                List.of(SERVER_AUTH_OID, CLIENT_AUTH_OID), // The servers of a cluster are also each other's clients.
                 List.of(CertificateWriter.extension(
                         SelfSignedCertificate.ALTERNATIVE_NAMES, DerEncoder.sequence(names))),
                 now,
@@ -121,7 +121,7 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
             List<String> purposes = certificate.getExtendedKeyUsage();
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
             return purposes != null
-                    && purposes.contains(SERVER)
+                    && purposes.contains(SERVER_AUTH_OID)
                     && names != null
                     && names.stream().anyMatch(name -> name.get(1).equals("localhost"))
                     && names.stream().anyMatch(name -> name.get(1).equals("127.0.0.1"));
@@ -139,7 +139,7 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
 
     public IssuedCertificate forUser(String name, Instant now, Duration valid, SecureRandom random)
             throws GeneralSecurityException {
-        return issue(name, List.of(CLIENT), List.of(), now, valid, random);
+        return issue(name, List.of(CLIENT_AUTH_OID), List.of(), now, valid, random);
     }
 
     private IssuedCertificate issue(
@@ -158,16 +158,18 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
                                         DerEncoder.sequence(purposes.stream()
                                                 .map(DerEncoder::identifier)
                                                 .toArray(byte[][]::new))),
-                                CertificateWriter.extension(SUBJECT_KEY, DerEncoder.octets(keyId(keys.getPublic()))),
                                 CertificateWriter.extension(
-                                        AUTHORITY_KEY,
+                                        SUBJECT_KEY_OID, DerEncoder.octets(keyId(keys.getPublic()))),
+                                CertificateWriter.extension(
+                                        AUTHORITY_KEY_OID,
                                         DerEncoder.sequence(
                                                 DerEncoder.tagged(KEY_ID_TAG, keyId(certificate.getPublicKey()))))),
                         more.stream())
                 .toList();
         return new IssuedCertificate(
                 keys.getPrivate(),
-                new CertificateWriter(name, keys.getPublic(), issuer, now.minus(BACKDATED), now.plus(valid), extensions)
+                new CertificateWriter(
+                                name, keys.getPublic(), issuer, now.minus(BACKDATING), now.plus(valid), extensions)
                         .sign(key, random));
     }
 

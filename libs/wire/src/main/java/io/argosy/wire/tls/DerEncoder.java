@@ -26,7 +26,7 @@ final class DerEncoder {
             DateTimeFormatter.ofPattern("yyyyMMddHHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     /** Certificates encode times before this instant with a two-digit year (RFC 5280, section 4.1.2.5). */
-    private static final Instant LONG_YEARS = Instant.parse("2050-01-01T00:00:00Z");
+    private static final Instant UTC_TIME_LIMIT = Instant.parse("2050-01-01T00:00:00Z");
 
     private DerEncoder() {}
 
@@ -56,7 +56,7 @@ final class DerEncoder {
 
     static byte[] time(Instant instant) {
         String text = TIME.format(instant);
-        boolean shortYear = instant.isBefore(LONG_YEARS);
+        boolean shortYear = instant.isBefore(UTC_TIME_LIMIT);
         return tagged(
                 shortYear ? UTC_TIME : GENERALIZED_TIME,
                 (shortYear ? text.substring(2) : text).getBytes(StandardCharsets.US_ASCII));
@@ -80,9 +80,10 @@ final class DerEncoder {
         String[] arcs = dotted.split("\\.", -1);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         // DER encodes the first two components of an object identifier as one number.
-        base128(out, new BigInteger(arcs[0]).multiply(BigInteger.valueOf(40)).add(new BigInteger(arcs[1])));
+        writeBase128(
+                out, new BigInteger(arcs[0]).multiply(BigInteger.valueOf(40)).add(new BigInteger(arcs[1])));
         for (int i = 2; i < arcs.length; i++) {
-            base128(out, new BigInteger(arcs[i]));
+            writeBase128(out, new BigInteger(arcs[i]));
         }
         return tagged(OBJECT_IDENTIFIER, out.toByteArray());
     }
@@ -91,7 +92,7 @@ final class DerEncoder {
      * Writes a number in base 128: seven bits per byte, most significant first, with the high bit set in every byte
      * except the last.
      */
-    private static void base128(ByteArrayOutputStream out, BigInteger value) {
+    private static void writeBase128(ByteArrayOutputStream out, BigInteger value) {
         for (int group = Math.max(0, value.bitLength() - 1) / 7; group >= 0; group--) {
             int bits = value.shiftRight(7 * group).intValue() & 0x7f;
             out.write(group == 0 ? bits : bits | 0x80);

@@ -39,7 +39,7 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
          * Returns a client TLS context that uses SNI to ask the server for this kind of certificate (CA-issued, or
          * derived from the cluster secret). Servers with a single certificate ignore the request.
          */
-        SslContext requestedBy(SslContext client) {
+        SslContext withSniRequest(SslContext client) {
             return new DelegatingSslContext(client) {
                 @Override
                 protected void initEngine(SSLEngine engine) {
@@ -64,8 +64,8 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
         }
     }
 
-    private final Supplier<PemFiles.Content> secretBound;
-    private final PemFiles.Content caIssued;
+    private final Supplier<PemFiles.Content> secretBoundCert;
+    private final PemFiles.Content caIssuedCert;
     private final Kind defaultKind;
 
     /**
@@ -73,14 +73,15 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
      *
      * @param defaultKind the certificate that a server presents if the client does not request one through SNI
      */
-    DualCertificateKeyManager(Supplier<PemFiles.Content> secretBound, PemFiles.Content caIssued, Kind defaultKind) {
-        this.secretBound = secretBound;
-        this.caIssued = caIssued;
+    DualCertificateKeyManager(
+            Supplier<PemFiles.Content> secretBoundCert, PemFiles.Content caIssuedCert, Kind defaultKind) {
+        this.secretBoundCert = secretBoundCert;
+        this.caIssuedCert = caIssuedCert;
         this.defaultKind = defaultKind;
     }
 
-    private PemFiles.Content of(String alias) {
-        return Kind.valueOf(alias) == Kind.MARKED ? secretBound.get() : caIssued;
+    private PemFiles.Content certificateOf(String alias) {
+        return Kind.valueOf(alias) == Kind.MARKED ? secretBoundCert.get() : caIssuedCert;
     }
 
     @Override
@@ -88,14 +89,15 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
         Kind kind = Kind.MARKED.isRequestedIn(engine)
                 ? Kind.MARKED
                 : Kind.ISSUED.isRequestedIn(engine) ? Kind.ISSUED : defaultKind;
-        String algorithm = of(kind.name()).chain().get(0).getPublicKey().getAlgorithm();
+        String algorithm =
+                certificateOf(kind.name()).chain().get(0).getPublicKey().getAlgorithm();
         return algorithm.equals(keyType) ? kind.name() : null;
     }
 
     @Override
     public String chooseEngineClientAlias(String[] keyTypes, Principal @Nullable [] issuers, SSLEngine engine) {
         boolean canCheck = issuers != null
-                && caIssued.chain().stream()
+                && caIssuedCert.chain().stream()
                         .map(X509Certificate::getIssuerX500Principal)
                         .anyMatch(Arrays.asList(issuers)::contains);
         return (canCheck ? Kind.ISSUED : Kind.MARKED).name();
@@ -103,12 +105,12 @@ final class DualCertificateKeyManager extends X509ExtendedKeyManager {
 
     @Override
     public X509Certificate[] getCertificateChain(String alias) {
-        return of(alias).certificates();
+        return certificateOf(alias).certificates();
     }
 
     @Override
     public PrivateKey getPrivateKey(String alias) {
-        return of(alias).key();
+        return certificateOf(alias).key();
     }
 
     // An SSLEngine never calls the following methods.

@@ -8,7 +8,7 @@ import java.util.Optional;
  */
 public final class PeerCertificateError {
 
-    static final String REJECTED = "the certificate of the other side is not acceptable";
+    static final String REJECTION_TEXT = "the certificate of the other side is not acceptable";
 
     private PeerCertificateError() {}
 
@@ -17,7 +17,7 @@ public final class PeerCertificateError {
      * @return the problem with that server's certificate, or empty if the call failed for another reason
      */
     public static Optional<String> problem(String failure) {
-        int begin = failure.indexOf(REJECTED);
+        int begin = failure.indexOf(REJECTION_TEXT);
         int end = failure.indexOf(": ", Math.max(begin, 0));
         return begin < 0 || end < 0 ? Optional.empty() : Optional.of(failure.substring(end + 2));
     }

@@ -61,15 +61,15 @@ public final class PeerTls {
 
     // The following fields are guarded by this.
     private List<byte[]> secrets;
-    private List<String> read;
+    private List<String> loadedFiles;
     private Optional<CaMaterial> caIssued;
     private String problem = "";
 
     private record TlsContexts(
             SecretBoundCertificates secretBinding,
-            Content secretBound,
-            SslContext asServer,
-            SslContext asClient,
+            Content secretBoundCert,
+            SslContext serverContext,
+            SslContext clientContext,
             SslContext toClientPorts) {}
 
     /** The CA-issued certificate and the trusted CA certificates, as loaded from their files. */
@@ -81,8 +81,8 @@ public final class PeerTls {
         this.files = files;
         this.use = use;
         this.secrets = secrets;
-        this.read = read(files);
-        this.caIssued = issued(files, read);
+        this.loadedFiles = readFiles(files);
+        this.caIssued = loadCaMaterial(files, loadedFiles);
         this.keys = buildContexts(secrets, caIssued);
     }
 
@@ -117,7 +117,7 @@ public final class PeerTls {
         return new PeerTls(keys, Optional.of(files), use, random);
     }
 
-    private static List<String> read(Optional<PeerFiles> files) throws IOException {
+    private static List<String> readFiles(Optional<PeerFiles> files) throws IOException {
         if (files.isEmpty()) {
             return List.of();
         }
@@ -128,7 +128,7 @@ public final class PeerTls {
                 PemFiles.text(files.get().caFile()));
     }
 
-    private static Optional<CaMaterial> issued(Optional<PeerFiles> files, List<String> texts)
+    private static Optional<CaMaterial> loadCaMaterial(Optional<PeerFiles> files, List<String> texts)
             throws GeneralSecurityException {
         if (files.isEmpty()) {
             return Optional.empty();
@@ -152,7 +152,7 @@ public final class PeerTls {
      * Returns the fingerprints of the cluster secrets that this server accepts, with the newest last. The fingerprints
      * are safe to disclose.
      */
-    public List<ByteString> secretNames() {
+    public List<ByteString> secretFingerprints() {
         return keys.secretBinding.fingerprints();
     }
 
@@ -162,12 +162,12 @@ public final class PeerTls {
      */
     public synchronized void reload() {
         try {
-            List<String> now = read(files);
-            if (!now.equals(read)) {
-                Optional<CaMaterial> next = issued(files, now);
+            List<String> now = readFiles(files);
+            if (!now.equals(loadedFiles)) {
+                Optional<CaMaterial> next = loadCaMaterial(files, now);
                 keys = buildContexts(secrets, next);
                 caIssued = next;
-                read = now;
+                loadedFiles = now;
                 log.info("loaded the changed certificates for servers");
             }
             problem = "";
@@ -189,7 +189,7 @@ public final class PeerTls {
         Content first = isMarkEnough ? secretBound : issuedOwn;
         DualCertificateKeyManager shown = new DualCertificateKeyManager(() -> first, issuedOwn, Kind.MARKED);
         BaseTrustManager trust = given.isEmpty()
-                ? secretBinding.trust()
+                ? secretBinding.trustManager()
                 : new PeerTrustManager(
                         given.get().caCertificates(),
                         isMarkEnough ? Optional.of(secretBinding) : Optional.empty(),
@@ -205,8 +205,8 @@ public final class PeerTls {
                         .trustManager(trust)
                         .clientAuth(ClientAuth.REQUIRE)
                         .build(),
-                given.isEmpty() ? asClient : Kind.ISSUED.requestedBy(asClient),
-                Kind.MARKED.requestedBy(GrpcSslContexts.forClient()
+                given.isEmpty() ? asClient : Kind.ISSUED.withSniRequest(asClient),
+                Kind.MARKED.withSniRequest(GrpcSslContexts.forClient()
                         .keyManager(secretBound.key(), secretBound.certificates())
                         .trustManager(new ClientPortTrust(secretBinding))
                         .build()));
@@ -218,7 +218,7 @@ public final class PeerTls {
      * @param rejections called on network threads with the address of each rejected caller and the reason
      */
     public void applyTo(NettyServerBuilder listener, BiConsumer<SocketAddress, String> rejections) {
-        listener.protocolNegotiator(new PeerTlsNegotiator(() -> keys.asServer, this::isServer, rejections))
+        listener.protocolNegotiator(new PeerTlsNegotiator(() -> keys.serverContext, this::isServer, rejections))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -241,14 +241,14 @@ public final class PeerTls {
     /** Enables TLS on a channel that connects to another server's peer port, which carries traffic between servers. */
     public void applyTo(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
-                channel, new OutboundNegotiator.Factory(() -> keys.asClient, true));
+                channel, new OutboundNegotiator.Factory(() -> keys.clientContext, true));
     }
 
     /**
      * Enables TLS on a channel that connects to another server's client port. That port has two certificates: one for
      * clients, and one that proves the cluster secret. The channel asks for the second.
      */
-    public void onClientPort(NettyChannelBuilder channel) {
+    public void applyToClientPortChannel(NettyChannelBuilder channel) {
         InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
                 channel, new OutboundNegotiator.Factory(() -> keys.toClientPorts, false));
     }
@@ -257,15 +257,16 @@ public final class PeerTls {
      * Returns the TLS settings of the port for clients. The port presents the given certificate to clients, and the
      * certificate derived from the cluster secret to other servers.
      */
-    public SslContextBuilder clientPort(Content shown) {
-        return SslContextBuilder.forServer(new DualCertificateKeyManager(() -> keys.secretBound, shown, Kind.ISSUED));
+    public SslContextBuilder clientPortContext(Content shown) {
+        return SslContextBuilder.forServer(
+                new DualCertificateKeyManager(() -> keys.secretBoundCert, shown, Kind.ISSUED));
     }
 
     /**
      * Makes the port for clients request a client certificate. A certificate is rejected unless one of the given CAs
      * issued it or it is derived from the cluster secret.
      */
-    public void trustUsers(SslContextBuilder clientPort, List<X509Certificate> caCertificates)
+    public void requestClientCerts(SslContextBuilder clientPort, List<X509Certificate> caCertificates)
             throws GeneralSecurityException {
         clientPort
                 .clientAuth(ClientAuth.OPTIONAL)
@@ -290,7 +291,7 @@ public final class PeerTls {
     }
 
     private boolean isServer(X509Certificate certificate) {
-        return keys.secretBinding.isMarked(certificate);
+        return keys.secretBinding.isSecretBound(certificate);
     }
 
     /**
@@ -317,7 +318,7 @@ public final class PeerTls {
                 throws CertificateException {
             String server = engine.map(dialed -> dialed.getPeerHost() + ":" + dialed.getPeerPort())
                     .orElse("");
-            if (secretBinding.isMarked(chain[0])) {
+            if (secretBinding.isSecretBound(chain[0])) {
                 verifiedServers.add(server);
             } else if (verifiedServers.contains(server)) {
                 // The status UNAVAILABLE makes callers try other replicas.

@@ -31,35 +31,36 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
 
-    private static final String TLS_ONLY = "this port takes TLS only: it is for the servers of a cluster and for"
-            + " 'argosy', and not for clients. A server or CLI that connects without TLS must be upgraded";
+    private static final String TLS_REQUIRED_TEXT =
+            "this port takes TLS only: it is for the servers of a cluster and for"
+                    + " 'argosy', and not for clients. A server or CLI that connects without TLS must be upgraded";
 
     private static final int REASON_CHARS_MAX = 300;
 
-    private static final Attributes.Key<ConnectionGuard> CALLER = Attributes.Key.create("argosy-peer");
+    private static final Attributes.Key<ConnectionGuard> GUARD_KEY = Attributes.Key.create("argosy-peer");
     private static final Attributes.Key<Http2FrameSizeUpgrade> LARGE_FRAMES =
             Attributes.Key.create("argosy-large-frames");
 
     private final Supplier<SslContext> context;
-    private final Predicate<SSLSession> isMarked;
-    private final BiConsumer<SocketAddress, String> rejections;
-    private final PreAuthConnectionLimiter nonMembers = new PreAuthConnectionLimiter();
+    private final Predicate<SSLSession> isSecretBound;
+    private final BiConsumer<SocketAddress, String> rejectionListener;
+    private final PreAuthConnectionLimiter preAuthLimiter = new PreAuthConnectionLimiter();
 
     /**
      * @param context supplies the current TLS context for each new connection
-     * @param isMarked tests whether the caller presented a certificate derived from the cluster secret
+     * @param isSecretBound tests whether the caller presented a certificate derived from the cluster secret
      */
     PeerTlsNegotiator(
             Supplier<SslContext> context,
-            Predicate<SSLSession> isMarked,
-            BiConsumer<SocketAddress, String> rejections) {
+            Predicate<SSLSession> isSecretBound,
+            BiConsumer<SocketAddress, String> rejectionListener) {
         this.context = context;
-        this.isMarked = isMarked;
-        this.rejections = rejections;
+        this.isSecretBound = isSecretBound;
+        this.rejectionListener = rejectionListener;
     }
 
     static Runnable closerOf(Attributes attributes) {
-        return callerOf(attributes)::end;
+        return guardOf(attributes)::disconnect;
     }
 
     /**
@@ -67,12 +68,12 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
      * limits on lifetime and received bytes that apply to unauthenticated connections.
      */
     static void markAuthenticated(Attributes attributes) {
-        callerOf(attributes).markAuthenticated();
+        guardOf(attributes).markAuthenticated();
         Objects.requireNonNull(attributes.get(LARGE_FRAMES)).enable();
     }
 
-    private static ConnectionGuard callerOf(Attributes attributes) {
-        ConnectionGuard caller = attributes.get(CALLER);
+    private static ConnectionGuard guardOf(Attributes attributes) {
+        ConnectionGuard caller = attributes.get(GUARD_KEY);
         if (caller == null) {
             throw new IllegalStateException("the listener does not know its connections");
         }
@@ -111,7 +112,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
     private final class PeerProtocolDetector extends TlsDetector {
 
         private final GrpcHttp2ConnectionHandler grpcHandler;
-        private final ConnectionGuard caller = nonMembers.newGuard();
+        private final ConnectionGuard caller = preAuthLimiter.newGuard();
         private @Nullable Http2FrameSizeUpgrade largeFrames;
 
         PeerProtocolDetector(GrpcHttp2ConnectionHandler grpcHandler) {
@@ -127,7 +128,7 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
         @Override
         protected ProtocolNegotiationEvent onNegotiation(ProtocolNegotiationEvent event) {
             Attributes attributes = InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
-                    .set(CALLER, caller)
+                    .set(GUARD_KEY, caller)
                     .set(LARGE_FRAMES, Objects.requireNonNull(largeFrames))
                     .build();
             return InternalProtocolNegotiationEvent.withAttributes(event, attributes);
@@ -137,8 +138,8 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
         protected void onDetected(ChannelHandlerContext channel, boolean encrypted) {
             SslContext now = context.get();
             if (!encrypted) {
-                rejections.accept(channel.channel().remoteAddress(), "it does not use TLS");
-                reject(channel, false, now, TLS_ONLY);
+                rejectionListener.accept(channel.channel().remoteAddress(), "it does not use TLS");
+                reject(channel, false, now, TLS_REQUIRED_TEXT);
                 return;
             }
             accept(channel, serverTls(new BulkDecryptTlsContext(now)).newHandler(grpcHandler));
@@ -146,8 +147,8 @@ final class PeerTlsNegotiator implements InternalProtocolNegotiator.ProtocolNego
             SocketAddress address = channel.channel().remoteAddress();
             var unused = tls.handshakeFuture().addListener(handshake -> {
                 if (!handshake.isSuccess()) {
-                    rejections.accept(address, reason(handshake.cause()));
-                } else if (isMarked.test(tls.engine().getSession())) {
+                    rejectionListener.accept(address, reason(handshake.cause()));
+                } else if (isSecretBound.test(tls.engine().getSession())) {
                     caller.markAuthenticated();
                 }
             });

@@ -37,13 +37,13 @@ final class PeerTrustManager extends BaseTrustManager {
         this.issuers = known.toArray(X509Certificate[]::new);
     }
 
-    private boolean isMarked(X509Certificate[] chain) {
-        return secretBinding.filter(counts -> counts.isMarked(chain[0])).isPresent();
+    private boolean isSecretBound(X509Certificate[] chain) {
+        return secretBinding.filter(counts -> counts.isSecretBound(chain[0])).isPresent();
     }
 
     @Override
     void checkClient(X509Certificate[] chain, String keyType) throws CertificateException {
-        if (!isMarked(chain)) {
+        if (!isSecretBound(chain)) {
             try {
                 caTrust.checkClientTrusted(chain, keyType);
             } catch (CertificateException e) {
@@ -54,7 +54,7 @@ final class PeerTrustManager extends BaseTrustManager {
 
     @Override
     void checkServer(X509Certificate[] chain, String keyType, Optional<SSLEngine> engine) throws CertificateException {
-        if (!isMarked(chain)) {
+        if (!isSecretBound(chain)) {
             try {
                 caTrust.checkServerTrusted(
                         chain,
@@ -68,7 +68,8 @@ final class PeerTrustManager extends BaseTrustManager {
 
     private static CertificateException rejection(CertificateException reason) {
         return SecretBoundCertificates.rejection(
-                Status.UNAUTHENTICATED, PeerCertificateError.REJECTED + " peer.tlsCa here: " + reason.getMessage());
+                Status.UNAUTHENTICATED,
+                PeerCertificateError.REJECTION_TEXT + " peer.tlsCa here: " + reason.getMessage());
     }
 
     /** Lists the accepted issuers, so that a caller with two certificates knows which certificate to present. */

@@ -68,12 +68,12 @@ public final class PemCodec {
     }
 
     /** Returns whether the private key matches the certificate's public key. */
-    static boolean isPair(X509Certificate certificate, PrivateKey key) throws GeneralSecurityException {
+    static boolean isKeyPair(X509Certificate certificate, PrivateKey key) throws GeneralSecurityException {
         PublicKey shown = certificate.getPublicKey();
         if (shown instanceof RSAKey one && key instanceof RSAKey other) {
             return one.getModulus().equals(other.getModulus());
         }
-        if (!(shown instanceof ECKey one && key instanceof ECKey other && isCurve(one, other))) {
+        if (!(shown instanceof ECKey one && key instanceof ECKey other && isSameCurve(one, other))) {
             return false;
         }
         Signature signature = Signature.getInstance("SHA256withECDSA");
@@ -86,7 +86,7 @@ public final class PemCodec {
         return signature.verify(signed);
     }
 
-    private static boolean isCurve(ECKey one, ECKey other) {
+    private static boolean isSameCurve(ECKey one, ECKey other) {
         return one.getParams().getCurve().equals(other.getParams().getCurve());
     }
 }

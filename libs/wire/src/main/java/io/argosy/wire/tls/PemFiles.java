@@ -44,7 +44,7 @@ public record PemFiles(Path certificateChain, Path key) {
      * Returns why a client that connects to the given host would reject this certificate, or empty if it would accept
      * it. The client is assumed to trust the issuer and to verify host names.
      */
-    public Optional<String> rejectionAt(String host) throws IOException, GeneralSecurityException {
+    public Optional<String> rejectionReasonFor(String host) throws IOException, GeneralSecurityException {
         Content content = read();
         return TlsHandshakeDryRun.rejection(content, content.chain(), Optional.of(host), false);
     }
@@ -53,7 +53,7 @@ public record PemFiles(Path certificateChain, Path key) {
     public Content content(String chainText, String keyText) throws GeneralSecurityException {
         List<X509Certificate> chain = PemCodec.certificates(certificateChain, chainText);
         PrivateKey read = PemKeyParser.read(key, keyText);
-        if (!PemCodec.isPair(chain.get(0), read)) {
+        if (!PemCodec.isKeyPair(chain.get(0), read)) {
             throw new GeneralSecurityException(
                     "the key in " + key + " does not belong to the first certificate in " + certificateChain);
         }

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class PreAuthConnectionLimiter {
 
-    static final int MAX = 200;
+    static final int CONNECTIONS_MAX = 200;
 
     /**
      * The maximum number of bytes accepted before authentication. A handshake with a long certificate chain needs about
@@ -30,7 +30,7 @@ final class PreAuthConnectionLimiter {
      * The time after which a connection that is still unauthenticated is closed. It covers the TLS handshake and any
      * authentication exchange that follows the handshake.
      */
-    static final long SECONDS_MAX = 20;
+    static final long AUTH_TIMEOUT_SECONDS = 20;
 
     /** The unauthenticated connections in order of arrival. Guarded by the set itself. */
     private final Set<ConnectionGuard> unauthenticated = new LinkedHashSet<>();
@@ -43,13 +43,13 @@ final class PreAuthConnectionLimiter {
         Optional<ConnectionGuard> oldest = Optional.empty();
         synchronized (unauthenticated) {
             unauthenticated.add(caller);
-            if (unauthenticated.size() > MAX) {
+            if (unauthenticated.size() > CONNECTIONS_MAX) {
                 Iterator<ConnectionGuard> inOrder = unauthenticated.iterator();
                 oldest = Optional.of(inOrder.next());
                 inOrder.remove();
             }
         }
-        oldest.ifPresent(ConnectionGuard::end);
+        oldest.ifPresent(ConnectionGuard::disconnect);
     }
 
     private void remove(ConnectionGuard caller) {
@@ -66,13 +66,14 @@ final class PreAuthConnectionLimiter {
 
         private volatile Optional<ChannelHandlerContext> connection = Optional.empty();
         private long bytes;
-        private Optional<Future<?>> timeUp = Optional.empty();
+        private Optional<Future<?>> timeoutTask = Optional.empty();
 
         @Override
         public void handlerAdded(ChannelHandlerContext context) {
             connection = Optional.of(context);
             var unused = context.channel().closeFuture().addListener(over -> remove(this));
-            timeUp = Optional.of(context.executor().schedule(this::end, SECONDS_MAX, TimeUnit.SECONDS));
+            timeoutTask =
+                    Optional.of(context.executor().schedule(this::disconnect, AUTH_TIMEOUT_SECONDS, TimeUnit.SECONDS));
             add(this);
         }
 
@@ -81,7 +82,7 @@ final class PreAuthConnectionLimiter {
          */
         @Override
         public void handlerRemoved(ChannelHandlerContext context) {
-            timeUp.ifPresent(timer -> timer.cancel(false));
+            timeoutTask.ifPresent(timer -> timer.cancel(false));
         }
 
         @Override
@@ -90,7 +91,7 @@ final class PreAuthConnectionLimiter {
             // already contain application data, which must not count against the limit for unauthenticated connections.
             if (bytes > BYTES_MAX) {
                 ReferenceCountUtil.release(message);
-                end();
+                disconnect();
                 return;
             }
             bytes += message instanceof ByteBuf read ? read.readableBytes() : 0;
@@ -122,7 +123,7 @@ final class PreAuthConnectionLimiter {
          * Closes the connection: immediately if it is unauthenticated, and otherwise after its in-flight calls have
          * finished.
          */
-        void end() {
+        void disconnect() {
             connection.ifPresent(context -> {
                 var unused = context.isRemoved() ? context.channel().close() : context.close();
             });

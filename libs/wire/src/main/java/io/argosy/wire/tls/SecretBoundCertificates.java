@@ -31,7 +31,7 @@ final class SecretBoundCertificates {
      * that a server can accept at the same time, which is at most three. The OIDs are UUID-based and so need no
      * registration (ITU-T X.667).
      */
-    private static final List<String> EXTENSIONS = List.of(
+    private static final List<String> EXTENSION_OIDS = List.of(
             "2.25.70934215821370920908657397692670479290",
             "2.25.70934215821370920908657397692670479291",
             "2.25.70934215821370920908657397692670479292");
@@ -42,7 +42,7 @@ final class SecretBoundCertificates {
      */
     private static final Instant ISSUED_AT = Instant.parse("2026-01-01T00:00:00Z");
 
-    private static final int NAME_BYTES = 8;
+    private static final int FINGERPRINT_BYTES = 8;
 
     private final List<byte[]> keys;
 
@@ -57,7 +57,7 @@ final class SecretBoundCertificates {
     List<ByteString> fingerprints() {
         byte[] what = "name of this key".getBytes(StandardCharsets.US_ASCII);
         return keys.stream()
-                .map(key -> ByteString.copyFrom(Hmac.SHA256.sign(key, what), 0, NAME_BYTES))
+                .map(key -> ByteString.copyFrom(Hmac.SHA256.sign(key, what), 0, FINGERPRINT_BYTES))
                 .toList();
     }
 
@@ -67,11 +67,12 @@ final class SecretBoundCertificates {
                 ISSUED_AT,
                 random,
                 publicKey -> IntStream.range(0, keys.size())
-                        .mapToObj(i -> CertificateWriter.extension(EXTENSIONS.get(i), of(publicKey, keys.get(i))))
+                        .mapToObj(i ->
+                                CertificateWriter.extension(EXTENSION_OIDS.get(i), secretProof(publicKey, keys.get(i))))
                         .toList());
     }
 
-    private static byte[] of(PublicKey publicKey, byte[] key) {
+    private static byte[] secretProof(PublicKey publicKey, byte[] key) {
         return DerEncoder.octets(Hmac.SHA256.sign(key, publicKey.getEncoded()));
     }
 
@@ -82,7 +83,7 @@ final class SecretBoundCertificates {
                     "the other side shows no certificate of this cluster: it is not a server, or this is its"
                             + " client port, or it requires certificates from a CA (peer.tlsCa)");
         }
-        if (!isMarked(chain[0])) {
+        if (!isSecretBound(chain[0])) {
             throw rejection(Status.UNAUTHENTICATED, "the cluster secrets of the two sides differ");
         }
     }
@@ -91,15 +92,15 @@ final class SecretBoundCertificates {
      * Returns whether a process of this cluster created the certificate. Such a certificate contains an HMAC of its own
      * public key, which only a holder of the cluster secret can compute.
      */
-    boolean isMarked(X509Certificate certificate) {
+    boolean isSecretBound(X509Certificate certificate) {
         List<byte[]> shown = secretProofs(certificate);
         return keys.stream()
-                .map(key -> DerEncoder.octets(of(certificate.getPublicKey(), key)))
+                .map(key -> DerEncoder.octets(secretProof(certificate.getPublicKey(), key)))
                 .anyMatch(mark -> shown.stream().anyMatch(other -> MessageDigest.isEqual(mark, other)));
     }
 
     private static List<byte[]> secretProofs(X509Certificate certificate) {
-        return EXTENSIONS.stream()
+        return EXTENSION_OIDS.stream()
                 .map(certificate::getExtensionValue)
                 .filter(Objects::nonNull)
                 .toList();
@@ -113,7 +114,7 @@ final class SecretBoundCertificates {
         return new CertificateException(reason, status.withDescription(reason).asRuntimeException());
     }
 
-    BaseTrustManager trust() {
+    BaseTrustManager trustManager() {
         return new BaseTrustManager() {
             @Override
             void checkClient(X509Certificate[] chain, String keyType) throws CertificateException {

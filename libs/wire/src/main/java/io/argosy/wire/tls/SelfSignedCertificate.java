@@ -21,7 +21,7 @@ public record SelfSignedCertificate(PrivateKey key, X509Certificate certificate)
 
     private static final Duration VALIDITY = Duration.ofDays(3650);
     /** The time by which the certificate is backdated, because a client's clock may be behind. */
-    private static final Duration BACKDATED = Duration.ofDays(1);
+    private static final Duration BACKDATING = Duration.ofDays(1);
 
     static final int DNS_NAME_TAG = 0x82;
     static final int IP_ADDRESS_TAG = 0x87;
@@ -55,7 +55,7 @@ public record SelfSignedCertificate(PrivateKey key, X509Certificate certificate)
                         name,
                         keys.getPublic(),
                         name,
-                        now.minus(BACKDATED),
+                        now.minus(BACKDATING),
                         now.plus(VALIDITY),
                         extensions.apply(keys.getPublic()))
                 .sign(keys.getPrivate(), random);

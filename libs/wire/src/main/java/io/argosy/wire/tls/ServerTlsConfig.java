@@ -65,7 +65,7 @@ public record ServerTlsConfig(
         }
         for (String host : files.isPresent() ? forClients : List.<String>of()) {
             files.get()
-                    .rejectionAt(host)
+                    .rejectionReasonFor(host)
                     .ifPresent(reason -> warnings.add("clients that verify certificates reject the one in "
                             + files.get().certificateChain() + " (client.tlsCertificate) at " + host + ": " + reason));
         }

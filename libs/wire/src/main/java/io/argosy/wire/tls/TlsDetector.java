@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 public abstract class TlsDetector extends ByteToMessageDecoder {
 
     private static final int TLS_HANDSHAKE = 0x16;
-    private static final int FRAME = 0;
+    private static final int REMOTING_FIRST_BYTE = 0;
 
     /**
      * How long a rejected connection stays open, so that the client can receive the error. The time is short because
@@ -78,7 +78,7 @@ public abstract class TlsDetector extends ByteToMessageDecoder {
     @Override
     protected final void decode(ChannelHandlerContext channel, ByteBuf in, List<Object> out) {
         int first = in.getUnsignedByte(in.readerIndex());
-        if (first != FRAME || !acceptRemoting(channel)) {
+        if (first != REMOTING_FIRST_BYTE || !acceptRemoting(channel)) {
             onDetected(channel, first == TLS_HANDSHAKE);
         }
         // Removing this decoder passes the buffered bytes, including the first byte, to the next handler.

@@ -52,7 +52,7 @@ final class TlsHandshakeDryRun {
         parameters.setEndpointIdentificationAlgorithm(host.isPresent() ? "HTTPS" : "");
         client.setSSLParameters(parameters);
         try {
-            shakeHands(client, server);
+            runHandshake(client, server);
             return Optional.empty();
         } catch (SSLException e) {
             Throwable reason = e;
@@ -63,7 +63,7 @@ final class TlsHandshakeDryRun {
         }
     }
 
-    private static void shakeHands(SSLEngine client, SSLEngine server) throws SSLException {
+    private static void runHandshake(SSLEngine client, SSLEngine server) throws SSLException {
         ByteBuffer toServer = ByteBuffer.allocate(FLIGHT_BYTES);
         ByteBuffer toClient = ByteBuffer.allocate(FLIGHT_BYTES);
         client.beginHandshake();

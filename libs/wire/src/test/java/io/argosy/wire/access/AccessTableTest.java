@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 class AccessTableTest {
 
     private static final ClusterSecret CLUSTER = clusterSecret("the secret of now");
-    private static final ClusterSecret NEXT = clusterSecret("the secret of then");
+    private static final ClusterSecret NEXT_SECRET = clusterSecret("the secret of then");
     private static final SecureRandom RANDOM = new SecureRandom();
-    private static final String SIGNED = "20260131T120000Z";
+    private static final String SIGNED_DATE = "20260131T120000Z";
 
     /** HMAC-SHA1 of the text above under "s3cret", as openssl computes it. */
     private static final String SIGNATURE = "2c7e0de3ef06f3b304a4f0b6cd28f6b605aa9c33";
@@ -34,7 +34,7 @@ class AccessTableTest {
     private final UserSecretCipher cipher = UserSecretCipher.withRandomKey(RANDOM);
     private final ClusterSettings settings = ClusterSettings.newBuilder()
             .setAccess(AccessMode.ACCESS_MODE_ON)
-            .addAllLockedKeys(cipher.wrappedWith(CLUSTER, RANDOM))
+            .addAllLockedKeys(cipher.wrapKey(CLUSTER, RANDOM))
             .addUsers(user("shop", "old", "s3cret"))
             .addUsers(user("gone", "s3cret").setDisabled(true))
             .addUsers(user("root", "s3cret").setSuperuser(true))
@@ -73,13 +73,15 @@ class AccessTableTest {
         AccessTable withoutSecrets = AccessTable.of(
                 ClusterSettings.newBuilder().addUsers(user("shop")).build(), CLUSTER);
 
-        assertThat(withoutSecrets.canVerify()).isTrue();
-        assertThat(withoutSecrets.identify(header("shop", SIGNATURE), SIGNED).isUnknownKey())
+        assertThat(withoutSecrets.canVerifySignatures()).isTrue();
+        assertThat(withoutSecrets
+                        .identify(header("shop", SIGNATURE), SIGNED_DATE)
+                        .isUnknownKey())
                 .isTrue();
     }
 
     @Test
-    void permissionIsASingleShellWord() {
+    void permissionArgumentsAreShellQuoted() {
         assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders").toArguments())
                 .isEqualTo("publish topic:orders");
         assertThat(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, "orders|eu")
@@ -90,23 +92,24 @@ class AccessTableTest {
     @Test
     void cachedSignatureIsValidOnlyForTheSameRequest() {
         String header = header("shop", SIGNATURE);
-        assertThat(table.identify(header, SIGNED).user()).isEqualTo("shop");
+        assertThat(table.identify(header, SIGNED_DATE).user()).isEqualTo("shop");
 
         assertThat(table.identify(header, "20260131T120001Z").isAuthenticated()).isFalse();
-        assertThat(table.identify(header, SIGNED).user()).isEqualTo("shop");
+        assertThat(table.identify(header, SIGNED_DATE).user()).isEqualTo("shop");
         assertThat(AccessTable.of(settings.toBuilder().removeUsers(0).build(), CLUSTER)
-                        .identify(header, SIGNED)
+                        .identify(header, SIGNED_DATE)
                         .isAuthenticated())
                 .isFalse();
     }
 
     @Test
     void everySecretOfAUserWorksWithEveryClientSignatureFormat() {
-        assertThat(table.identify(header("shop", SIGNATURE), SIGNED).user()).isEqualTo("shop");
-        assertThat(table.identify(header("shop//Rocketmq", SIGNATURE.toUpperCase(Locale.ROOT)), SIGNED)
+        assertThat(table.identify(header("shop", SIGNATURE), SIGNED_DATE).user())
+                .isEqualTo("shop");
+        assertThat(table.identify(header("shop//Rocketmq", SIGNATURE.toUpperCase(Locale.ROOT)), SIGNED_DATE)
                         .user())
                 .isEqualTo("shop");
-        assertThat(table.identify(header("shop/cn-hangzhou/RocketMQ", SIGNATURE), SIGNED)
+        assertThat(table.identify(header("shop/cn-hangzhou/RocketMQ", SIGNATURE), SIGNED_DATE)
                         .user())
                 .isEqualTo("shop");
     }
@@ -115,7 +118,7 @@ class AccessTableTest {
      * Older programs took the mark of a file for a part of the secret, and applications that read the file still do.
      */
     @Test
-    void byteOrderMarkIsNoPartOfASecret() {
+    void byteOrderMarkInASecretIsIgnored() {
         AccessTable marked = AccessTable.of(
                 settings.toBuilder()
                         .addUsers(user("marked", "\uFEFFs3cret"))
@@ -125,49 +128,52 @@ class AccessTableTest {
         String withMark = "12701955163d31ca724edc23984b058fbb2763fd";
 
         for (String user : new String[] {"marked", "shop"}) {
-            assertThat(marked.identify(header(user, SIGNATURE), SIGNED).user()).isEqualTo(user);
-            assertThat(marked.identify(header(user, withMark), SIGNED).user()).isEqualTo(user);
+            assertThat(marked.identify(header(user, SIGNATURE), SIGNED_DATE).user())
+                    .isEqualTo(user);
+            assertThat(marked.identify(header(user, withMark), SIGNED_DATE).user())
+                    .isEqualTo(user);
         }
-        assertThat(marked.identify(header("empty", SIGNATURE), SIGNED).isAuthenticated())
+        assertThat(marked.identify(header("empty", SIGNATURE), SIGNED_DATE).isAuthenticated())
                 .isFalse();
     }
 
     @Test
     void invalidSignatureIdentifiesNoUserAndReportsWhy() {
         assertThat(table.identify("", "")).isEqualTo(AuthenticationResult.NONE);
-        assertThat(table.identify(header("", SIGNATURE), SIGNED)).isEqualTo(AuthenticationResult.NONE);
+        assertThat(table.identify(header("", SIGNATURE), SIGNED_DATE)).isEqualTo(AuthenticationResult.NONE);
         for (String wrong : new String[] {
             header("shop", SIGNATURE.replace('0', '1') + "0"), header("shop", "zz"), header("other", SIGNATURE), "shop"
         }) {
-            AuthenticationResult identity = table.identify(wrong, SIGNED);
+            AuthenticationResult identity = table.identify(wrong, SIGNED_DATE);
             assertThat(identity.isAuthenticated()).as(wrong).isFalse();
             assertThat(identity.problem()).as(wrong).isNotBlank();
         }
         assertThat(table.identify(header("shop", SIGNATURE), "20260131T120001Z").problem())
                 .isEqualTo("there is no user 'shop' with this secret");
-        assertThat(table.identify(header("gone", SIGNATURE), SIGNED).problem()).isEqualTo("user 'gone' is disabled");
+        assertThat(table.identify(header("gone", SIGNATURE), SIGNED_DATE).problem())
+                .isEqualTo("user 'gone' is disabled");
     }
 
     private static ClientHeaders client(String authorization, String certified, long sinceMillis, long startMillis) {
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), authorization);
-        headers.put(Metadata.Key.of("x-mq-date-time", Metadata.ASCII_STRING_MARSHALLER), SIGNED);
-        headers.put(ClientHeaders.CERTIFIED_USER, certified);
-        headers.put(ClientHeaders.CERTIFIED_MILLIS, sinceMillis);
+        headers.put(Metadata.Key.of("x-mq-date-time", Metadata.ASCII_STRING_MARSHALLER), SIGNED_DATE);
+        headers.put(ClientHeaders.CERTIFICATE_USER, certified);
+        headers.put(ClientHeaders.CERT_ISSUED_MILLIS, sinceMillis);
         headers.put(ClientHeaders.ARRIVAL_MILLIS, startMillis);
         return ClientHeaders.of(headers);
     }
 
-    private AuthenticationResult certified(String user) {
+    private AuthenticationResult identifyByCertificate(String user) {
         return table.identify(client("", user, 1, 1));
     }
 
     @Test
     void certificateIdentifiesOnlyAnExistingUser() {
-        assertThat(certified("shop").user()).isEqualTo("shop");
-        assertThat(certified("gone").problem()).isEqualTo("user 'gone' is disabled");
-        assertThat(certified("stranger").problem()).startsWith("there is no user 'stranger'");
-        assertThat(certified("stranger").isUnknownKey()).isFalse();
+        assertThat(identifyByCertificate("shop").user()).isEqualTo("shop");
+        assertThat(identifyByCertificate("gone").problem()).isEqualTo("user 'gone' is disabled");
+        assertThat(identifyByCertificate("stranger").problem()).startsWith("there is no user 'stranger'");
+        assertThat(identifyByCertificate("stranger").isUnknownKey()).isFalse();
         assertThat(table.identify(client(header("shop", "0000"), "shop", 1, 1)).isAuthenticated())
                 .as("a wrong access key counts first")
                 .isFalse();
@@ -228,12 +234,12 @@ class AccessTableTest {
 
     @Test
     void unknownAccessKeysAreDistinguishedAndTruncated() {
-        AuthenticationResult madeUp = table.identify(header("x".repeat(6000), "00"), SIGNED);
+        AuthenticationResult madeUp = table.identify(header("x".repeat(6000), "00"), SIGNED_DATE);
 
         assertThat(madeUp.isUnknownKey()).isTrue();
         assertThat(madeUp.problem()).hasSizeLessThan(200);
         assertThat(AuthenticationResult.NONE.isUnknownKey()).isFalse();
-        assertThat(table.identify(header("gone", SIGNATURE), SIGNED).isUnknownKey())
+        assertThat(table.identify(header("gone", SIGNATURE), SIGNED_DATE).isUnknownKey())
                 .isFalse();
     }
 
@@ -290,7 +296,7 @@ class AccessTableTest {
     }
 
     @Test
-    void deadLettersBelongToTheirGroup() {
+    void deadLetterTopicUsesThePermissionsOfItsConsumerGroup() {
         assertThat(table.allows("shop", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "%DLQ%billing")))
                 .isTrue();
         assertThat(table.allows("shop", AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, "%DLQ%other")))
@@ -298,14 +304,15 @@ class AccessTableTest {
     }
 
     @Test
-    void withoutItsClusterSecretNoSecretIsReadAndTheMessageSaysSo() {
-        AccessTable closed = AccessTable.of(settings, NEXT);
+    void wrongClusterSecretCannotDecryptUserSecretsAndIsReported() {
+        AccessTable closed = AccessTable.of(settings, NEXT_SECRET);
 
-        assertThat(closed.canVerify()).isFalse();
-        assertThat(closed.identify(header("shop", SIGNATURE), SIGNED).problem()).contains("argosy cluster rekey");
-        List<ByteString> second = cipher.wrappedWith(NEXT, RANDOM);
-        assertThat(AccessTable.of(settings.toBuilder().addAllLockedKeys(second).build(), NEXT)
-                        .canVerify())
+        assertThat(closed.canVerifySignatures()).isFalse();
+        assertThat(closed.identify(header("shop", SIGNATURE), SIGNED_DATE).problem())
+                .contains("argosy cluster rekey");
+        List<ByteString> second = cipher.wrapKey(NEXT_SECRET, RANDOM);
+        assertThat(AccessTable.of(settings.toBuilder().addAllLockedKeys(second).build(), NEXT_SECRET)
+                        .canVerifySignatures())
                 .isTrue();
     }
 

@@ -7,14 +7,14 @@ import org.junit.jupiter.api.Test;
 class AuthenticationResultTest {
 
     @Test
-    void remoteClientWithoutAUserIsToldHowToCreateOne() {
+    void remoteClientDenialExplainsHowToCreateAUser() {
         assertThat(AuthenticationResult.NONE.denyRemote().problem()).contains("argosy user create");
         assertThat(AuthenticationResult.unknownKey("app").denyRemote().problem())
                 .contains("argosy user create");
     }
 
     @Test
-    void remoteClientWhoseUserExistsIsNotToldToCreateOne() {
+    void remoteClientDenialOmitsTheCreateUserHintIfTheUserExists() {
         AuthenticationResult denied =
                 AuthenticationResult.invalid("user 'app' is disabled").denyRemote();
 

@@ -63,7 +63,7 @@ class PeerAuthTest {
     private static Server start(ClusterSecret secret) {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).secure(builder);
+        new PeerAuthenticator(secret, new SecureRandom(), System::nanoTime).secureListener(builder);
         builder.addService(MarshallerOverrides.aliasing(new Echo().bindService()));
         try {
             return builder.build().start();
@@ -105,14 +105,14 @@ class PeerAuthTest {
     }
 
     @Test
-    void connectionThatProvedTheSecretIsServedAndItsPrincipalKnown() {
+    void authenticatedConnectionIsServedWithItsPrincipal() {
         prover(SECRET).authenticate(channel).join();
 
         assertThat(principal()).isEqualTo("g1/2");
     }
 
     @Test
-    void connectionWithoutProofIsRejected() {
+    void unauthenticatedConnectionIsRejected() {
         assertThatThrownBy(this::principal)
                 .isInstanceOf(StatusRuntimeException.class)
                 .satisfies(failure -> assertThat(codeOf(failure)).isEqualTo(Status.Code.UNAUTHENTICATED));
@@ -175,7 +175,7 @@ class PeerAuthTest {
     }
 
     @Test
-    void garbageOnThePortHarmsNobody() throws IOException {
+    void malformedInputDoesNotAffectOtherConnections() throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.getPort())) {
             socket.getOutputStream().write("GET / HTTP/1.0\r\n\r\n\0\1\2garbage".getBytes(StandardCharsets.US_ASCII));
             socket.getOutputStream().flush();
@@ -205,13 +205,13 @@ class PeerAuthTest {
     }
 
     @Test
-    void secretIsLongEnoughAndNeverShown(@TempDir Path directory) throws IOException {
+    void secretHasAMinimumLengthAndIsNeverPrinted(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("secret"), "0123456789abcdef\n");
 
         ClusterSecret loaded = ClusterSecret.load(file);
 
-        assertThat(loaded.derive("x").get(0))
-                .isEqualTo(secret("0123456789abcdef").derive("x").get(0));
+        assertThat(loaded.deriveKeys("x").get(0))
+                .isEqualTo(secret("0123456789abcdef").deriveKeys("x").get(0));
         assertThat(loaded.toString()).doesNotContain("0123");
         assertThatThrownBy(() -> secret("short")).isInstanceOf(IllegalArgumentException.class);
         Files.writeString(file, "short\n");
@@ -219,7 +219,7 @@ class PeerAuthTest {
     }
 
     @Test
-    void methodServedAsBytesSeesTheMessageAsItIsOnTheWire() throws IOException {
+    void rawMethodReceivesTheUnparsedMessageBytes() throws IOException {
         DescribeStoreResponse stored =
                 DescribeStoreResponse.newBuilder().setGroupName("raw").build();
         ServerServiceDefinition service = MarshallerOverrides.withRawMethods(

@@ -62,7 +62,7 @@ class PeerCertificateAuthorityTest {
     private static final Context.Key<SSLSession> SESSION = Context.key("session");
 
     /** Who signed the certificates that a server and its caller showed each other. */
-    private static final String BOTH_ISSUED = "authority authority";
+    private static final String BOTH_CA_ISSUED = "authority authority";
 
     @TempDir
     private Path directory;
@@ -74,7 +74,7 @@ class PeerCertificateAuthorityTest {
     private int files;
 
     @BeforeEach
-    void makeAuthority() throws Exception {
+    void createCa() throws Exception {
         authority = CertificateAuthority.create("authority", Instant.now(), YEAR, RANDOM);
         caFile = Files.writeString(directory.resolve("authority.pem"), PemCodec.of(authority.certificate()));
     }
@@ -149,7 +149,7 @@ class PeerCertificateAuthorityTest {
 
     private int listen(PeerCredentials credentials, String address) throws IOException {
         NettyServerBuilder builder = PeerEndpoints.listener(new InetSocketAddress(address, 0), 1 << 20);
-        new PeerAuthenticator(credentials, RANDOM, System::nanoTime).secure(builder);
+        new PeerAuthenticator(credentials, RANDOM, System::nanoTime).secureListener(builder);
         Server server = builder.addService(new EchoIssuerService())
                 .intercept(new Sessions())
                 .build()
@@ -175,13 +175,13 @@ class PeerCertificateAuthorityTest {
     @Test
     void serversPresentTheirCaCertificates() throws Exception {
         assertThat(call(caCredentials(TlsUse.REQUIRED), caCredentials(TlsUse.REQUIRED)))
-                .isEqualTo(BOTH_ISSUED);
+                .isEqualTo(BOTH_CA_ISSUED);
         assertThat(call(caCredentials(TlsUse.PREFERRED), caCredentials(TlsUse.PREFERRED)))
-                .isEqualTo(BOTH_ISSUED);
+                .isEqualTo(BOTH_CA_ISSUED);
         assertThat(call(caCredentials(TlsUse.PREFERRED), caCredentials(TlsUse.REQUIRED)))
-                .isEqualTo(BOTH_ISSUED);
+                .isEqualTo(BOTH_CA_ISSUED);
         assertThat(call(caCredentials(TlsUse.REQUIRED), caCredentials(TlsUse.PREFERRED)))
-                .isEqualTo(BOTH_ISSUED);
+                .isEqualTo(BOTH_CA_ISSUED);
     }
 
     /** In a rolling restart some have them already. */
@@ -203,7 +203,7 @@ class PeerCertificateAuthorityTest {
     }
 
     @Test
-    void certificateMustHaveTheNameThatWasDialed() throws Exception {
+    void certificateMustMatchTheTargetHostName() throws Exception {
         Host.assumeLinux("the loopback address 127.0.0.2");
         PeerCredentials strict = caCredentials(TlsUse.REQUIRED);
         int port = listen(strict, "127.0.0.2");
@@ -233,7 +233,7 @@ class PeerCertificateAuthorityTest {
 
     /** It is a stranger until it has proved the secret. */
     @Test
-    void callerWithOnlyACertificateCanSendFewBytes() throws Exception {
+    void callerWithOnlyACertificateIsLimitedToSmallRequests() throws Exception {
         PeerCredentials caller = caCredentials(TlsUse.REQUIRED);
         InetSocketAddress server = new InetSocketAddress(
                 InetAddress.getLoopbackAddress(), listen(caCredentials(TlsUse.REQUIRED), "127.0.0.1"));
@@ -241,15 +241,15 @@ class PeerCertificateAuthorityTest {
 
         ManagedChannel unproven = prover.connect(server, 1 << 20);
         channels.add(unproven);
-        assertThat(sendMuch(unproven)).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(sendLargeRequest(unproven)).isEqualTo(Status.Code.UNAVAILABLE);
 
         ManagedChannel proven = prover.connect(server, 1 << 20);
         channels.add(proven);
         prover.authenticate(proven).join();
-        assertThat(sendMuch(proven)).as("it was read").isEqualTo(Status.Code.INVALID_ARGUMENT);
+        assertThat(sendLargeRequest(proven)).as("it was read").isEqualTo(Status.Code.INVALID_ARGUMENT);
     }
 
-    private static Status.Code sendMuch(ManagedChannel channel) {
+    private static Status.Code sendLargeRequest(ManagedChannel channel) {
         try {
             AuthBeginResponse response = PeerAuthGrpc.newBlockingStub(channel)
                     .begin(AuthBeginRequest.newBuilder()
@@ -271,7 +271,7 @@ class PeerCertificateAuthorityTest {
 
         Files.writeString(own.certificate().certificateChain(), PemCodec.of(certificate.certificate()));
         changing.reload(); // Its key is not there yet.
-        assertThat(call(caCredentials(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo(BOTH_ISSUED);
+        assertThat(call(caCredentials(TlsUse.REQUIRED), "127.0.0.1", port)).isEqualTo(BOTH_CA_ISSUED);
 
         Files.writeString(own.certificate().key(), PemCodec.of(certificate.key()));
         Files.writeString(caFile, PemCodec.of(authority.certificate()) + PemCodec.of(next.certificate()));

@@ -13,29 +13,29 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class SecretFingerprintsTest {
 
-    private static final String OLD = "5".repeat(64);
-    private static final String NEW = "6".repeat(64);
+    private static final String OLD_SECRET = "5".repeat(64);
+    private static final String NEW_SECRET = "6".repeat(64);
 
     @TempDir
     private Path directory;
 
     private static List<ByteString> names(PeerCredentials credentials) {
-        return credentials.tls().secretNames();
+        return credentials.tls().secretFingerprints();
     }
 
     @Test
     void serversReportAcceptedSecretsAfterAReload() throws IOException {
-        Path file = Files.writeString(directory.resolve("secret"), OLD);
+        Path file = Files.writeString(directory.resolve("secret"), OLD_SECRET);
         PeerCredentials server = PeerCredentials.of(ClusterSecret.load(file), new SecureRandom());
         List<ByteString> old = names(server);
         assertThat(old).hasSize(1);
 
-        Files.writeString(file, OLD + "\n---\n" + NEW);
+        Files.writeString(file, OLD_SECRET + "\n---\n" + NEW_SECRET);
         server.reload();
         List<ByteString> both = names(server);
         assertThat(both).hasSize(2).startsWith(old.get(0));
 
-        Files.writeString(file, NEW);
+        Files.writeString(file, NEW_SECRET);
         server.reload();
         assertThat(names(server)).containsExactly(both.get(1));
         assertThat(names(PeerCredentials.of(ClusterSecret.load(file), new SecureRandom())))

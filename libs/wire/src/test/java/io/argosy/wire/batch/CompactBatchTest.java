@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class CompactBatchTest {
 
-    private static final HeaderFields LABELS =
+    private static final HeaderFields HEADER =
             new HeaderFields(3, 0x0123456789abcdefL, 7, 1_700_000_000_123L, 150_000_000, -2);
 
     private static CompactBatchBuilder builder() {
@@ -36,7 +36,7 @@ class CompactBatchTest {
         for (int i = 0; i < 10; i++) {
             builder.add(body("body " + i));
         }
-        return builder.seal(LABELS).toByteBuffer();
+        return builder.seal(HEADER).toByteBuffer();
     }
 
     private static ByteBuffer mixedBatch() {
@@ -44,7 +44,7 @@ class CompactBatchTest {
         builder.add(body("first"));
         builder.add(body("second"), Optional.of("tag"), List.of("k1", "k2"), Map.of("name", "wert ü"));
         builder.add(body("x".repeat(300)));
-        return builder.seal(LABELS).toByteBuffer();
+        return builder.seal(HEADER).toByteBuffer();
     }
 
     private static CompactBatchBuilder builderOf(long... times) {
@@ -59,7 +59,7 @@ class CompactBatchTest {
     }
 
     private static ByteBuffer pendingBatch(long... times) {
-        return builderOf(times).seal(LABELS, BodyCompressionCodec.LZ4).toByteBuffer();
+        return builderOf(times).seal(HEADER, BodyCompressionCodec.LZ4).toByteBuffer();
     }
 
     private static byte[] copy(ByteBuffer bytes) {
@@ -75,7 +75,7 @@ class CompactBatchTest {
     }
 
     private static List<String> bodies(CompactBatch batch) {
-        ByteBuffer opened = batch.openBodies().orElseThrow();
+        ByteBuffer opened = batch.decompressBodies().orElseThrow();
         List<String> bodies = new ArrayList<>();
         CompactBatchCursor cursor = batch.cursor();
         while (cursor.next()) {
@@ -109,7 +109,7 @@ class CompactBatchTest {
 
         assertThat(List.of(delayed.dueMillis(0), delayed.dueMillis(1), delayed.dueMillis(2)))
                 .containsExactly(now, now - 400, now + 599);
-        assertThat(halves.dueMillis(1)).isEqualTo(CompactBatch.HALF);
+        assertThat(halves.dueMillis(1)).isEqualTo(CompactBatch.HALF_MESSAGE);
         assertThat(List.of(delayed, halves)).allSatisfy(batch -> {
             assertThat(batch.isPending()).isTrue();
             assertThat(batch.version()).isEqualTo(CompactBatch.VERSION_2);
@@ -120,27 +120,27 @@ class CompactBatchTest {
 
     @Test
     void removingDueTimesYieldsANormalBatch() {
-        ByteBuffer plain = builderOf(-1, -1).seal(LABELS).toByteBuffer();
+        ByteBuffer plain = builderOf(-1, -1).seal(HEADER).toByteBuffer();
 
-        assertThat(CompactBatch.of(pendingBatch(0, 0)).withoutTimes()).isEqualTo(plain);
-        assertThat(CompactBatch.of(pendingBatch(500, 7)).withoutTimes()).isEqualTo(plain);
+        assertThat(CompactBatch.of(pendingBatch(0, 0)).withoutDueTimes()).isEqualTo(plain);
+        assertThat(CompactBatch.of(pendingBatch(500, 7)).withoutDueTimes()).isEqualTo(plain);
     }
 
     @Test
     void batchHoldsOnlyHalfMessagesOrMessagesDueWithinOneSecond() {
-        assertThat(builderOf(0).acceptsDue(0)).isTrue();
-        assertThat(builderOf(0).acceptsDue(1)).isFalse();
-        assertThat(builderOf(1).acceptsDue(0)).isFalse();
-        assertThat(builderOf(2000, 2500).acceptsDue(1501)).isTrue();
-        assertThat(builderOf(2000, 2500).acceptsDue(1500)).isFalse();
-        assertThat(builderOf(2000, 2500).acceptsDue(3000)).isFalse();
+        assertThat(builderOf(0).acceptsDueTime(0)).isTrue();
+        assertThat(builderOf(0).acceptsDueTime(1)).isFalse();
+        assertThat(builderOf(1).acceptsDueTime(0)).isFalse();
+        assertThat(builderOf(2000, 2500).acceptsDueTime(1501)).isTrue();
+        assertThat(builderOf(2000, 2500).acceptsDueTime(1500)).isFalse();
+        assertThat(builderOf(2000, 2500).acceptsDueTime(3000)).isFalse();
     }
 
     @Test
     void invalidDueTimesAreDetectedDespiteAValidChecksum() {
         ByteBuffer far = pendingBatch(500, 7);
         ByteBuffer negative = pendingBatch(500, 7);
-        ByteBuffer noRoom = pendingBatch(0, 0).putInt(CompactBatch.COUNT_AT, 60_000);
+        ByteBuffer noRoom = pendingBatch(0, 0).putInt(CompactBatch.COUNT_POS, 60_000);
         far.putChar(far.limit() - 400 - 10, (char) 1000);
         negative.putLong(negative.limit() - 400 - 8, -1);
         noRoom.putLong(noRoom.limit() - 400 - 8, 1);
@@ -156,7 +156,7 @@ class CompactBatchTest {
     }
 
     @Test
-    void checkTellsTheShortestAndTheLongestBody() {
+    void validationReportsMinimumAndMaximumBodyLength() {
         CheckResult.Valid found = assertValid(mixedBatch());
 
         assertThat(found.shortestBodyBytes()).isEqualTo(5);
@@ -172,7 +172,7 @@ class CompactBatchTest {
             many.add(body("0123456789"));
         }
 
-        assertThat(many.seal(LABELS).sizeBytes() - builder.seal(LABELS).sizeBytes())
+        assertThat(many.seal(HEADER).sizeBytes() - builder.seal(HEADER).sizeBytes())
                 .isEqualTo(999 * 10);
         assertThat(many.sizeBytes()).isBetween(10_000, 10_100);
     }
@@ -182,12 +182,12 @@ class CompactBatchTest {
         CompactBatchBuilder builder = builder();
         builder.add(body(""));
 
-        assertThat(assertValid(builder.seal(LABELS).toByteBuffer()).shortestBodyBytes())
+        assertThat(assertValid(builder.seal(HEADER).toByteBuffer()).shortestBodyBytes())
                 .isZero();
     }
 
     @Test
-    void attributesAreProtobufFieldsOfTheMessageThatHasThem() {
+    void attributesAreEncodedPerMessageAsProtobufFields() {
         CompactBatch batch = CompactBatch.of(mixedBatch());
         CompactBatchCursor cursor = batch.cursor();
 
@@ -227,7 +227,7 @@ class CompactBatchTest {
     }
 
     @Test
-    void idsCountUpFromTheFirst() {
+    void messageIdsAreSequential() {
         CompactBatch batch = CompactBatch.of(uniformBatch());
         byte[] id = new byte[MessageIdFormatter.LENGTH];
 
@@ -240,12 +240,12 @@ class CompactBatchTest {
     }
 
     @Test
-    void leaderSetsTimeAndTopicInPlaceAndTheChecksumStaysRight() {
+    void stampingTimestampAndTopicKeepsTheChecksumValid() {
         ByteBuffer sent = mixedBatch();
         byte[] array = new byte[sent.remaining() + 5];
         sent.get(array, 5, array.length - 5);
 
-        CompactBatch.stamp(array, 5, 1234, 56);
+        CompactBatch.stampHeader(array, 5, 1234, 56);
 
         CompactBatch batch =
                 assertValid(ByteBuffer.wrap(array, 5, array.length - 5)).batch();
@@ -255,12 +255,12 @@ class CompactBatchTest {
     }
 
     @Test
-    void everyFlippedByteIsFoundExceptInWhatTheLeaderSets() {
+    void everyFlippedByteIsDetectedExceptInLeaderStampedFields() {
         for (ByteBuffer whole : List.of(uniformBatch(), mixedBatch(), pendingBatch(0, 0), pendingBatch(500, 7))) {
             for (int at = 0; at < whole.limit(); at++) {
                 byte[] bytes = copy(whole);
                 bytes[at] ^= 0x55;
-                boolean leaders = at >= CompactBatch.TIMESTAMP_AT && at < CompactBatch.QUEUE_ID_AT;
+                boolean leaders = at >= CompactBatch.TIMESTAMP_POS && at < CompactBatch.QUEUE_ID_POS;
 
                 assertThat(CompactBatch.check(ByteBuffer.wrap(bytes)))
                         .as("byte %d", at)
@@ -290,7 +290,7 @@ class CompactBatchTest {
     @Test
     void corruptByteWithAValidChecksumNeverCrashesTheReader() {
         for (ByteBuffer whole : List.of(uniformBatch(), mixedBatch(), pendingBatch(0, 0), pendingBatch(500, 7))) {
-            for (int at = CompactBatch.QUEUE_ID_AT; at < whole.limit(); at++) {
+            for (int at = CompactBatch.QUEUE_ID_POS; at < whole.limit(); at++) {
                 for (int value : new int[] {0, 1, 0x7f, 0x80, 0xff}) {
                     byte[] bytes = copy(whole);
                     bytes[at] = (byte) value;
@@ -309,7 +309,7 @@ class CompactBatchTest {
     @Test
     void unknownCodecIsRejected() {
         byte[] bytes = copy(mixedBatch());
-        bytes[CompactBatch.CODEC_AT] = 7;
+        bytes[CompactBatch.CODEC_POS] = 7;
         fixChecksum(bytes);
 
         assertThat(CompactBatch.check(ByteBuffer.wrap(bytes)))
@@ -325,7 +325,7 @@ class CompactBatchTest {
         for (int i = 0; i < 200; i++) {
             builder.add(body("the same words again and again " + i));
         }
-        ByteBuffer plain = builder.seal(LABELS).toByteBuffer();
+        ByteBuffer plain = builder.seal(HEADER).toByteBuffer();
         ByteBuffer bytes = compressibleBatch(codec);
 
         CompactBatch batch = assertValid(bytes).batch();
@@ -341,7 +341,7 @@ class CompactBatchTest {
         for (int i = 0; i < 200; i++) {
             builder.add(body("the same words again and again " + i));
         }
-        return builder.seal(LABELS, codec).toByteBuffer();
+        return builder.seal(HEADER, codec).toByteBuffer();
     }
 
     @ParameterizedTest
@@ -353,10 +353,10 @@ class CompactBatchTest {
         builder.add(ByteBuffer.wrap(random));
 
         CompactBatch batch =
-                assertValid(builder.seal(LABELS, codec).toByteBuffer()).batch();
+                assertValid(builder.seal(HEADER, codec).toByteBuffer()).batch();
 
         assertThat(batch.codec()).isEqualTo(BodyCompressionCodec.NONE);
-        assertThat(batch.openBodies().orElseThrow()).isEqualTo(ByteBuffer.wrap(random));
+        assertThat(batch.decompressBodies().orElseThrow()).isEqualTo(ByteBuffer.wrap(random));
     }
 
     @ParameterizedTest
@@ -374,7 +374,7 @@ class CompactBatchTest {
 
                 CompactBatch batch = assertValid(ByteBuffer.wrap(bytes)).batch();
 
-                batch.openBodies()
+                batch.decompressBodies()
                         .ifPresent(opened -> assertThat(opened.remaining()).isEqualTo(batch.bodiesBytes()));
             }
         }
@@ -395,14 +395,14 @@ class CompactBatchTest {
 
     private static void fixChecksum(byte[] bytes) {
         CRC32C crc = new CRC32C();
-        crc.update(bytes, CompactBatch.QUEUE_ID_AT, CompactBatch.CRC_AT - CompactBatch.QUEUE_ID_AT);
+        crc.update(bytes, CompactBatch.QUEUE_ID_POS, CompactBatch.CRC_POS - CompactBatch.QUEUE_ID_POS);
         crc.update(bytes, CompactBatch.HEADER_BYTES, bytes.length - CompactBatch.HEADER_BYTES);
-        ByteBuffer.wrap(bytes).putInt(CompactBatch.CRC_AT, (int) crc.getValue());
+        ByteBuffer.wrap(bytes).putInt(CompactBatch.CRC_POS, (int) crc.getValue());
     }
 
     private static void readAllFields(CompactBatch batch) {
         assertThat(batch.bornHost()).isNotNull();
-        Optional<ByteBuffer> opened = batch.openBodies();
+        Optional<ByteBuffer> opened = batch.decompressBodies();
         CompactBatchCursor cursor = batch.cursor();
         int messages = 0;
         while (cursor.next()) {
@@ -423,7 +423,7 @@ class CompactBatchTest {
         }
 
         assertThatThrownBy(() -> builder.add(body("b"))).isInstanceOf(IllegalStateException.class);
-        assertThatThrownBy(() -> builder().seal(LABELS)).isInstanceOf(IllegalStateException.class);
-        assertValid(builder.seal(LABELS).toByteBuffer());
+        assertThatThrownBy(() -> builder().seal(HEADER)).isInstanceOf(IllegalStateException.class);
+        assertValid(builder.seal(HEADER).toByteBuffer());
     }
 }

@@ -27,7 +27,7 @@ final class AliasingMarshallerTest {
     }
 
     @Test
-    void payloadIsAViewOfWhatWasReadFromTheNetwork() {
+    void payloadAliasesTheReceiveBuffer() {
         Message sent =
                 Message.newBuilder().setBody(ByteString.copyFromUtf8("body")).build();
         Received stream = new Received(sent);

@@ -41,7 +41,7 @@ class BlockingRpcExecutorTest {
     private static final Context.Key<String> CONTEXT_KEY = Context.key("mark");
 
     private final BlockingRpcExecutor threads = new BlockingRpcExecutor("questions", 2, 1);
-    private final CountDownLatch released = new CountDownLatch(1);
+    private final CountDownLatch releaseLatch = new CountDownLatch(1);
     private final CountDownLatch started = new CountDownLatch(2);
     private Server server;
     private ManagedChannel channel;
@@ -61,20 +61,20 @@ class BlockingRpcExecutorTest {
 
     @AfterEach
     void stop() throws Exception {
-        released.countDown();
+        releaseLatch.countDown();
         channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
         server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS);
         threads.close();
     }
 
     @Test
-    void callThatBlocksBlocksNoHeartbeat() throws Exception {
+    void blockingCallDoesNotDelayHeartbeats() throws Exception {
         CompletableFuture<StringValue> question = call(BLOCKING_METHOD, "wait");
 
         assertThat(call(HEARTBEAT, "").get(60, TimeUnit.SECONDS).getValue()).isEqualTo("alive");
 
         assertThat(question).isNotDone();
-        released.countDown();
+        releaseLatch.countDown();
         assertThat(question.get(60, TimeUnit.SECONDS).getValue()).isEqualTo("questions-1 marked");
     }
 
@@ -93,7 +93,7 @@ class BlockingRpcExecutorTest {
                 .satisfies(failure ->
                         assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED))
                 .hasMessageContaining("2 calls are in flight and 1 waits: nothing was done, try again in a moment");
-        released.countDown();
+        releaseLatch.countDown();
         for (CompletableFuture<StringValue> future : taken) {
             assertThat(future.get(60, TimeUnit.SECONDS).getValue()).endsWith("marked");
         }
@@ -101,7 +101,7 @@ class BlockingRpcExecutorTest {
 
     /** Each caller may have one of two threads. */
     @Test
-    void longCallsOfOneCallerKeepNoOtherWaiting() throws Exception {
+    void slowCallsOfOneCallerDoNotBlockOtherCallers() throws Exception {
         List<CompletableFuture<String>> responses = new ArrayList<>();
         CountDownLatch end = new CountDownLatch(1);
         try (BlockingRpcExecutor fair = new BlockingRpcExecutor("fair", 2, 5)) {
@@ -114,7 +114,7 @@ class BlockingRpcExecutorTest {
                     }
                     response.complete(call);
                 });
-                BlockingRpcExecutor.inShareOf(call.substring(0, call.indexOf(' ')), Context.ROOT)
+                BlockingRpcExecutor.callerContext(call.substring(0, call.indexOf(' ')), Context.ROOT)
                         .run(() -> fair.interceptCall(new NoCall(), new Metadata(), (same, headers) -> listener)
                                 .onHalfClose());
             }
@@ -176,7 +176,7 @@ class BlockingRpcExecutorTest {
             throw new IllegalStateException("as the test wants it");
         }
         started.countDown();
-        Background.await(released);
+        Background.await(releaseLatch);
         respond(responses, Thread.currentThread().getName() + " " + CONTEXT_KEY.get());
     }
 

@@ -62,7 +62,7 @@ class PeerChannelsTest {
     private static final class SimulatedTimers extends MultiThreadIoEventLoopGroup {
         private record Timer(long dueNanos, Runnable task, ScheduledFuture<?> handle) {}
 
-        private final Queue<Timer> pending = new ConcurrentLinkedQueue<>();
+        private final Queue<Timer> pendingTimers = new ConcurrentLinkedQueue<>();
         private final AtomicLong nowNanos = new AtomicLong();
 
         SimulatedTimers() {
@@ -72,13 +72,13 @@ class PeerChannelsTest {
         @Override
         public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
             ScheduledFuture<?> handle = super.schedule(task, 1, TimeUnit.DAYS);
-            pending.add(new Timer(nowNanos.get() + unit.toNanos(delay), task, handle));
+            pendingTimers.add(new Timer(nowNanos.get() + unit.toNanos(delay), task, handle));
             return handle;
         }
 
         void advanceSeconds(int seconds) {
             long now = nowNanos.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
-            for (Timer timer : pending) {
+            for (Timer timer : pendingTimers) {
                 if (timer.dueNanos <= now && timer.handle.cancel(false)) {
                     timer.task.run();
                 }
@@ -146,7 +146,7 @@ class PeerChannelsTest {
         startPeer();
         handshakeResult = new CompletableFuture<>();
         var calls = List.of(call(), call(), call());
-        assertThat(channels.authenticated(peer)).isNotDone();
+        assertThat(channels.authenticatedChannel(peer)).isNotDone();
 
         handshakeResult.complete(null);
 
@@ -232,7 +232,7 @@ class PeerChannelsTest {
     }
 
     private NettyChannelBuilder builder(InetSocketAddress address) {
-        return UnderscoreHostChannels.to(SCHEME, address.getHostString(), address.getPort())
+        return UnderscoreHostChannels.builderFor(SCHEME, address.getHostString(), address.getPort())
                 .usePlaintext()
                 .directExecutor()
                 .eventLoopGroup(timers)

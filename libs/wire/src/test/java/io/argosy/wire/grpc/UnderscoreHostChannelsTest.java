@@ -22,16 +22,16 @@ import org.junit.jupiter.api.Test;
 
 final class UnderscoreHostChannelsTest {
 
-    private static final String CONTAINER = "my_project_broker_1";
+    private static final String CONTAINER_HOST = "my_project_broker_1";
 
     private final AtomicInteger lookups = new AtomicInteger();
     private final UnderscoreHostChannels.ResolverProvider resolvers =
-            new UnderscoreHostChannels.ResolverProvider("test-host", this::find);
+            new UnderscoreHostChannels.ResolverProvider("test-host", this::lookUp);
     private Server server;
 
     /** The container is not known at first: it is just being started. */
-    private InetAddress[] find(String host) throws UnknownHostException {
-        if (!host.equals(CONTAINER) || lookups.incrementAndGet() == 1) {
+    private InetAddress[] lookUp(String host) throws UnknownHostException {
+        if (!host.equals(CONTAINER_HOST) || lookups.incrementAndGet() == 1) {
             throw new UnknownHostException(host);
         }
         return new InetAddress[] {InetAddress.getLoopbackAddress()};
@@ -62,8 +62,8 @@ final class UnderscoreHostChannelsTest {
     }
 
     @Test
-    void hostWithAnUnderscoreIsReachedOnceItIsKnown() throws Exception {
-        ManagedChannel channel = UnderscoreHostChannels.to("test-host", CONTAINER, server.getPort())
+    void hostWithAnUnderscoreIsReachedOnceItResolves() throws Exception {
+        ManagedChannel channel = UnderscoreHostChannels.builderFor("test-host", CONTAINER_HOST, server.getPort())
                 .usePlaintext()
                 .build();
         try {
@@ -82,10 +82,11 @@ final class UnderscoreHostChannelsTest {
 
     @Test
     void peerChannelsAcceptUnderscoreHosts() throws Exception {
-        ManagedChannel channel = PeerEndpoints.channel(InetSocketAddress.createUnresolved(CONTAINER, 10912), 1 << 20)
+        ManagedChannel channel = PeerEndpoints.channel(
+                        InetSocketAddress.createUnresolved(CONTAINER_HOST, 10912), 1 << 20)
                 .build();
 
-        assertThat(channel.authority()).isEqualTo(CONTAINER);
+        assertThat(channel.authority()).isEqualTo(CONTAINER_HOST);
         assertThat(channel.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
     }
 }

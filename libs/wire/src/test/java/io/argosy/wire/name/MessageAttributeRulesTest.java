@@ -8,7 +8,7 @@ class MessageAttributeRulesTest {
 
     /** As the official server: only the names that it uses are refused, not all that look like one. */
     @Test
-    void onlyNamesThatServersUseAreReserved() {
+    void onlyServerInternalPropertyNamesAreReserved() {
         for (String name : new String[] {"TIMER_ID", "TIMER_", "DLQ_ORIGIN_REGION", "keys", "country"}) {
             assertThat(MessageAttributeRules.checkProperty(name, "v")).as(name).isEmpty();
         }

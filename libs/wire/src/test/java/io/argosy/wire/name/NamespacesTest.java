@@ -36,13 +36,13 @@ class NamespacesTest {
     }
 
     @Test
-    void clientsSeeTheNamesThatTheyUse() {
+    void namespacePrefixIsStrippedForClients() {
         for (String name : List.of("orders", "%DLQ%billing", "shopping")) {
-            assertThat(Namespaces.strip("shop", namespaces.fullName("shop", name)))
+            assertThat(Namespaces.stripPrefix("shop", namespaces.fullName("shop", name)))
                     .isEqualTo(name);
-            assertThat(Namespaces.strip("", name)).isEqualTo(name);
+            assertThat(Namespaces.stripPrefix("", name)).isEqualTo(name);
         }
-        assertThat(Namespaces.strip("", "shop%orders")).isEqualTo("shop%orders");
+        assertThat(Namespaces.stripPrefix("", "shop%orders")).isEqualTo("shop%orders");
     }
 
     @Test

@@ -8,10 +8,10 @@ final class ShellQuotingTest {
 
     @Test
     void quotedNameSurvivesTheShell() {
-        assertThat(ShellQuoting.quoteLast("shop%orders-1")).isEqualTo("shop%orders-1");
-        assertThat(ShellQuoting.quoteLast("orders|eu")).isEqualTo("\"orders|eu\"");
-        assertThat(ShellQuoting.quoteLast("-reads")).isEqualTo("-- -reads");
-        assertThat(ShellQuoting.quoteLast("-a|b")).isEqualTo("-- \"-a|b\"");
+        assertThat(ShellQuoting.quoteLastArgument("shop%orders-1")).isEqualTo("shop%orders-1");
+        assertThat(ShellQuoting.quoteLastArgument("orders|eu")).isEqualTo("\"orders|eu\"");
+        assertThat(ShellQuoting.quoteLastArgument("-reads")).isEqualTo("-- -reads");
+        assertThat(ShellQuoting.quoteLastArgument("-a|b")).isEqualTo("-- \"-a|b\"");
         assertThat(ShellQuoting.quote("it's $HOME")).isEqualTo("'it'\\''s $HOME'");
         assertThat(ShellQuoting.quote("")).isEqualTo("\"\"");
     }

@@ -15,7 +15,7 @@ class ConsumerFailureTextTest {
     private static String roundTrip(String failure) throws IOException {
         ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder();
         ConsumerFailureText.addTo(request, failure);
-        return ConsumerFailureText.in(
+        return ConsumerFailureText.readFrom(
                 ChangeInvisibleDurationRequest.parseFrom(request.build().toByteString()));
     }
 

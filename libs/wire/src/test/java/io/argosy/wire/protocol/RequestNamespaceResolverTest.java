@@ -18,14 +18,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class RequestNamespaceResolverTest {
 
-    private static final Namespaces SHOP = Namespaces.of(List.of("shop"));
+    private static final Namespaces SHOP_NAMESPACE = Namespaces.of(List.of("shop"));
 
     private static Message prototype(ClientRpcMethod method) {
         return (Message) ((PrototypeMarshaller<?>) method.descriptor().getRequestMarshaller()).getMessagePrototype();
     }
 
     /** With a name wherever the request may have one. */
-    private static void fill(Message.Builder request, String namespace) {
+    private static void fillNameFields(Message.Builder request, String namespace) {
         for (FieldDescriptor field : request.getDescriptorForType().getFields()) {
             Object value;
             if (field.getJavaType() == FieldDescriptor.JavaType.STRING
@@ -40,7 +40,7 @@ class RequestNamespaceResolverTest {
                         .build();
             } else {
                 Message.Builder inner = request.newBuilderForField(field);
-                fill(inner, namespace);
+                fillNameFields(inner, namespace);
                 value = inner.build();
             }
             if (field.isRepeated()) {
@@ -69,13 +69,13 @@ class RequestNamespaceResolverTest {
     void eachNameInEachRequestGetsItsNamespace(ClientRpcMethod method) throws Exception {
         for (boolean inHeader : List.of(true, false)) {
             Message.Builder request = prototype(method).newBuilderForType();
-            fill(request, inHeader ? "" : "shop");
+            fillNameFields(request, inHeader ? "" : "shop");
             boolean told = inHeader || !method.bareName().equals("ShareQueues");
 
-            var named =
-                    RequestNamespaceResolver.in(method, request.build().toByteString(), inHeader ? "shop" : "", SHOP);
+            var named = RequestNamespaceResolver.qualify(
+                    method, request.build().toByteString(), inHeader ? "shop" : "", SHOP_NAMESPACE);
 
-            assertThat(named.isolated()).isEqualTo(told ? "shop" : "");
+            assertThat(named.isolatedNamespace()).isEqualTo(told ? "shop" : "");
             List<String> names = new ArrayList<>();
             names(prototype(method).getParserForType().parseFrom(named.request()), names);
             if (method != ClientRpcMethod.SEND_MESSAGE) { // It has nothing but messages.
@@ -85,66 +85,67 @@ class RequestNamespaceResolverTest {
     }
 
     @Test
-    void messagesStayAsTheyWereSent() {
+    void sentMessagesAreNotRewritten() {
         ByteString request = SendMessageRequest.newBuilder()
                 .addMessages(io.argosy.proto.v2.Message.newBuilder()
                         .setTopic(Resource.newBuilder().setName("t").setResourceNamespace("shop")))
                 .build()
                 .toByteString();
 
-        var named = RequestNamespaceResolver.in(ClientRpcMethod.SEND_MESSAGE, request, "other", SHOP);
+        var named = RequestNamespaceResolver.qualify(ClientRpcMethod.SEND_MESSAGE, request, "other", SHOP_NAMESPACE);
 
         assertThat(named.request()).isSameAs(request);
-        assertThat(named.isolated()).isEqualTo("shop");
+        assertThat(named.isolatedNamespace()).isEqualTo("shop");
     }
 
     /** The messages would all go where the first one belongs. */
     @Test
     void requestWithMixedNamespacesIsDetected() {
         for (ClientRpcMethod method : List.of(ClientRpcMethod.SEND_MESSAGE, ClientRpcMethod.SEND_TOGETHER)) {
-            assertThat(isOfSeveral(method, "", "", "shop")).isTrue();
-            assertThat(isOfSeveral(method, "", "shop", "")).isTrue();
-            assertThat(isOfSeveral(method, "shop", "", "shop", "")).isFalse();
+            assertThat(hasMixedNamespaces(method, "", "", "shop")).isTrue();
+            assertThat(hasMixedNamespaces(method, "", "shop", "")).isTrue();
+            assertThat(hasMixedNamespaces(method, "shop", "", "shop", "")).isFalse();
             // These two are not kept apart.
-            assertThat(isOfSeveral(method, "", "", "other")).isFalse();
-            assertThat(isOfSeveral(method, "shop")).isFalse();
+            assertThat(hasMixedNamespaces(method, "", "", "other")).isFalse();
+            assertThat(hasMixedNamespaces(method, "shop")).isFalse();
         }
-        assertThat(isOfSeveral("", "bank")).isTrue();
-        assertThat(isOfSeveral("bank", "")).isTrue();
-        assertThat(isOfSeveral("shop", "")).isFalse();
+        assertThat(hasMixedNamespaces("", "bank")).isTrue();
+        assertThat(hasMixedNamespaces("bank", "")).isTrue();
+        assertThat(hasMixedNamespaces("shop", "")).isFalse();
     }
 
-    private static boolean isOfSeveral(ClientRpcMethod method, String header, String... namespacesOfMessages) {
+    private static boolean hasMixedNamespaces(ClientRpcMethod method, String header, String... namespacesOfMessages) {
         SendMessageRequest.Builder request = SendMessageRequest.newBuilder();
         for (String namespace : namespacesOfMessages) {
             request.addMessagesBuilder()
                     .setTopic(Resource.newBuilder().setName("t").setResourceNamespace(namespace))
                     .setBody(ByteString.copyFromUtf8("body"));
         }
-        return RequestNamespaceResolver.in(method, request.build().toByteString(), header, SHOP)
-                .mixed();
+        return RequestNamespaceResolver.qualify(method, request.build().toByteString(), header, SHOP_NAMESPACE)
+                .mixedNamespaces();
     }
 
     /** A client in a shop that names the topic in its shop, and the consumer group as given. */
-    private static boolean isOfSeveral(String header, String namespaceOfGroup) {
-        return RequestNamespaceResolver.in(
+    private static boolean hasMixedNamespaces(String header, String namespaceOfGroup) {
+        return RequestNamespaceResolver.qualify(
                         AckMessageRequest.newBuilder()
                                 .setTopic(Resource.newBuilder().setName("t").setResourceNamespace("shop"))
                                 .setGroup(Resource.newBuilder().setName("g").setResourceNamespace(namespaceOfGroup))
                                 .build(),
                         header,
                         Namespaces.of(List.of("shop", "bank")))
-                .mixed();
+                .mixedNamespaces();
     }
 
     @Test
     void unparsableOrNonIsolatedRequestIsUnchanged() {
         ByteString broken = ByteString.copyFromUtf8("no protobuf");
         for (ClientRpcMethod method : ClientRpcMethod.all()) {
-            assertThat(RequestNamespaceResolver.in(method, broken, "shop", SHOP).request())
+            assertThat(RequestNamespaceResolver.qualify(method, broken, "shop", SHOP_NAMESPACE)
+                            .request())
                     .isSameAs(broken);
-            assertThat(RequestNamespaceResolver.in(method, ByteString.EMPTY, "other", SHOP)
-                            .isolated())
+            assertThat(RequestNamespaceResolver.qualify(method, ByteString.EMPTY, "other", SHOP_NAMESPACE)
+                            .isolatedNamespace())
                     .isEmpty();
         }
     }

@@ -22,7 +22,7 @@ final class GrpcClientTypeTest {
 
     private static final List<String> IPV4 = List.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
     private static final List<String> IPV6 = List.of("fd00::1", "fd00::2", "fd00::3");
-    private static final List<String> NAMES = List.of("a.test", "b.test", "c.test");
+    private static final List<String> HOST_NAMES = List.of("a.test", "b.test", "c.test");
 
     /** Replica 2 leads; those with the numbers are dead. */
     private static List<Broker> brokers(List<String> hosts, GrpcClientType caller, Integer... dead) {
@@ -38,7 +38,7 @@ final class GrpcClientTypeTest {
     private static List<String> targets(List<Broker> brokers) {
         return brokers.stream()
                 .map(Broker::getEndpoints)
-                .map(endpoints -> prefix(endpoints.getScheme()) + list(endpoints))
+                .map(endpoints -> prefix(endpoints.getScheme()) + formatAddresses(endpoints))
                 .toList();
     }
 
@@ -46,7 +46,7 @@ final class GrpcClientTypeTest {
         return scheme == AddressScheme.IPv4 ? "ipv4:" : scheme == AddressScheme.IPv6 ? "ipv6:" : "dns:";
     }
 
-    private static String list(Endpoints endpoints) {
+    private static String formatAddresses(Endpoints endpoints) {
         return endpoints.getAddressesList().stream()
                 .map(address -> address.getHost() + ":" + address.getPort())
                 .collect(Collectors.joining(","));
@@ -79,7 +79,7 @@ final class GrpcClientTypeTest {
     }
 
     @Test
-    void callersAreToldApartByTheirHeaders() {
+    void clientTypeIsDetectedFromHeaders() {
         assertThat(GrpcClientType.of("HTTP", true, false)).isEqualTo(GrpcClientType.NODE);
         for (GrpcClientType caller : List.of(
                 GrpcClientType.JAVA,
@@ -103,7 +103,7 @@ final class GrpcClientTypeTest {
                 List.of(GrpcClientType.of("PYTHON", false, true), GrpcClientType.of("HTTP", true, true))) {
             assertThat(targets(brokers(IPV4, caller, 1))).containsExactly("ipv4:10.0.0.2:80", "ipv4:10.0.0.3:80");
             assertThat(targets(brokers(IPV6, caller, 3))).containsExactly("ipv6:[fd00::2]:80", "ipv6:[fd00::1]:80");
-            assertThat(targets(brokers(NAMES, caller)))
+            assertThat(targets(brokers(HOST_NAMES, caller)))
                     .containsExactly("dns:b.test:80", "dns:a.test:80", "dns:c.test:80");
         }
     }
@@ -114,7 +114,7 @@ final class GrpcClientTypeTest {
             assertThat(targets(brokers(IPV6, caller)).get(0))
                     .startsWith("ipv6:[fd00::")
                     .endsWith("]:80");
-            assertThat(targets(brokers(NAMES, caller)))
+            assertThat(targets(brokers(HOST_NAMES, caller)))
                     .containsExactly("dns:b.test:80", "dns:a.test:80", "dns:c.test:80");
         }
         assertThat(targets(brokers(IPV4, GrpcClientType.PYTHON)))
@@ -126,27 +126,27 @@ final class GrpcClientTypeTest {
 
     /** It ignores the scheme that it is given. */
     @Test
-    void nodeJoinsHostsAndNeedsTheSchemeAmongThem() {
-        assertThat(list(brokers(IPV4, GrpcClientType.NODE).get(0).getEndpoints()))
+    void nodeJsClientGetsTheSchemeEmbeddedInItsHostList() {
+        assertThat(formatAddresses(brokers(IPV4, GrpcClientType.NODE).get(0).getEndpoints()))
                 .isEqualTo("ipv4:10.0.0.1:80,10.0.0.2:80,10.0.0.3:80");
-        assertThat(list(brokers(IPV6, GrpcClientType.NODE).get(0).getEndpoints()))
+        assertThat(formatAddresses(brokers(IPV6, GrpcClientType.NODE).get(0).getEndpoints()))
                 .isEqualTo("ipv6:[fd00::1]:80,[fd00::2]:80,[fd00::3]:80");
-        assertThat(hosts(brokers(NAMES, GrpcClientType.NODE)))
+        assertThat(hosts(brokers(HOST_NAMES, GrpcClientType.NODE)))
                 .containsExactly(List.of("b.test"), List.of("a.test"), List.of("c.test"));
     }
 
     @Test
-    void rustMakesAUrlOfEachAddress() {
+    void rustClientGetsAddressesThatFormValidUrls() {
         assertThat(hosts(brokers(IPV6, GrpcClientType.RUST)))
                 .containsExactly(List.of("[fd00::1]", "[fd00::2]", "[fd00::3]"));
-        assertThat(hosts(brokers(NAMES, GrpcClientType.RUST))).containsExactly(NAMES);
+        assertThat(hosts(brokers(HOST_NAMES, GrpcClientType.RUST))).containsExactly(HOST_NAMES);
     }
 
     /** Both put brackets around an IPv6 address themselves, or need none. */
     @Test
-    void javaAndGoTakeEveryAddressAsItIs() {
+    void javaAndGoClientsGetAllAddressesUnchanged() {
         for (GrpcClientType caller : List.of(GrpcClientType.JAVA, GrpcClientType.GO)) {
-            for (List<String> hosts : List.of(IPV4, IPV6, NAMES)) {
+            for (List<String> hosts : List.of(IPV4, IPV6, HOST_NAMES)) {
                 List<Broker> brokers = brokers(hosts, caller);
                 assertThat(hosts(brokers)).containsExactly(hosts);
                 assertThat(brokers.get(0).getEndpoints().getScheme())
@@ -158,7 +158,7 @@ final class GrpcClientTypeTest {
 
     /** It uses the first address alone, and after a failure a broker of another name. */
     @Test
-    void dotnetGetsABrokerForEachLivingReplica() {
+    void dotnetClientGetsOneBrokerPerLiveReplica() {
         List<Broker> brokers = brokers(IPV4, GrpcClientType.DOTNET, 1);
 
         assertThat(hosts(brokers)).containsExactly(List.of("10.0.0.2"), List.of("10.0.0.3"));

@@ -51,7 +51,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void groupIsOneMasterWithAllAddressesOnEachQueue() {
+    void brokerGroupIsEncodedAsOneMasterWithAllReplicaAddresses() {
         QueryRouteResponse route = encoder(Optional.of(2), Optional.empty()).queryRoute(TOPIC, "", GrpcClientType.JAVA);
 
         assertThat(route.getStatus().getCode()).isEqualTo(Code.OK);
@@ -97,7 +97,7 @@ final class RouteEncoderTest {
 
     @ParameterizedTest
     @EnumSource(GrpcClientType.class)
-    void assignmentIsAnyQueueOfTheGroupWithTheRoutesAddresses(GrpcClientType caller) {
+    void assignmentUsesTheWildcardQueueAndTheRouteAddresses(GrpcClientType caller) {
         RouteEncoder encoder = encoder(Optional.of(2), Optional.empty());
 
         QueryAssignmentResponse assignment = encoder.queryAssignment(TOPIC, "", caller);
@@ -112,7 +112,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void unknownTopicHasAVirtualRouteWhereItWouldBeCreated() {
+    void unknownTopicIsRoutedToItsAutoCreateGroup() {
         RouteEncoder encoder = encoder(Optional.empty(), Optional.of(8));
         Resource unknown = Resource.newBuilder().setName("new").build();
 
@@ -164,7 +164,7 @@ final class RouteEncoderTest {
     }
 
     @Test
-    void javaLooksUpANameWithAnUnderscoreItselfAndAgainForEachProcess() {
+    void javaClientResolvesUnderscoreHostsAgainAfterEachReplicaRestart() {
         Endpoints first = endpointsOf("my_project_broker_1", 7, GrpcClientType.JAVA);
 
         // Its gRPC refuses such a host under the scheme for names.
@@ -227,7 +227,7 @@ final class RouteEncoderTest {
 
     /** The official client in Java does not start if one broker of its route does not answer. */
     @Test
-    void groupThatIsDownIsLeftOutWhereTheTopicHasQueuesElsewhere() {
+    void unavailableGroupIsOmittedIfAnotherGroupHostsTheTopic() {
         BrokerGroup up = group(Optional.of(1), Optional.empty());
         BrokerGroup down = new BrokerGroup(
                 "g2",
@@ -246,15 +246,15 @@ final class RouteEncoderTest {
 
     @Test
     void groupWithoutMajorityIsOmittedButAnElectingGroupIsListed() {
-        BrokerGroup up = single("g1", true, false);
+        BrokerGroup up = singleReplicaGroup("g1", true, false);
 
-        assertThat(groups(up, leaderless(1), MessageType.NORMAL, GrpcClientType.JAVA))
+        assertThat(groups(up, leaderlessGroup(1), MessageType.NORMAL, GrpcClientType.JAVA))
                 .containsExactly("g1");
-        assertThat(groups(up, leaderless(2), MessageType.NORMAL, GrpcClientType.JAVA))
+        assertThat(groups(up, leaderlessGroup(2), MessageType.NORMAL, GrpcClientType.JAVA))
                 .containsExactly("g1", "g2");
     }
 
-    private static BrokerGroup leaderless(int connected) {
+    private static BrokerGroup leaderlessGroup(int connected) {
         List<Replica> replicas = IntStream.rangeClosed(1, 3)
                 .mapToObj(id -> new Replica(id, "10.0.1." + id, 10911, "admin", id <= connected))
                 .toList();
@@ -263,8 +263,8 @@ final class RouteEncoderTest {
 
     @Test
     void routesInterleaveGroupsExceptForArgosyClientsAndFifoTopics() {
-        BrokerGroup one = single("g1", true, false);
-        BrokerGroup other = single("g2", true, false);
+        BrokerGroup one = singleReplicaGroup("g1", true, false);
+        BrokerGroup other = singleReplicaGroup("g2", true, false);
 
         assertThat(queues(one, other, MessageType.NORMAL, GrpcClientType.DOTNET))
                 .extracting(queue -> queue.getBroker().getName() + " " + queue.getId())
@@ -279,15 +279,19 @@ final class RouteEncoderTest {
 
     @Test
     void drainingGroupIsReadOnlyWhileAnotherGroupAcceptsSends() {
-        BrokerGroup leaving = single("g1", true, true);
+        BrokerGroup leaving = singleReplicaGroup("g1", true, true);
 
-        assertThat(queues(leaving, single("g2", true, false), MessageType.NORMAL, GrpcClientType.ARGOSY))
+        assertThat(queues(leaving, singleReplicaGroup("g2", true, false), MessageType.NORMAL, GrpcClientType.ARGOSY))
                 .extracting(MessageQueue::getPermission)
                 .containsExactly(Permission.READ, Permission.READ, Permission.READ_WRITE, Permission.READ_WRITE);
         assertThat(List.of(
-                        queues(leaving, single("g2", false, false), MessageType.NORMAL, GrpcClientType.JAVA),
-                        queues(leaving, single("g2", true, true), MessageType.NORMAL, GrpcClientType.JAVA),
-                        queues(leaving, single("g2", true, false), MessageType.FIFO, GrpcClientType.JAVA)))
+                        queues(
+                                leaving,
+                                singleReplicaGroup("g2", false, false),
+                                MessageType.NORMAL,
+                                GrpcClientType.JAVA),
+                        queues(leaving, singleReplicaGroup("g2", true, true), MessageType.NORMAL, GrpcClientType.JAVA),
+                        queues(leaving, singleReplicaGroup("g2", true, false), MessageType.FIFO, GrpcClientType.JAVA)))
                 .allSatisfy(queues -> assertThat(queues)
                         .extracting(MessageQueue::getPermission)
                         .containsOnly(Permission.READ_WRITE));
@@ -296,10 +300,10 @@ final class RouteEncoderTest {
     @Test
     void autoCreateUsesAllAvailableGroupsThatAreNotDraining() {
         RouteEncoder encoder = encoder(List.of(
-                single("g1", true, true),
-                single("g2", false, false),
-                single("g3", true, false),
-                single("g4", true, false)));
+                singleReplicaGroup("g1", true, true),
+                singleReplicaGroup("g2", false, false),
+                singleReplicaGroup("g3", true, false),
+                singleReplicaGroup("g4", true, false)));
 
         assertThat(IntStream.range(0, 40)
                         .mapToObj(number -> encoder.placements("t" + number, GrpcClientType.JAVA))
@@ -308,7 +312,7 @@ final class RouteEncoderTest {
                 .containsExactlyInAnyOrder("g3", "g4");
     }
 
-    private static BrokerGroup single(String name, boolean connected, boolean leaving) {
+    private static BrokerGroup singleReplicaGroup(String name, boolean connected, boolean leaving) {
         Replica replica = new Replica(1, name, 10911, name + ":10913", connected);
         return new BrokerGroup(name, Optional.empty(), 7, Optional.of(1), List.of(replica), Optional.of(8), leaving);
     }

@@ -17,13 +17,13 @@ import java.util.List;
  */
 public final class FreePort {
 
-    private static final int FIRST = 12_000;
-    private static final int END = 18_000;
-    private static final int BLOCK = 20;
+    private static final int FIRST_PORT = 12_000;
+    private static final int END_PORT = 18_000;
+    private static final int BLOCK_SIZE = 20;
     private static final FreePort OF_THIS_PROCESS = new FreePort();
 
-    private final List<ServerSocket> claims = new ArrayList<>();
-    private int next;
+    private final List<ServerSocket> markerSockets = new ArrayList<>();
+    private int nextPort;
 
     FreePort() {}
 
@@ -33,10 +33,10 @@ public final class FreePort {
 
     synchronized int allocate() {
         while (true) {
-            if (next % BLOCK == 0) {
-                next = claimBlock() + 1;
+            if (nextPort % BLOCK_SIZE == 0) {
+                nextPort = claimBlock() + 1;
             }
-            try (ServerSocket probe = new ServerSocket(next++, 1, InetAddress.getLoopbackAddress())) {
+            try (ServerSocket probe = new ServerSocket(nextPort++, 1, InetAddress.getLoopbackAddress())) {
                 return probe.getLocalPort();
             } catch (IOException usedByAnotherProgram) {
                 // Try the next port.
@@ -45,19 +45,20 @@ public final class FreePort {
     }
 
     private int claimBlock() {
-        for (int port = FIRST; port < END; port += BLOCK) {
+        for (int port = FIRST_PORT; port < END_PORT; port += BLOCK_SIZE) {
             try {
-                claims.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
+                markerSockets.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
                 return port;
             } catch (IOException claimed) {
                 // Try the next block.
             }
         }
-        throw new IllegalStateException("all ports from " + FIRST + " to " + END + " are claimed by running tests");
+        throw new IllegalStateException(
+                "all ports from " + FIRST_PORT + " to " + END_PORT + " are claimed by running tests");
     }
 
     synchronized void releaseAll() throws IOException {
-        for (ServerSocket claim : claims) {
+        for (ServerSocket claim : markerSockets) {
             claim.close();
         }
     }

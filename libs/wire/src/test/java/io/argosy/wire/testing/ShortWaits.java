@@ -12,15 +12,17 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class ShortWaits implements BeforeAllCallback {
 
-    private static final Duration SHORTEST = Duration.ofMillis(1);
-    private static final Duration LONGEST = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL_MIN = Duration.ofMillis(1);
+    private static final Duration POLL_INTERVAL_MAX = Duration.ofMillis(100);
 
     @Override
     public void beforeAll(ExtensionContext context) {
         Awaitility.setDefaultTimeout(Duration.ofMinutes(1));
         Awaitility.setDefaultPollInterval((count, previous) -> {
             Duration next = previous.multipliedBy(2);
-            return next.compareTo(SHORTEST) < 0 ? SHORTEST : next.compareTo(LONGEST) > 0 ? LONGEST : next;
+            return next.compareTo(POLL_INTERVAL_MIN) < 0
+                    ? POLL_INTERVAL_MIN
+                    : next.compareTo(POLL_INTERVAL_MAX) > 0 ? POLL_INTERVAL_MAX : next;
         });
     }
 }

@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Each kind of file with a secret, as editors and shells save it. */
 final class TextFileDecoderTest {
 
-    private static final String OLD = "b7ad6b7169203331";
-    private static final String NEW = "0af7651916cd43dd";
+    private static final String OLD_SECRET = "b7ad6b7169203331";
+    private static final String NEW_SECRET = "0af7651916cd43dd";
 
     @TempDir
     private Path directory;
@@ -42,7 +42,7 @@ final class TextFileDecoderTest {
     }
 
     private static byte[] keyOf(byte[] secret) {
-        return ClusterSecret.of(secret).derive("x").get(0);
+        return ClusterSecret.of(secret).deriveKeys("x").get(0);
     }
 
     @ParameterizedTest
@@ -58,9 +58,9 @@ final class TextFileDecoderTest {
                 .isEqualTo("a1");
         assertThat(UserSecretFile.read(save("access key  a\nsecret key  a1   (shown only now)\n", charset, marked)))
                 .isEqualTo("a1");
-        assertThat(ClusterSecret.load(save(OLD + "\n---\n" + NEW + "\n", charset, marked))
-                        .derive("x"))
-                .endsWith(keyOf(OLD.getBytes(UTF_8)), keyOf(NEW.getBytes(UTF_8)));
+        assertThat(ClusterSecret.load(save(OLD_SECRET + "\n---\n" + NEW_SECRET + "\n", charset, marked))
+                        .deriveKeys("x"))
+                .endsWith(keyOf(OLD_SECRET.getBytes(UTF_8)), keyOf(NEW_SECRET.getBytes(UTF_8)));
         assertThat(new PemFiles(
                                 save(PemCodec.of(issued.certificate()), charset, marked),
                                 save(PemCodec.of(issued.key()), charset, marked))
@@ -72,22 +72,23 @@ final class TextFileDecoderTest {
     /** A cluster that has run with such a file is updated replica by replica, and opens the secrets of its users. */
     @Test
     void rawBytesOfAClusterSecretRemainValid() throws IOException {
-        for (Path file : new Path[] {save(OLD, UTF_8, true), save("8 digits", Charset.forName("UTF-16LE"), true)}) {
-            assertThat(ClusterSecret.load(file).derive("x").get(0)).isEqualTo(keyOf(Files.readAllBytes(file)));
+        for (Path file :
+                new Path[] {save(OLD_SECRET, UTF_8, true), save("8 digits", Charset.forName("UTF-16LE"), true)}) {
+            assertThat(ClusterSecret.load(file).deriveKeys("x").get(0)).isEqualTo(keyOf(Files.readAllBytes(file)));
         }
     }
 
     /** As the guide for another cluster secret does it. */
     @ParameterizedTest
     @CsvSource({"UTF-8,true", "UTF-16LE,true", "UTF-16LE,false", "UTF-16BE,true", "UTF-16BE,false"})
-    void shellAppendsTheNextSecretWhateverTheEncodingOfTheFile(Charset charset, boolean marked) throws IOException {
-        Path file = save(OLD + "\n", charset, marked);
-        List<byte[]> before = ClusterSecret.load(file).derive("x");
+    void secretAppendedByAShellIsReadInAnyFileEncoding(Charset charset, boolean marked) throws IOException {
+        Path file = save(OLD_SECRET + "\n", charset, marked);
+        List<byte[]> before = ClusterSecret.load(file).deriveKeys("x");
 
-        Files.writeString(file, "\n---\n" + NEW + "\n", StandardOpenOption.APPEND);
+        Files.writeString(file, "\n---\n" + NEW_SECRET + "\n", StandardOpenOption.APPEND);
 
-        assertThat(ClusterSecret.load(file).derive("x"))
-                .containsExactly(before.get(0), keyOf(OLD.getBytes(UTF_8)), keyOf(NEW.getBytes(UTF_8)));
+        assertThat(ClusterSecret.load(file).deriveKeys("x"))
+                .containsExactly(before.get(0), keyOf(OLD_SECRET.getBytes(UTF_8)), keyOf(NEW_SECRET.getBytes(UTF_8)));
     }
 
     @Test

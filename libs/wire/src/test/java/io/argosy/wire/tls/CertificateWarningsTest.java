@@ -28,7 +28,7 @@ final class CertificateWarningsTest {
     private Path caFile;
 
     @BeforeEach
-    void makeAuthority() throws Exception {
+    void createCa() throws Exception {
         authority = CertificateAuthority.create("authority", Instant.now(), YEAR, RANDOM);
         caFile = Files.writeString(directory.resolve("authority.pem"), PemCodec.of(authority.certificate()));
     }
@@ -43,7 +43,7 @@ final class CertificateWarningsTest {
         return write(signer.forServer("broker-1", Instant.now(), YEAR, RANDOM));
     }
 
-    private ServerTlsConfig forPeers(PemFiles own) {
+    private ServerTlsConfig peerTlsConfig(PemFiles own) {
         return new ServerTlsConfig(
                 Optional.empty(),
                 Optional.empty(),
@@ -56,7 +56,7 @@ final class CertificateWarningsTest {
     void certificateWithMatchingNamesAndCaCausesNoWarning() throws Exception {
         PemFiles own = signedBy(authority);
 
-        assertThat(forPeers(own).warnings(List.of("broker-1", "127.0.0.1"), List.of()))
+        assertThat(peerTlsConfig(own).warnings(List.of("broker-1", "127.0.0.1"), List.of()))
                 .isEmpty();
         assertThat(new ServerTlsConfig(Optional.of(own), TlsUse.REQUIRED).warnings(List.of(), List.of("broker-1")))
                 .isEmpty();
@@ -66,7 +66,7 @@ final class CertificateWarningsTest {
     void addressMissingFromTheCertificateIsReported() throws Exception {
         PemFiles own = signedBy(authority);
 
-        assertThat(forPeers(own).warnings(List.of("broker-1", "10.0.0.7", "broker-2"), List.of()))
+        assertThat(peerTlsConfig(own).warnings(List.of("broker-1", "10.0.0.7", "broker-2"), List.of()))
                 .satisfiesExactly(
                         address -> assertThat(address)
                                 .contains("server.pem (peer.tlsCertificate)", "reach this one at 10.0.0.7,"),
@@ -81,7 +81,7 @@ final class CertificateWarningsTest {
     void certificateOfAnotherCaIsReportedOnce() throws Exception {
         PemFiles own = signedBy(CertificateAuthority.create("authority", Instant.now(), YEAR, RANDOM));
 
-        assertThat(forPeers(own).warnings(List.of("broker-1", "broker-2"), List.of()))
+        assertThat(peerTlsConfig(own).warnings(List.of("broker-1", "broker-2"), List.of()))
                 .singleElement()
                 .asString()
                 .contains("is not valid for the CA in " + caFile + " (peer.tlsCa)");
@@ -92,6 +92,6 @@ final class CertificateWarningsTest {
     void clientOnlyCertificateIsReported() throws Exception {
         PemFiles own = write(authority.forUser("broker-1", Instant.now(), YEAR, RANDOM));
 
-        assertThat(forPeers(own).warnings(List.of(), List.of())).hasSize(1);
+        assertThat(peerTlsConfig(own).warnings(List.of(), List.of())).hasSize(1);
     }
 }

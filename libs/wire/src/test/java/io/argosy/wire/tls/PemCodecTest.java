@@ -29,17 +29,17 @@ final class PemCodecTest {
     private static final PemFiles FILES = new PemFiles(Path.of("server.pem"), Path.of("server.key"));
 
     /** Keys take long to find, so the tests share them. */
-    private static final Map<String, KeyPair> FOUND = new HashMap<>();
+    private static final Map<String, KeyPair> KEY_PAIR_CACHE = new HashMap<>();
 
     private static KeyPair keys(String kind) throws GeneralSecurityException {
         return keys("own", kind);
     }
 
     private static KeyPair keys(String owner, String kind) throws GeneralSecurityException {
-        KeyPair keys = FOUND.get(owner + " " + kind);
+        KeyPair keys = KEY_PAIR_CACHE.get(owner + " " + kind);
         if (keys == null) {
             keys = newKeys(kind);
-            FOUND.put(owner + " " + kind, keys);
+            KEY_PAIR_CACHE.put(owner + " " + kind, keys);
         }
         return keys;
     }
@@ -80,10 +80,10 @@ final class PemCodecTest {
     /** As cert-manager, lego and {@code openssl ecparam} write them. */
     @ParameterizedTest
     @CsvSource({"RSA, RSA", "secp256r1, EC", "secp384r1, EC", "secp521r1, EC"})
-    void olderFormsOfKeysAreRead(String kind, String label) throws Exception {
+    void legacyKeyFormatsAreParsed(String kind, String label) throws Exception {
         KeyPair keys = keys(kind);
         String text = "-----BEGIN " + label + " PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END " + label
-                + " PARAMETERS-----\n" + block(label + " PRIVATE KEY", legacyKey(keys.getPrivate(), kind));
+                + " PARAMETERS-----\n" + pemBlock(label + " PRIVATE KEY", legacyKey(keys.getPrivate(), kind));
 
         // It fails if this is not the key of the certificate.
         assertThat(FILES.content(certificate(keys), text).key().getAlgorithm()).isEqualTo(label);
@@ -118,7 +118,7 @@ final class PemCodecTest {
                 DerEncoder.tagged(0xa0, DerEncoder.identifier(curve)));
     }
 
-    private static String block(String label, byte[] content) {
+    private static String pemBlock(String label, byte[] content) {
         return "-----BEGIN " + label + "-----\n" + Base64.getMimeEncoder().encodeToString(content) + "\n-----END "
                 + label + "-----\n";
     }
@@ -130,15 +130,15 @@ final class PemCodecTest {
         byte[] some = {1, 2, 3};
 
         for (String[] each : new String[][] {
-            {block("ENCRYPTED PRIVATE KEY", some), locked},
+            {pemBlock("ENCRYPTED PRIVATE KEY", some), locked},
             {
                 "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,AB\n\nAAEC\n-----END RSA PRIVATE KEY-----\n",
                 locked
             },
             {PemCodec.of(keys("Ed25519").getPrivate()), "openssl ecparam"},
-            {block("OPENSSH PRIVATE KEY", some), "openssl ecparam"},
-            {block("EC PRIVATE KEY", some), "server.key is corrupt"},
-            {block("RSA PRIVATE KEY", some), "openssl ecparam"},
+            {pemBlock("OPENSSH PRIVATE KEY", some), "openssl ecparam"},
+            {pemBlock("EC PRIVATE KEY", some), "server.key is corrupt"},
+            {pemBlock("RSA PRIVATE KEY", some), "openssl ecparam"},
             {certificate, "there is no private key in server.key"}
         }) {
             assertThatThrownBy(() -> FILES.content(certificate, each[0]))

@@ -28,7 +28,7 @@ class PreAuthConnectionLimiterTest {
     void unauthenticatedConnectionIsClosed() {
         EmbeddedChannel connection = connect(limiter.newGuard());
 
-        assertThat(isOpenAfter(PreAuthConnectionLimiter.SECONDS_MAX - 1, connection))
+        assertThat(isOpenAfter(PreAuthConnectionLimiter.AUTH_TIMEOUT_SECONDS - 1, connection))
                 .isTrue();
         assertThat(isOpenAfter(1, connection)).isFalse();
     }
@@ -40,7 +40,7 @@ class PreAuthConnectionLimiterTest {
 
         caller.markAuthenticated();
 
-        assertThat(isOpenAfter(2 * PreAuthConnectionLimiter.SECONDS_MAX, connection))
+        assertThat(isOpenAfter(2 * PreAuthConnectionLimiter.AUTH_TIMEOUT_SECONDS, connection))
                 .isTrue();
     }
 }

@@ -71,7 +71,8 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
     protected void validateArgs() {
         if (!cancel) {
             CommandFailure.usageIf(acceptTwoPrimaries, "--accept-two-primaries needs --cancel");
-            confirmation.require(connection.cluster(), () -> "the broker groups will reject all sends and receives");
+            confirmation.requireConfirmed(
+                    connection.cluster(), () -> "the broker groups will reject all sends and receives");
         }
     }
 
@@ -83,8 +84,8 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
             return;
         }
         requireAllReady(admin, fanOut);
-        if (!admin.hasSecret()) {
-            connection.note(NOT_READY);
+        if (!admin.hasClusterSecret()) {
+            connection.printNote(NOT_READY);
         }
         var unused = new ChangeBackup(Action.HAND_OVER).apply(admin, fanOut);
         if (fanOut.exitCode() != 0) {
@@ -105,9 +106,9 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
                         + " restored cluster: argosy backup promote --admin HOST:PORT --take-over"
                         + (marked ? expected : "") + " --yes");
         if (marked) {
-            connection.note("note: to restore to an earlier time with restore.to, omit --expect-mark");
+            connection.printNote("note: to restore to an earlier time with restore.to, omit --expect-mark");
         } else {
-            connection.note(
+            connection.printNote(
                     "warning: below feature level 17, a hand-over leaves no mark for the promotion to check. First"
                             + " make sure that restore.from of the standby is "
                             + rows.get(0).backup().getUrl());
@@ -120,7 +121,7 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
      */
     private static void requireAllReady(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<Row> rows = new DescribeBackup().run(admin, fanOut).items();
-        fanOut.requireAll("a hand-over needs all broker groups");
+        fanOut.requireAllAvailable("a hand-over needs all broker groups");
         for (Row row : rows) {
             State state = row.backup().getState();
             CommandFailure.rejectIf(
@@ -160,7 +161,7 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
             }
             if (System.nanoTime() - reportedNanos >= PROGRESS_INTERVAL.toNanos()) {
                 reportedNanos = System.nanoTime();
-                connection.note(progress);
+                connection.printNote(progress);
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             if (Thread.currentThread().isInterrupted()) {

@@ -35,7 +35,7 @@ final class BackupKeygenCommand extends OfflineCommand implements Runnable {
         try {
             String key = ArchiveKeys.generate(new SecureRandom());
             keyId = ArchiveKeys.parse(key, file.toString()).newestKeyId();
-            write("# Argosy backup key " + keyId + "\n" + key + "\n");
+            writeKeyFile("# Argosy backup key " + keyId + "\n" + key + "\n");
         } catch (FileAlreadyExistsException e) {
             throw CommandFailure.usage(file + " already exists and may hold the key of a backup: choose another file");
         } catch (IOException e) {
@@ -47,10 +47,10 @@ final class BackupKeygenCommand extends OfflineCommand implements Runnable {
                         .put("file", file.toAbsolutePath().toString())
                         .put("keyId", keyId),
                 "backup.keyFile: " + file.toAbsolutePath());
-        outputOptions.note("Keep a copy of this file at another site. Without it, the backup cannot be restored.");
+        outputOptions.printNote("Keep a copy of this file at another site. Without it, the backup cannot be restored.");
     }
 
-    private void write(String text) throws IOException {
+    private void writeKeyFile(String text) throws IOException {
         if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         } else {

@@ -81,7 +81,7 @@ final class BackupSettingsCommands {
 
         @Override
         protected ClusterChange change() {
-            confirmation.require(
+            confirmation.requireConfirmed(
                     connection.cluster(),
                     () -> "new messages will not be backed up, and a standby cluster will no longer receive them");
             return new ChangeBackup(Action.DISABLE);
@@ -108,7 +108,7 @@ final class BackupSettingsCommands {
 
         @Override
         protected ClusterChange change() {
-            confirmation.require(
+            confirmation.requireConfirmed(
                     connection.cluster(),
                     () -> "the whole log will be uploaded again, and broker groups that were handed over"
                             + (acceptTwoPrimaries ? " or taken over" : "")

@@ -64,7 +64,8 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
                 Archive archive = new Archive(store, keys, group);
                 VerificationReport report = verify(archive, group);
                 Optional<ReplayVerification> replayed = replay
-                        ? Optional.of(ReplayVerification.of(archive, note -> outputOptions.note(group + ": " + note)))
+                        ? Optional.of(
+                                ReplayVerification.of(archive, note -> outputOptions.printNote(group + ": " + note)))
                         : Optional.empty();
                 backups.add(new VerifiedBackup(group, read, report, replayed));
             }
@@ -99,7 +100,7 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
                 new ProgressLine("journal records and checkpoints of " + group, outputOptions.progress())) {
             // Without a terminal there is no live progress line.
             VerificationProgress notes = outputOptions.progress().isEmpty()
-                    ? progressNotes(group, progress::elapsed, outputOptions::note)
+                    ? progressReporter(group, progress::elapsed, outputOptions::printNote)
                     : VerificationProgress.NONE;
             return archive.verify(read, (timeline, done, total) -> {
                 progress.add(1);
@@ -109,7 +110,7 @@ final class BackupVerifyCommand extends OfflineCommand implements Callable<Integ
     }
 
     /** Prints a note for every 10 % of a verification, once it has run for five seconds. */
-    static VerificationProgress progressNotes(String group, Supplier<Duration> elapsed, Consumer<String> note) {
+    static VerificationProgress progressReporter(String group, Supplier<Duration> elapsed, Consumer<String> note) {
         return (timeline, done, total) -> {
             if (elapsed.get().toSeconds() >= 5 && 10 * done / total > 10 * (done - 1) / total) {
                 note.accept(group + ": checked " + 100 * done / total + " % of the timeline " + timeline);

@@ -29,7 +29,7 @@ record GroupPromotion(AdminClient admin, String group, String address, PromoteSt
     PromotionReport check(boolean required, Consumer<String> notes) {
         return attempt(restore -> {
             if (restore.hasPromotion()) {
-                requireSame(restore.getPromotion());
+                requireAsRequested(restore.getPromotion());
                 notes.accept("broker group " + group + " is already promoted");
             } else if (restore.getChecksPromotion()) {
                 return call(stub -> stub.checkPromotion(request)).getReport();
@@ -47,7 +47,7 @@ record GroupPromotion(AdminClient admin, String group, String address, PromoteSt
 
     void promote() {
         // An older broker would ignore the mark in Promote, but it rejects PromoteChecked.
-        requireSame(attempt(restore -> restore.hasPromotion()
+        requireAsRequested(attempt(restore -> restore.hasPromotion()
                 ? restore.getPromotion()
                 : call(stub -> request.getExpectedMark().isEmpty()
                                 ? stub.promote(request)
@@ -56,7 +56,7 @@ record GroupPromotion(AdminClient admin, String group, String address, PromoteSt
     }
 
     /** Fails if the promotion that took effect is not the requested one. */
-    void requireSame(Promotion promotion) {
+    void requireAsRequested(Promotion promotion) {
         String already = "the broker group at " + address + " was already promoted ";
         CommandFailure.rejectIf(
                 promotion.getTakeOver() != request.getTakeOver(),

@@ -61,10 +61,10 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-    private record Promoted(String group, Promotion promotion) {}
+    private record PromotedGroup(String group, Promotion promotion) {}
 
-    private static final OutputFields<Promoted> FIELDS = new OutputFields<Promoted>()
-            .columnAndJson("BROKER GROUP", "brokerGroup", Promoted::group)
+    private static final OutputFields<PromotedGroup> FIELDS = new OutputFields<PromotedGroup>()
+            .columnAndJson("BROKER GROUP", "brokerGroup", PromotedGroup::group)
             .columnAndJson("PROMOTED AS", "mode", promoted -> mode(promoted.promotion.getTakeOver()))
             .columnAndJson(
                     "RESTORED TO",
@@ -120,14 +120,15 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                 takeOver == copy,
                 "specify either --take-over, which replaces the original broker groups, or --copy, which leaves them alone");
         var request = PromoteStandbyRequest.newBuilder().setTakeOver(takeOver).addAllAcceptedLosses(losses.names());
-        connection.timeoutUnlessGiven(STEP_TIMEOUT);
+        connection.setDefaultTimeout(STEP_TIMEOUT);
         try (AdminClient admin = connection.admin();
                 AdminClient probe = connection.admin(RestoringGroup.REPLICA_TIMEOUT)) {
             var unused = admin.secret();
             List<RestoringGroup> groups = admin.withRetries(() -> RestoringGroup.find(probe, addresses));
             Map<String, String> markOfGroup = marksOf(groups);
             if (!dryRun) {
-                confirmation.require("the replicas at " + String.join(", ", addresses), () -> confirmationText(groups));
+                confirmation.requireConfirmed(
+                        "the replicas at " + String.join(", ", addresses), () -> confirmationText(groups));
             }
             // Every broker group must have replayed its backup and passed the checks before any of them is promoted.
             List<GroupPromotion> promotions = groups.stream()
@@ -139,17 +140,19 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                                     .build()))
                     .toList();
             SortedMap<String, PromotionReport> reports = new TreeMap<>();
-            promotions.forEach(promotion -> reports.put(promotion.group(), promotion.check(dryRun, connection::note)));
+            promotions.forEach(
+                    promotion -> reports.put(promotion.group(), promotion.check(dryRun, connection::printNote)));
             PromotionChecklist checklist = new PromotionChecklist(reports);
             if (dryRun) {
                 checklist.print(connection.output());
             }
             CommandFailure.rejectIf(checklist.rejection());
             if (!dryRun) {
-                checklist.printNotes(connection::note);
+                checklist.printNotes(connection::printNote);
                 promote(probe, groups, promotions);
             } else if (reports.values().stream().anyMatch(report -> report.getChecksCount() > 0)) {
-                connection.note("no check failed, and nothing was changed. To promote, replace --dry-run with --yes");
+                connection.printNote(
+                        "no check failed, and nothing was changed. To promote, replace --dry-run with --yes");
             }
         }
     }
@@ -178,32 +181,32 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
             } catch (CommandFailure e) {
                 promotions
                         .subList(0, promotions.indexOf(promotion))
-                        .forEach(earlier -> connection.note("broker group " + earlier.group() + " is already promoted"
-                                + (takeOver ? ", and its primary is fenced" : "")));
+                        .forEach(earlier -> connection.printNote("broker group " + earlier.group()
+                                + " is already promoted" + (takeOver ? ", and its primary is fenced" : "")));
                 if (takeOver && !e.isRejected()) {
-                    connection.note("the primary of broker group " + promotion.group()
+                    connection.printNote("the primary of broker group " + promotion.group()
                             + " may be fenced: run the command again");
                 }
                 throw e;
             }
         }
-        List<Promoted> promoted = new ArrayList<>();
+        List<PromotedGroup> promoted = new ArrayList<>();
         for (int i = 0; i < groups.size(); i++) {
-            Promoted each = new Promoted(groups.get(i).name(), awaitLeader(probe, groups.get(i)));
-            requireRequestedMode(each);
-            promotions.get(i).requireSame(each.promotion);
-            promoted.add(each);
+            PromotedGroup group = new PromotedGroup(groups.get(i).name(), awaitLeader(probe, groups.get(i)));
+            requireRequestedMode(group);
+            promotions.get(i).requireAsRequested(group.promotion);
+            promoted.add(group);
         }
         connection.output().list("Promotion", promoted, FIELDS);
         promoted.stream()
-                .filter(each -> !each.promotion.getWarning().isEmpty())
-                .forEach(each -> connection.note("warning: broker group " + each.group + " was promoted with a loss: "
-                        + ControlCharEscaper.escape(each.promotion.getWarning())));
+                .filter(group -> !group.promotion.getWarning().isEmpty())
+                .forEach(group -> connection.printNote("warning: broker group " + group.group
+                        + " was promoted with a loss: " + ControlCharEscaper.escape(group.promotion.getWarning())));
         if (!marks.isEmpty()) {
-            connection.note(
+            connection.printNote(
                     "next, point the applications to this cluster, and stop the original brokers if they still run");
         } else if (takeOver) {
-            connection.note(
+            connection.printNote(
                     "stop the original brokers if they still run: they serve clients until they have read"
                             + " the take-over from the store, and indefinitely if they cannot reach the store or their backup is diverged");
         }
@@ -240,19 +243,19 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
             }
             if (replaying.isEmpty() && group.firstInState(RESTORE_STATE_FAILED).isPresent()) {
                 Replica failed = group.firstInState(RESTORE_STATE_FAILED).get();
-                RestoreInfo restore = failed.restore().orElseThrow();
+                RestoreInfo restore = failed.restoreInfo().orElseThrow();
                 CommandFailure.rejectIf(
                         restore.getTargetMillis() != 0 || restore.getReplayedIndex() == 0,
                         "the replay of broker group " + group.name() + " has stopped: " + failed.problem());
                 return failed; // A standby that cannot read the backup may still accept promotion.
             }
             int percent = replaying
-                    .flatMap(Replica::restore)
+                    .flatMap(Replica::restoreInfo)
                     .map(RestoreInfo::getPercent)
                     .orElse(shownPercent);
             if (percent != shownPercent) {
                 shownPercent = percent;
-                connection.note("broker group " + group.name() + " is replaying the backup: " + percent + " %");
+                connection.printNote("broker group " + group.name() + " is replaying the backup: " + percent + " %");
             }
             Sleeper.sleep(POLL_INTERVAL);
             group = admin.withRetries(() -> requireStarted(first.refreshed(probe)));
@@ -261,7 +264,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
 
     private static RestoringGroup requireStarted(RestoringGroup group) {
         if (group.replicas().stream()
-                .allMatch(replica -> replica.restore().isEmpty() || replica.hasState(RESTORE_STATE_WAITING))) {
+                .allMatch(replica -> replica.restoreInfo().isEmpty() || replica.hasState(RESTORE_STATE_WAITING))) {
             Replica any = group.firstInState(RESTORE_STATE_WAITING)
                     .orElse(group.replicas().get(0));
             throw CommandFailure.noResponse(
@@ -270,7 +273,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
         return group;
     }
 
-    private void requireRequestedMode(Promoted promoted) {
+    private void requireRequestedMode(PromotedGroup promoted) {
         CommandFailure.rejectIf(
                 promoted.promotion.getTakeOver() != takeOver,
                 "a simultaneous command took effect instead: broker group " + promoted.group + " was promoted with --"

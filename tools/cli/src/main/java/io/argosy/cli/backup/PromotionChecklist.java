@@ -66,13 +66,13 @@ record PromotionChecklist(SortedMap<String, PromotionReport> reports) {
                                 .map(text -> groupMessage(group.getKey(), text))
                                 .stream())
                 .reduce((first, second) -> first + "; " + second)
-                .map(failures -> failures + "; " + (fenced ? PromotionReports.FENCED : "nothing was changed"));
+                .map(failures -> failures + "; " + (fenced ? PromotionReports.FENCED_NOTICE : "nothing was changed"));
     }
 
     /** Reports how far each backup reaches, and each accepted loss. */
     void printNotes(Consumer<String> notes) {
         reports.forEach((group, report) ->
-                PromotionReports.announcements(report).forEach(text -> notes.accept(groupMessage(group, text))));
+                PromotionReports.operatorNotices(report).forEach(text -> notes.accept(groupMessage(group, text))));
     }
 
     private static String groupMessage(String group, String text) {

@@ -33,20 +33,20 @@ record RestoringGroup(String name, List<Replica> replicas) {
      */
     record Replica(String group, String address, Optional<DescribeReplicaResponse> response, String failure) {
 
-        Optional<RestoreInfo> restore() {
+        Optional<RestoreInfo> restoreInfo() {
             return response.filter(DescribeReplicaResponse::hasRestore).map(DescribeReplicaResponse::getRestore);
         }
 
         boolean hasState(RestoreState state) {
-            return restore().filter(restore -> restore.getState() == state).isPresent();
+            return restoreInfo().filter(restore -> restore.getState() == state).isPresent();
         }
 
         String state() {
             if (hasState(RestoreState.RESTORE_STATE_READY)
-                    && restore().orElseThrow().getTargetMillis() == 0) {
+                    && restoreInfo().orElseThrow().getTargetMillis() == 0) {
                 return "stalled";
             }
-            return restore()
+            return restoreInfo()
                     .map(restore -> restore.getState().name().substring("RESTORE_STATE_".length()))
                     .map(name -> name.toLowerCase(Locale.ROOT))
                     .orElse(response.isPresent() ? "not-restoring" : "unreachable");
@@ -54,15 +54,15 @@ record RestoringGroup(String name, List<Replica> replicas) {
 
         String problem() {
             return ControlCharEscaper.escape(
-                    restore().map(RestoreInfo::getProblem).orElse(failure));
+                    restoreInfo().map(RestoreInfo::getProblem).orElse(failure));
         }
 
-        private Optional<RestoreInfo> replay() {
-            return restore().filter(restore -> !hasState(RestoreState.RESTORE_STATE_PROMOTED));
+        private Optional<RestoreInfo> activeReplay() {
+            return restoreInfo().filter(restore -> !hasState(RestoreState.RESTORE_STATE_PROMOTED));
         }
 
         private Optional<Instant> replayedTo() {
-            return restore()
+            return restoreInfo()
                     .map(restore -> restore.hasPromotion()
                             ? restore.getPromotion().getEndMillis()
                             : restore.getReplayedMillis())
@@ -71,7 +71,8 @@ record RestoringGroup(String name, List<Replica> replicas) {
         }
 
         private Optional<Duration> lag() {
-            return replay().filter(restore -> restore.getTargetMillis() == 0 && restore.getReplayedMillis() > 0)
+            return activeReplay()
+                    .filter(restore -> restore.getTargetMillis() == 0 && restore.getReplayedMillis() > 0)
                     .map(restore -> Duration.ofMillis(restore.getLagMillis()));
         }
     }
@@ -89,9 +90,9 @@ record RestoringGroup(String name, List<Replica> replicas) {
             .columnAndJson("STATE", "state", Replica::state)
             .column(
                     "PROGRESS",
-                    replica -> replica.replay().map(restore -> restore.getPercent() + " %"),
+                    replica -> replica.activeReplay().map(restore -> restore.getPercent() + " %"),
                     ColumnLayout.PLAIN.dropOrder(4))
-            .json("percent", replica -> replica.replay().map(RestoreInfo::getPercent))
+            .json("percent", replica -> replica.activeReplay().map(RestoreInfo::getPercent))
             .columnAndJson(
                     "REPLAYED TO",
                     "replayedTo",
@@ -114,12 +115,12 @@ record RestoringGroup(String name, List<Replica> replicas) {
         for (Replica replica : given) {
             String name =
                     replica.response.map(DescribeReplicaResponse::getGroupName).orElse("");
-            if (replica.restore().isPresent() && groups.stream().noneMatch(group -> group.name.equals(name))) {
-                groups.add(new RestoringGroup(name, queryReplicas(admin, name, withGivenAddress(replica))));
+            if (replica.restoreInfo().isPresent() && groups.stream().noneMatch(group -> group.name.equals(name))) {
+                groups.add(new RestoringGroup(name, queryReplicas(admin, name, adminAddressesOf(replica))));
             }
         }
         for (Replica replica : given) {
-            boolean known = replica.restore().isPresent()
+            boolean known = replica.restoreInfo().isPresent()
                     || groups.stream()
                             .flatMap(group -> group.replicas.stream())
                             .anyMatch(member -> member.address.equals(replica.address));
@@ -139,8 +140,8 @@ record RestoringGroup(String name, List<Replica> replicas) {
      * Returns the admin addresses of all replicas in the given replica's broker group. For the given replica, it uses
      * the address that the operator typed, because its advertised address may be unreachable from here.
      */
-    private static List<String> withGivenAddress(Replica replica) {
-        RestoreInfo restore = replica.restore().orElseThrow();
+    private static List<String> adminAddressesOf(Replica replica) {
+        RestoreInfo restore = replica.restoreInfo().orElseThrow();
         int self = replica.response.orElseThrow().getReplicaId();
         return restore.getAdminAddressesMap().keySet().stream()
                 .sorted()
@@ -172,7 +173,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
     /** Returns the point in time to which the broker group is restored from its backup, as text for the user. */
     String target() {
         return replicas.stream()
-                .flatMap(replica -> replica.restore().stream())
+                .flatMap(replica -> replica.restoreInfo().stream())
                 .map(restore ->
                         restore.hasPromotion() ? restore.getPromotion().getEndMillis() : restore.getTargetMillis())
                 .filter(millis -> millis > 0)
@@ -193,7 +194,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
     Optional<Replica> firstInState(RestoreState... states) {
         return List.of(states).stream()
                 .flatMap(state -> replicas.stream().filter(replica -> replica.hasState(state)))
-                .sorted(Comparator.comparing(replica -> replica.restore()
+                .sorted(Comparator.comparing(replica -> replica.restoreInfo()
                         .filter(restore -> restore.hasPromotion() || restore.getChecksPromotion())
                         .isEmpty()))
                 .findFirst();

@@ -20,7 +20,7 @@ public final class ConfirmationOption {
      *     selected it
      * @param consequence a description of what the command would do
      */
-    public void require(String cluster, Supplier<String> consequence) {
+    public void requireConfirmed(String cluster, Supplier<String> consequence) {
         if (!confirmed) {
             throw CommandFailure.usage(consequence.get() + "; add --yes to confirm this for " + cluster);
         }

@@ -49,7 +49,7 @@ public final class BrokerGroupCommand extends ParentCommand {
     static final class ListAll extends ClusterClientCommand implements Callable<Integer> {
         @Override
         public Integer call() {
-            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::note);
+            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
             var groups = connection.run(new ListBrokerGroups(), fanOut);
             connection.output().list(groups, () -> text(groups));
             return fanOut.exitCode();
@@ -88,7 +88,7 @@ public final class BrokerGroupCommand extends ParentCommand {
          * Marks the broker group as draining or as serving again. Then waits until the name servers' routes reflect the
          * change, so that the user's next command sees it.
          */
-        final void change(Group group, boolean draining, AdminClient admin) {
+        final void changeStage(Group group, boolean draining, AdminClient admin) {
             var stage = draining
                     ? BrokerGroupStage.BROKER_GROUP_STAGE_LEAVING
                     : BrokerGroupStage.BROKER_GROUP_STAGE_SERVING;
@@ -142,7 +142,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                             .get(0);
                     TopicBrokerGroupSpreader.spread(
                             admin,
-                            new BrokerGroupFanOut(connection::note),
+                            new BrokerGroupFanOut(connection::printNote),
                             drainStatus.getTopic(),
                             draining,
                             List.of(to),
@@ -150,7 +150,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                     spread.addObject().put("topic", drainStatus.getTopic()).put("brokerGroup", to.name());
                 }
             }
-            change(group, true, admin);
+            changeStage(group, true, admin);
             connection.showText(
                     "BrokerGroupDrained",
                     body,
@@ -170,7 +170,7 @@ public final class BrokerGroupCommand extends ParentCommand {
     static final class Undrain extends StageChangeCommand {
         @Override
         void run(Group group, AdminClient admin) {
-            change(group, false, admin);
+            changeStage(group, false, admin);
             connection.showText(
                     "BrokerGroupUndrained",
                     JsonDocuments.object().put("name", name),
@@ -191,7 +191,7 @@ public final class BrokerGroupCommand extends ParentCommand {
          * The maximum number of removal attempts. A concurrent log write, such as an offset commit, makes an attempt
          * fail.
          */
-        private static final int ATTEMPTS = 20;
+        private static final int ATTEMPTS_MAX = 20;
 
         @Mixin
         private final ConfirmationOption confirmation = new ConfirmationOption();
@@ -201,7 +201,7 @@ public final class BrokerGroupCommand extends ParentCommand {
             for (int attempt = 1; ; attempt++) {
                 BrokerGroupDrainStatus drainStatus = BrokerGroupDrainStatus.fetch(group, admin.groups(), admin);
                 if (attempt == 1) {
-                    drainStatus.warning().ifPresent(connection::note);
+                    drainStatus.warning().ifPresent(connection::printNote);
                 }
                 requireEmpty(drainStatus);
                 ChangeStageResponse response = admin.request(
@@ -215,7 +215,7 @@ public final class BrokerGroupCommand extends ParentCommand {
                             "removed broker group " + name + "; stop its processes");
                     return;
                 }
-                if (attempt == ATTEMPTS) {
+                if (attempt == ATTEMPTS_MAX) {
                     throw CommandFailure.rejected(response.getStatus().getMessage());
                 }
             }
@@ -230,9 +230,11 @@ public final class BrokerGroupCommand extends ParentCommand {
                 throw CommandFailure.rejected(
                         "broker group " + name + " is not empty yet:" + System.lineSeparator() + drainStatus.text());
             }
-            drainStatus.describeLoss().ifPresent(loss -> confirmation.require(connection.cluster(), () -> loss));
+            drainStatus
+                    .describeLoss()
+                    .ifPresent(loss -> confirmation.requireConfirmed(connection.cluster(), () -> loss));
             if (!drainStatus.forwardedProducers().isEmpty()) {
-                confirmation.require(
+                confirmation.requireConfirmed(
                         connection.cluster(),
                         () -> "after the broker group is removed, the producers that still send to it will fail");
             }

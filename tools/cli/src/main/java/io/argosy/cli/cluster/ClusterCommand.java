@@ -52,8 +52,8 @@ public final class ClusterCommand extends ParentCommand {
 
         @Override
         public Integer call() {
-            var status =
-                    new DescribeCluster(!noGroups).run(connection.config(), new BrokerGroupFanOut(connection::note));
+            var status = new DescribeCluster(!noGroups)
+                    .run(connection.config(), new BrokerGroupFanOut(connection::printNote));
             connection.show(
                     status, () -> text(status.health()) + TerminalTable.of(DescribeCluster.REPLICAS, status.rows()));
             return status.health().problems().isEmpty() ? CliExitCodes.OK : CliExitCodes.PARTIAL;

@@ -88,7 +88,7 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
                 run(
                         admin,
                         AdminClient.requireSingle(
-                                brokerGroup.fanOut(connection::note).groups(admin)));
+                                brokerGroup.fanOut(connection::printNote).groups(admin)));
             }
         } else {
             run(LocalReplica.read(
@@ -135,7 +135,7 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
     }
 
     private boolean awaitProducers(AdminClient admin, Group group) {
-        return new RemotingProducerWaiter(() -> admin.describeAll(group), Sleeper::sleep, connection::note)
+        return new RemotingProducerWaiter(() -> admin.describeAll(group), Sleeper::sleep, connection::printNote)
                 .await(id, routeRefresh);
     }
 
@@ -181,7 +181,7 @@ final class DrainReplicaCommand extends ClusterClientCommand implements Runnable
                     "do not stop replica " + id + ": " + obstacle.get());
             if (!obstacle.get().equals(lastReported)) {
                 lastReported = obstacle.get();
-                connection.note("waiting: " + lastReported);
+                connection.printNote("waiting: " + lastReported);
             }
             Sleeper.sleep(POLL_INTERVAL);
         }

@@ -137,8 +137,9 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
         connection.show(
                 "Features",
                 body,
-                () -> "broker group " + status.getGroupName() + " is at feature level " + activeLevel + next(status)
-                        + newline + TerminalTable.of(REPLICAS, replicas) + newline + TerminalTable.of(features, all));
+                () -> "broker group " + status.getGroupName() + " is at feature level " + activeLevel
+                        + nextRaiseText(status) + newline + TerminalTable.of(REPLICAS, replicas) + newline
+                        + TerminalTable.of(features, all));
         return replicas.stream().allMatch(replica -> replica.problem.isEmpty());
     }
 
@@ -165,7 +166,7 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
             .column("SUPPORTS", replica -> replica.level == 0 ? "?" : replica.level)
             .columnAndJson("PROBLEM", "problem", ReplicaFeatureLevel::problem, ColumnLayout.PLAIN.wrapped());
 
-    private static String next(DescribeReplicaResponse status) {
+    private static String nextRaiseText(DescribeReplicaResponse status) {
         long millis = status.getFeatureRiseMillis();
         return millis == 0
                 ? ""

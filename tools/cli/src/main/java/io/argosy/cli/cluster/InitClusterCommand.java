@@ -116,13 +116,13 @@ final class InitClusterCommand extends OfflineCommand implements Runnable {
             Files.writeString(brokerFile, brokerYaml(brokers, nameServers, now), StandardOpenOption.CREATE_NEW);
             if (newCluster) {
                 Files.writeString(out.resolve(NAMESRV_FILE), namesrvYaml(), StandardOpenOption.CREATE_NEW);
-                ClusterSecret.writeNew(out.resolve(SECRET_FILE), new SecureRandom());
+                ClusterSecret.generateFile(out.resolve(SECRET_FILE), new SecureRandom());
             }
         } catch (IOException e) {
             throw CommandFailure.failed("cannot write to " + out + ": " + FileErrorText.of(e));
         }
         if (brokers.size() < 3) {
-            outputOptions.note("argosy: a broker group needs at least three hosts to tolerate the failure of one");
+            outputOptions.printNote("argosy: a broker group needs at least three hosts to tolerate the failure of one");
         }
         print(files, newCluster, now.plus(HostList.BOOTSTRAP_PERIOD));
     }

@@ -108,7 +108,8 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 }
             }
             if (lastIndex > 0 && from > lastIndex) {
-                outputOptions.note("nothing to print: the log ends at index " + lastIndex + ", but --from is " + from);
+                outputOptions.printNote(
+                        "nothing to print: the log ends at index " + lastIndex + ", but --from is " + from);
             }
             return corrupt ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
@@ -208,7 +209,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
                         ExtendTopicToBrokerGroup spread = ExtendTopicToBrokerGroup.decode(payload);
                         body.put("topic", spread.name());
                         yield spread.name() + " " + spread.settings() + " readers="
-                                + spread.readers().size();
+                                + spread.subscribers().size();
                     }
                     CreateTopic topic = CreateTopic.decode(payload);
                     body.put("topic", topic.name())
@@ -226,8 +227,8 @@ public final class InspectRaftLogCommand extends ParentCommand {
                     RestoreOrPurgeDeleted after = RestoreOrPurgeDeleted.decode(payload);
                     String resource = kind == Command.Kind.DELETED_TOPIC ? "topic" : "group";
                     body.put(resource + "Id", after.id())
-                            .put("step", after.step().name());
-                    yield resource + "=" + after.id() + " " + after.step() + " " + after.name();
+                            .put("step", after.action().name());
+                    yield resource + "=" + after.id() + " " + after.action() + " " + after.name();
                 }
                 case TRIM_LOG -> {
                     TrimLog trim = TrimLog.decode(payload);
@@ -351,12 +352,12 @@ public final class InspectRaftLogCommand extends ParentCommand {
                 case REPLACE_SETTINGS -> {
                     SettingsVersion version =
                             ReplaceClusterSettings.decode(payload).version();
-                    body.put("home", version.home()).put("version", version.version());
-                    yield "version=" + version.version() + " home=" + version.home();
+                    body.put("home", version.ownerGroup()).put("version", version.version());
+                    yield "version=" + version.version() + " home=" + version.ownerGroup();
                 }
                 case NOTE_CHANGE -> {
                     long about = RecordAuditEvent.decode(payload).eventNumber();
-                    if (about == RecordAuditEvent.NEW) {
+                    if (about == RecordAuditEvent.NEW_EVENT) {
                         yield "audit event for an operator's change";
                     }
                     body.put("change", about);
@@ -390,7 +391,7 @@ public final class InspectRaftLogCommand extends ParentCommand {
         }
 
         private String describePublish(ObjectNode body, MessageEntry entry) {
-            List<PendingReleaseCondition> conditions = entry.conditions();
+            List<PendingReleaseCondition> conditions = entry.releaseConditions();
             StringBuilder text = new StringBuilder(conditions.isEmpty() ? "" : describeConditions(body, conditions));
             entry.visit(
                     batch -> text.append(describePublish(body, batch)),

@@ -63,7 +63,7 @@ final class MembershipCommands {
 
         @Override
         protected void run(AdminClient admin, Group group) {
-            MembershipOperations.promote(admin, group, id, wait, System::nanoTime, connection::note);
+            MembershipOperations.promote(admin, group, id, wait, System::nanoTime, connection::printNote);
             printResult("ReplicaPromoted", "replica " + id + " is a voter now");
         }
     }
@@ -136,10 +136,10 @@ final class MembershipCommands {
             }
             if (member.isEmpty()) {
                 replica.addTo(admin, group, newId);
-                connection.note("replica " + newId + " is a learner and is catching up");
+                connection.printNote("replica " + newId + " is a learner and is catching up");
             }
-            MembershipOperations.promote(admin, group, newId, wait, System::nanoTime, connection::note);
-            connection.note("replica " + newId + " is a voter");
+            MembershipOperations.promote(admin, group, newId, wait, System::nanoTime, connection::printNote);
+            connection.printNote("replica " + newId + " is a voter");
             MembershipOperations.remove(admin, group, id);
             printResult("ReplicaReplaced", "replica " + newId + " has replaced replica " + id);
         }

@@ -69,7 +69,7 @@ public final class RaftCommand extends ParentCommand {
 
         @Override
         public void run() {
-            connection.timeoutUnlessGiven(DEFAULT_TIMEOUT);
+            connection.setDefaultTimeout(DEFAULT_TIMEOUT);
             try (AdminClient admin = connection.admin()) {
                 ByteString before =
                         admin.withRetries(() -> admin.describeAt(address)).getGroupUuid();

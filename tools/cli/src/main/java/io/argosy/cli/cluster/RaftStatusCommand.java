@@ -39,7 +39,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
     protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
         for (GroupResult<GroupStatus> part :
                 fanOut.query(admin, fanOut.groups(admin), group -> fetchStatus(admin, group))) {
-            show(part.response().group, part.response().problem, part.response().drained);
+            show(part.response().group, part.response().problem, part.response().drainedIds);
             if (!part.response().problem.isEmpty()) {
                 fanOut.markPartial();
             }
@@ -50,9 +50,9 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
      * The Raft status of one broker group.
      *
      * @param problem why the broker group has no leader, or an empty string
-     * @param drained the IDs of the replicas that an operator has prepared for shutdown with {@code argosy raft drain}
+     * @param drainedIds the IDs of the replicas that an operator has prepared for shutdown with {@code argosy raft drain}
      */
-    private record GroupStatus(DescribeReplicaResponse group, String problem, List<Integer> drained) {}
+    private record GroupStatus(DescribeReplicaResponse group, String problem, List<Integer> drainedIds) {}
 
     private static GroupStatus fetchStatus(AdminClient admin, Group group) {
         DescribeReplicaResponse status = admin.describe(group);
@@ -69,7 +69,8 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
             return new GroupStatus(status, "", drained(Stream.concat(Stream.of(status), own)));
         }
         List<DescribeReplicaResponse> responses = admin.describeAll(group);
-        DescribeReplicaResponse best = NoLeaderDiagnosis.mostCurrent(responses).orElse(status);
+        DescribeReplicaResponse best =
+                NoLeaderDiagnosis.mostReliableStatus(responses).orElse(status);
         return new GroupStatus(
                 best,
                 NoLeaderDiagnosis.isLeader(best) ? "" : NoLeaderDiagnosis.problem(best, responses),
@@ -94,7 +95,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
         String state() {
             Function<PeerProgress, String> ofPeer = known -> RaftStatusCommand.state(
                     drained ? known.toBuilder().setDiskSlow(false).build() : known);
-            String state = isRespondingReplica() ? "HERE" : fromLeader(ofPeer, "?");
+            String state = isRespondingReplica() ? "HERE" : progressValue(ofPeer, "?");
             return state + (drained ? ", drained" : "");
         }
 
@@ -106,7 +107,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
          * Extracts a value from this member's replication progress. Returns {@code otherwise} if the status did not
          * come from the leader, because only the leader tracks progress.
          */
-        <V> V fromLeader(Function<PeerProgress, V> value, V otherwise) {
+        <V> V progressValue(Function<PeerProgress, V> value, V otherwise) {
             return isSeenByLeader() ? peer.map(value).orElse(otherwise) : otherwise;
         }
 
@@ -118,8 +119,8 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
         Optional<Long> matchIndex() {
             return isRespondingReplica()
                     ? Optional.of(status.getDurableIndex())
-                    : Optional.of(fromLeader(PeerProgress::getMatchIndex, 0L))
-                            .filter(index -> isSeenByLeader() && !fromLeader(PeerProgress::getNeverAnswered, false));
+                    : Optional.of(progressValue(PeerProgress::getMatchIndex, 0L))
+                            .filter(index -> isSeenByLeader() && !progressValue(PeerProgress::getNeverAnswered, false));
         }
 
         Optional<Long> lag() {
@@ -131,16 +132,16 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
         }
     }
 
-    private static final ColumnLayout OR_UNKNOWN = ColumnLayout.PLAIN.orElse("?");
+    private static final ColumnLayout UNKNOWN_LAYOUT = ColumnLayout.PLAIN.withPlaceholder("?");
 
     private static final OutputFields<MemberRow> MEMBERS = new OutputFields<MemberRow>()
             .columnAndJson("REPLICA", "replicaId", row -> row.member.getReplicaId(), ColumnLayout.NAME)
             .columnAndJson("ROLE", "role", MemberRow::role)
             .columnAndJson("PRIORITY", "priority", row -> row.member.getPriority(), ColumnLayout.PLAIN.dropOrder(1))
             .json("matchIndex", row -> row.matchIndex().orElse(0L))
-            .column("MATCH", MemberRow::matchIndex, OR_UNKNOWN.dropOrder(2))
+            .column("MATCH", MemberRow::matchIndex, UNKNOWN_LAYOUT.dropOrder(2))
             .json("lagEntries", row -> row.lag().orElse(-1L))
-            .column("LAG", MemberRow::lag, OR_UNKNOWN)
+            .column("LAG", MemberRow::lag, UNKNOWN_LAYOUT)
             .columnAndJson("STATE", "state", MemberRow::state, ColumnLayout.PLAIN.wrapped())
             .json(
                     "caughtUp",
@@ -149,9 +150,9 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
                                     .filter(peer -> peer.getCaughtUp() && !peer.getSilent())
                                     .isPresent())
             .json("drained", MemberRow::drained)
-            .json("silent", row -> row.fromLeader(PeerProgress::getSilent, false))
-            .json("silentMillis", row -> row.fromLeader(PeerProgress::getSilentMillis, 0L))
-            .json("neverAnswered", row -> row.fromLeader(PeerProgress::getNeverAnswered, false))
+            .json("silent", row -> row.progressValue(PeerProgress::getSilent, false))
+            .json("silentMillis", row -> row.progressValue(PeerProgress::getSilentMillis, 0L))
+            .json("neverAnswered", row -> row.progressValue(PeerProgress::getNeverAnswered, false))
             .json(
                     "hollow",
                     row -> row.isRespondingReplica()
@@ -159,13 +160,13 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
                             : row.peer.map(PeerProgress::getHollow).orElse(false))
             .json("address", row -> row.member.getPeerAddress());
 
-    private void show(DescribeReplicaResponse status, String problem, List<Integer> drained) {
+    private void show(DescribeReplicaResponse status, String problem, List<Integer> drainedIds) {
         List<MemberRow> members = status.getMembersList().stream()
                 .map(member -> new MemberRow(
                         member,
                         status,
                         ObservedReplica.progress(status, member.getReplicaId()),
-                        drained.contains(member.getReplicaId())))
+                        drainedIds.contains(member.getReplicaId())))
                 .toList();
         ObjectNode body = JsonDocuments.object()
                 .put("group", status.getGroupName())

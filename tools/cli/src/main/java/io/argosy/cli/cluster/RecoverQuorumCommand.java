@@ -52,7 +52,7 @@ import picocli.CommandLine.Option;
         footer = "argosy raft recover --data /var/lib/argosy/data --dead 2=broker2:10912 --dead 3=broker3:10912")
 final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
 
-    private static final String ROOT = "root";
+    private static final String ROOT_USER = "root";
     private static final int PROBE_MILLIS = 2000;
     private static final long STATE_MEMORY_BYTES = 32 << 20;
 
@@ -117,13 +117,13 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
      */
     private static void rejectRootUnlessOwner(Path directory) {
         Path identity = directory.resolve("identity");
-        if (!ROOT.equals(System.getProperty("user.name")) || !Files.exists(identity)) {
+        if (!ROOT_USER.equals(System.getProperty("user.name")) || !Files.exists(identity)) {
             return;
         }
         try {
             String owner = Files.getOwner(identity).getName();
             CommandFailure.rejectIf(
-                    !owner.equals(ROOT),
+                    !owner.equals(ROOT_USER),
                     "the data in " + directory + " belongs to user " + owner
                             + ", who could not write the files that root"
                             + " would create. Run the command as that user, for example with sudo -u. If the broker"
@@ -147,8 +147,9 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
         lost.forEach(RecoverQuorumCommand::requireUnreachable);
         if (!execute) {
             print(survivors, Optional.of(plan), false);
-            outputOptions.note("Nothing was changed. To apply this plan, run the same command with --execute --group "
-                    + plan.source().groupName());
+            outputOptions.printNote(
+                    "Nothing was changed. To apply this plan, run the same command with --execute --group "
+                            + plan.source().groupName());
             return;
         }
         if (!plan.source().groupName().equals(group)) {
@@ -159,7 +160,7 @@ final class RecoverQuorumCommand extends OfflineCommand implements Runnable {
                 new ReplicaIdFile(new FileSystemDisk(), plan.source().directory()).exists();
         loss.execute(plan);
         print(survivors, Optional.of(plan), true);
-        outputOptions.note("Start the survivors now. "
+        outputOptions.printNote("Start the survivors now. "
                 + (usesHostList
                         ? "Then start the other hosts with empty data directories; they join automatically"
                         : "Then add new replicas: argosy raft add"));

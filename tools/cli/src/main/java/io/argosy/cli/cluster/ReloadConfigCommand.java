@@ -40,7 +40,7 @@ final class ReloadConfigCommand extends SingleReplicaCommand {
     protected void run(AdminClient admin, Group group) {
         ReloadResponse response = reload(admin, group, false);
         if (!response.getWouldDelete().isEmpty()) {
-            confirmation.require(connection.cluster(), response::getWouldDelete);
+            confirmation.requireConfirmed(connection.cluster(), response::getWouldDelete);
             response = reload(admin, group, true);
         }
         ObjectNode body = JsonDocuments.object().put("replicaId", id);

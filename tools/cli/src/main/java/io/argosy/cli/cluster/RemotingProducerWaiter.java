@@ -15,10 +15,10 @@ import java.util.function.Supplier;
  * interval even if nothing is sent.
  *
  * @param replicas requests the status of all running replicas of the broker group
- * @param notes receives progress messages for the operator
+ * @param notePrinter receives progress messages for the operator
  */
 record RemotingProducerWaiter(
-        Supplier<List<DescribeReplicaResponse>> replicas, Consumer<Duration> sleeper, Consumer<String> notes) {
+        Supplier<List<DescribeReplicaResponse>> replicas, Consumer<Duration> sleeper, Consumer<String> notePrinter) {
 
     /** A replica that received a message within this time is still in use. */
     private static final Duration IDLE_THRESHOLD = Duration.ofSeconds(3);
@@ -41,7 +41,7 @@ record RemotingProducerWaiter(
         }
         List<DescribeReplicaResponse> all = replicas.get();
         if (all.stream().anyMatch(response -> response.getReplicaId() == id && !response.hasRemotingProducers())) {
-            notes.accept("replica " + id + " runs an older version, which does not redirect remoting producers:"
+            notePrinter.accept("replica " + id + " runs an older version, which does not redirect remoting producers:"
                     + " their ordered sends can fail while it is stopped");
         }
         // A producer at any replica has a route to all of them, even if it has not connected to this one yet.
@@ -56,7 +56,8 @@ record RemotingProducerWaiter(
                     "do not stop replica " + id + ": it is drained, but remoting producers still send to it."
                             + " Pass their pollNameServerInterval to --route-refresh, or pass 0s to accept that their"
                             + " ordered sends fail");
-            notes.accept("waiting " + Durations.format(pause) + " for remoting producers to refresh their routes");
+            notePrinter.accept(
+                    "waiting " + Durations.format(pause) + " for remoting producers to refresh their routes");
             sleeper.accept(pause);
         } while (receivesMessages(id));
         return true;

@@ -65,10 +65,10 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
     /**
      * A scrub (a checksum verification of all stored data) that was started on one replica.
      *
-     * @param before the replica's count of completed scrubs at the start; this scrub is finished once the count is
+     * @param scrubCountBefore the replica's count of completed scrubs at the start; this scrub is finished once the count is
      *     higher
      */
-    private record StartedScrub(Replica replica, long before) {}
+    private record StartedScrub(Replica replica, long scrubCountBefore) {}
 
     @Override
     protected void validateArgs() {
@@ -169,7 +169,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
                     ScrubResponse now = admin.requestAt(
                             scrub.replica.adminAddress(), stub -> stub.scrub(ScrubRequest.getDefaultInstance()));
                     responses.put(replica, now);
-                    boolean read = now.getFinished() > scrub.before;
+                    boolean read = now.getFinished() > scrub.scrubCountBefore;
                     if (read) {
                         readNanos.putIfAbsent(replica, System.nanoTime());
                     }
@@ -185,7 +185,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
             }
             if (System.nanoTime() - nextLineNanos >= 0) {
                 nextLineNanos = System.nanoTime() + REPORT_INTERVAL_NANOS;
-                responses.forEach((replica, now) -> connection.note(progress(label + replica, now)));
+                responses.forEach((replica, now) -> connection.printNote(progress(label + replica, now)));
             }
             Sleeper.sleep(POLL_INTERVAL);
         }

@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
         })
 public final class ApplyCommand extends ClusterClientCommand implements Callable<Integer> {
 
-    private static final String KIND = "ConfigChanges";
+    private static final String JSON_KIND = "ConfigChanges";
 
     @Option(
             names = {"-f", "--file"},
@@ -81,14 +81,14 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
                 ConfigFileParser.parse(files.stream().map(ConfigFile::read).toList(), prune);
         boolean executes = !dryRun && !check;
         if (prune && executes) {
-            confirmation.require(
+            confirmation.requireConfirmed(
                     connection.cluster(),
                     () -> "--prune removes the resources that the files do not list; --dry-run shows which ones");
         }
         try (AdminClient admin = connection.admin()) {
-            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::note);
+            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
             ClusterState cluster = new ClusterState(admin, fanOut);
-            ChangeRunner runner = new ChangeRunner(admin, this::noteOnce);
+            ChangeRunner runner = new ChangeRunner(admin, this::printNoteOnce);
             var caller = new DescribeCurrentUser().run(admin, fanOut).caller();
             Plan plan = new Plan(desired, cluster, new Plan.Options(prune, check, force), caller);
             addSteps(plan, cluster, runner);
@@ -107,9 +107,9 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
     }
 
     /** Planning and executing a step can produce the same note. */
-    private void noteOnce(String note) {
+    private void printNoteOnce(String note) {
         if (shownNotes.add(note)) {
-            connection.note(note);
+            connection.printNote(note);
         }
     }
 
@@ -119,19 +119,19 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         if (ConfigSchema.needsClusterSettings(desired.sectionKeys())) {
             new ClusterSettingsPlanner(admin, connection, plan).addStep();
         }
-        if (desired.has(ConfigSchema.TOPICS)) {
+        if (desired.hasSection(ConfigSchema.TOPICS)) {
             new TopicPlanner(admin, cluster, runner, plan).addSteps();
         }
-        if (desired.has(ConfigSchema.GROUPS)) {
+        if (desired.hasSection(ConfigSchema.GROUPS)) {
             new GroupPlanner(admin, cluster, runner, plan).addSteps();
         }
         plan.validate();
         DeletedResource.Kind.TOPIC
-                .recreationWarnings(admin, cluster.brokerGroups(), plan.created(ConfigSchema.TOPICS))
-                .forEach(runner::note);
+                .recreationWarnings(admin, cluster.brokerGroups(), plan.createdNames(ConfigSchema.TOPICS))
+                .forEach(runner::printNote);
         DeletedResource.Kind.GROUP
-                .recreationWarnings(admin, cluster.brokerGroups(), plan.created(ConfigSchema.GROUPS))
-                .forEach(runner::note);
+                .recreationWarnings(admin, cluster.brokerGroups(), plan.createdNames(ConfigSchema.GROUPS))
+                .forEach(runner::printNote);
     }
 
     /** Runs the planned configuration changes in order, and stops at the first failure. */
@@ -162,7 +162,7 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
      */
     private void print(Change change) {
         if (connection.output().isTable()) {
-            connection.showText(KIND, change.json(), change.text());
+            connection.showText(JSON_KIND, change.json(), change.text());
         }
     }
 
@@ -179,10 +179,10 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         ArrayNode kept = body.put("unlisted", plan.unlistedCount()).putArray("kept");
         for (Plan.KeptResource resource : plan.kept()) {
             kept.addObject()
-                    .put("resource", resource.section().noun())
+                    .put("resource", resource.section().resourceLabel())
                     .put("name", resource.name())
                     .put("reason", resource.reason());
-            connection.note("warning: --prune keeps " + resource.section().describe(resource.name()) + ", because "
+            connection.printNote("warning: --prune keeps " + resource.section().describe(resource.name()) + ", because "
                     + resource.reason());
         }
         String summary = changes.isEmpty()
@@ -191,6 +191,6 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         String unlisted = plan.unlistedCount() == 0
                 ? ""
                 : "; " + TextFormatting.count(plan.unlistedCount(), "unlisted resource") + " left unchanged";
-        connection.showText(KIND, body, summary + unlisted);
+        connection.showText(JSON_KIND, body, summary + unlisted);
     }
 }

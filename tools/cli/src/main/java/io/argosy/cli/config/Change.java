@@ -37,8 +37,8 @@ record Change(Action action, Section<?, ?> section, String name, List<Difference
                 // A user's permission list can be long, so show only the added and removed permissions instead of the
                 // old and new lists.
                 return Stream.concat(
-                                missing(to, from.get()).map(item -> "grant " + item),
-                                missing(from.get(), to).map(item -> "revoke " + item))
+                                missingItems(to, from.get()).map(item -> "grant " + item),
+                                missingItems(from.get(), to).map(item -> "revoke " + item))
                         .collect(Collectors.joining(", ", setting + " [", "]"));
             }
             return setting + " " + from.map(Difference::text).orElse("unset") + " -> " + text(to);
@@ -48,7 +48,7 @@ record Change(Action action, Section<?, ?> section, String name, List<Difference
             return value.isArray() ? items(value).toString() : value.asText();
         }
 
-        private static Stream<String> missing(JsonNode list, JsonNode in) {
+        private static Stream<String> missingItems(JsonNode list, JsonNode in) {
             List<String> present = items(in);
             return items(list).stream().filter(item -> !present.contains(item));
         }
@@ -74,7 +74,7 @@ record Change(Action action, Section<?, ?> section, String name, List<Difference
     ObjectNode json() {
         ObjectNode json = JsonDocuments.object()
                 .put("action", action.name().toLowerCase(Locale.ROOT))
-                .put("resource", section.noun())
+                .put("resource", section.resourceLabel())
                 .put("name", name);
         ArrayNode settings = json.putArray("settings");
         for (Difference difference : differences) {

@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Applies configuration changes to the cluster, and fails if a change reaches only some of the broker groups. */
-record ChangeRunner(AdminClient admin, Consumer<String> notes) {
+record ChangeRunner(AdminClient admin, Consumer<String> notePrinter) {
 
-    void note(String text) {
-        notes.accept(text);
+    void printNote(String text) {
+        notePrinter.accept(text);
     }
 
     /**
@@ -21,11 +21,11 @@ record ChangeRunner(AdminClient admin, Consumer<String> notes) {
      * @param brokerGroups the names of the broker groups to change; empty for all
      */
     void apply(ClusterChange change, List<String> brokerGroups) {
-        run(brokerGroups, fanOut -> change.apply(admin, fanOut).notes().forEach(notes));
+        run(brokerGroups, fanOut -> change.apply(admin, fanOut).notes().forEach(notePrinter));
     }
 
     void run(List<String> brokerGroups, Consumer<BrokerGroupFanOut> requests) {
-        BrokerGroupFanOut fanOut = new BrokerGroupFanOut(notes, brokerGroups);
+        BrokerGroupFanOut fanOut = new BrokerGroupFanOut(notePrinter, brokerGroups);
         requests.accept(fanOut);
         if (fanOut.exitCode() != CliExitCodes.OK) {
             throw new CommandFailure(fanOut.exitCode(), "only some broker groups made the change");

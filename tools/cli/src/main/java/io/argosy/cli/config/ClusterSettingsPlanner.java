@@ -47,37 +47,37 @@ final class ClusterSettingsPlanner {
     private final ClusterConnectionOptions connection;
     private final Plan plan;
     private final ClusterSettingsEditor editor;
-    private final ClusterSettings before;
+    private final ClusterSettings oldSettings;
 
     private final List<Change> changes = new ArrayList<>();
     private final List<String> usersToDisable = new ArrayList<>();
     private final List<String> namespacesToDelete = new ArrayList<>();
 
     /** The secrets to store, by user name. */
-    private final Map<String, byte[]> secrets = new HashMap<>();
+    private final Map<String, byte[]> secretsByUser = new HashMap<>();
 
     ClusterSettingsPlanner(AdminClient admin, ClusterConnectionOptions connection, Plan plan) {
         this.admin = admin;
         this.connection = connection;
         this.plan = plan;
-        this.editor = new ClusterSettingsEditor(admin, connection::note);
-        editor.requireAll();
-        this.before = editor.read();
+        this.editor = new ClusterSettingsEditor(admin, connection::printNote);
+        editor.requireAllGroups();
+        this.oldSettings = editor.read();
     }
 
     void addStep() {
-        ClusterSettings.Builder current = before.toBuilder();
+        ClusterSettings.Builder current = oldSettings.toBuilder();
         plan.desired()
                 .resources(CLUSTER)
                 .values()
-                .forEach(desired -> plan.change(CLUSTER, desired, true, current, desired.changedFrom(current))
+                .forEach(desired -> plan.planChange(CLUSTER, desired, true, current, desired.changedValues(current))
                         .ifPresent(changes::add));
         planNamespaces(current);
         planUsers(current);
         if (changes.isEmpty()) {
             return;
         }
-        ClusterSettings after = edit(before.toBuilder()).build();
+        ClusterSettings after = edit(oldSettings.toBuilder()).build();
         if (!plan.options().checkOnly()) {
             validate(after);
         }
@@ -88,19 +88,20 @@ final class ClusterSettingsPlanner {
         plan.desired().resources(NAMESPACES).forEach((name, desired) -> {
             boolean exists = current.getNamespacesList().contains(name);
             NamespaceEntry entry = new NamespaceEntry(current, name);
-            plan.change(NAMESPACES, desired, exists, entry, desired.changedFrom(entry))
+            plan.planChange(NAMESPACES, desired, exists, entry, desired.changedValues(entry))
                     .ifPresent(changes::add);
             if (!exists && protectsClients()) {
-                plan.usedBy(client -> client.getNamespace().equals(name) && !NamespaceCommand.hasFullNames(client))
+                plan.findClientUsing(client ->
+                                client.getNamespace().equals(name) && !NamespaceCommand.usesQualifiedNames(client))
                         .ifPresent(use -> plan.reject(desired.location() + ": namespace " + name + ": " + use
                                 + ". That client would switch to other topics, and its unread messages would stay in"
                                 + " the old topics. Stop the clients of the namespace, or add --force"));
             }
         });
-        namespacesToDelete.addAll(plan.toPrune(
+        namespacesToDelete.addAll(plan.namesToPrune(
                 NAMESPACES,
-                before.getNamespacesList(),
-                name -> plan.usedBy(client -> client.getNamespace().equals(name))));
+                oldSettings.getNamespacesList(),
+                name -> plan.findClientUsing(client -> client.getNamespace().equals(name))));
         namespacesToDelete.forEach(name -> changes.add(Change.deletion(NAMESPACES, name)));
     }
 
@@ -110,23 +111,25 @@ final class ClusterSettingsPlanner {
             UserEntry entry = new UserEntry(
                     current, users.getOrDefault(name, User.newBuilder().setName(name)));
             boolean hasSecret = entry.user().getSecretsCount() > 0;
-            var changed = new ArrayList<>(desired.changedFrom(entry));
+            var changed = new ArrayList<>(desired.changedValues(entry));
             if (hasSecret) {
                 desired.get(SECRET_FROM).ifPresent(changed::remove);
             }
-            plan.change(USERS, desired, users.containsKey(name), entry, changed).ifPresent(changes::add);
+            plan.planChange(USERS, desired, users.containsKey(name), entry, changed)
+                    .ifPresent(changes::add);
             if (!plan.options().checkOnly()) {
                 planSecret(desired, entry.user(), users.containsKey(name));
             }
             if (entry.user().getDisabled() && desired.get(DISABLED).isEmpty()) {
-                connection.note("note: user " + name + " stays disabled; set 'disabled: false' to enable the user");
+                connection.printNote(
+                        "note: user " + name + " stays disabled; set 'disabled: false' to enable the user");
             }
         });
-        List<String> enabled = before.getUsersList().stream()
+        List<String> enabled = oldSettings.getUsersList().stream()
                 .filter(user -> !user.getDisabled())
                 .map(User::getName)
                 .toList();
-        usersToDisable.addAll(plan.toPrune(
+        usersToDisable.addAll(plan.namesToPrune(
                 USERS,
                 enabled,
                 name -> Optional.of("this command runs as that user").filter(any -> name.equals(plan.callerName()))));
@@ -143,8 +146,8 @@ final class ClusterSettingsPlanner {
         var from = desired.get(SECRET_FROM);
         if (from.isEmpty()) {
             if (!exists) {
-                connection.note("note: the new user " + name + " has no secret; generate one with 'argosy user secret "
-                        + name + "'");
+                connection.printNote("note: the new user " + name
+                        + " has no secret; generate one with 'argosy user secret " + name + "'");
             }
             return;
         }
@@ -153,13 +156,13 @@ final class ClusterSettingsPlanner {
             Path file = desired.directory().resolve(from.get().value());
             String secret = UserSecretFile.read(file);
             if (user.getSecretsCount() > 0) {
-                warnIfDifferent(user, secret, file);
+                warnIfSecretDiffers(user, secret, file);
             } else if (secret.isEmpty()) {
                 plan.reject(subject + file + " is empty");
             } else {
                 UserCommand.weakSecretWarning(secret)
-                        .ifPresent(warning -> connection.note(warning + " (user " + name + ")"));
-                secrets.put(name, secret.getBytes(UTF_8));
+                        .ifPresent(warning -> connection.printNote(warning + " (user " + name + ")"));
+                secretsByUser.put(name, secret.getBytes(UTF_8));
             }
         } catch (IOException | InvalidPathException e) {
             // An unreadable secret file is an error only if the user has no secret yet. Once the secret is stored in
@@ -175,25 +178,26 @@ final class ClusterSettingsPlanner {
      * Warns if the user's stored secret differs from the one in the file. The check is skipped without the cluster
      * secret, which is needed to decrypt stored secrets.
      */
-    private void warnIfDifferent(User.Builder user, String secret, Path file) {
+    private void warnIfSecretDiffers(User.Builder user, String secret, Path file) {
         Optional<UserSecretCipher> cipher =
-                admin.hasSecret() ? UserSecretCipher.of(before, admin.secret()) : Optional.empty();
+                admin.hasClusterSecret() ? UserSecretCipher.of(oldSettings, admin.secret()) : Optional.empty();
         if (cipher.isPresent()
                 && user.getSecretsList().stream()
                         .flatMap(encrypted -> cipher.get().decrypt(encrypted).stream())
                         .noneMatch(stored -> MessageDigest.isEqual(stored, secret.getBytes(UTF_8)))) {
-            connection.note("warning: user " + user.getName() + " keeps a secret that differs from " + file
+            connection.printNote("warning: user " + user.getName() + " keeps a secret that differs from " + file
                     + "; rotate it with 'argosy user secret " + user.getName() + " --secret-from FILE'");
         }
     }
 
     private void validate(ClusterSettings after) {
         ClusterSettingsValidator.problem(after).ifPresent(plan::reject);
-        if (ClusterSettingsValidator.addsTenantLimits(before, after)) {
-            plan.requireLevel("a user's topics, groups or remoting-admin setting", Feature.TENANT_LIMITS.level());
+        if (ClusterSettingsValidator.addsTenantLimits(oldSettings, after)) {
+            plan.requireFeatureLevel(
+                    "a user's topics, groups or remoting-admin setting", Feature.TENANT_LIMITS.level());
         }
-        if (ClusterSettingsValidator.addsQueueQuotas(before, after)) {
-            plan.requireLevel("a user's queues setting", Feature.QUEUE_QUOTAS.level());
+        if (ClusterSettingsValidator.addsQueueQuotas(oldSettings, after)) {
+            plan.requireFeatureLevel("a user's queues setting", Feature.QUEUE_QUOTAS.level());
         }
         if (after.getUsersList().stream()
                 .anyMatch(user ->
@@ -204,7 +208,7 @@ final class ClusterSettingsPlanner {
         if (after.getAccess() == AccessMode.ACCESS_MODE_ON && protectsClients()) {
             try {
                 AccessControlCommands.requireNoMissingPermissions(
-                        admin, connection, AccessControlMode.of(before), "--force");
+                        admin, connection, AccessControlMode.of(oldSettings), "--force");
             } catch (CommandFailure e) {
                 if (!e.isRejected()) {
                     throw e;
@@ -221,7 +225,7 @@ final class ClusterSettingsPlanner {
     private void execute() {
         editor.change(draft -> {
             for (User.Builder user : edit(draft.settings).getUsersBuilderList()) {
-                byte[] secret = secrets.get(user.getName());
+                byte[] secret = secretsByUser.get(user.getName());
                 if (secret != null && user.getSecretsCount() == 0) {
                     user.addSecrets(draft.encrypt(secret));
                 }
@@ -260,7 +264,7 @@ final class ClusterSettingsPlanner {
     }
 
     private static <T> void update(Resource<T, T> desired, T target) {
-        desired.changedFrom(target).forEach(value -> value.applyTo(target));
+        desired.changedValues(target).forEach(value -> value.applyTo(target));
     }
 
     private static Map<String, User.Builder> usersByName(ClusterSettings.Builder settings) {

@@ -121,7 +121,7 @@ final class ClusterState {
 
     /** Older brokers report their level only in a replica's description, which needs a permission on the cluster. */
     private int featureLevelAt(Group brokerGroup) {
-        return CommandFailure.tolerating(
+        return CommandFailure.emptyOnFailure(
                         CommandFailure::isUnsupported,
                         () -> admin.request(
                                         brokerGroup,
@@ -132,7 +132,7 @@ final class ClusterState {
     }
 
     /** Describes the use of a topic in each broker group that hosts it. */
-    List<GroupResult<DescribeTopicResponse>> topicUse(String name) {
+    List<GroupResult<DescribeTopicResponse>> describeTopicUsage(String name) {
         var request = DescribeTopicRequest.newBuilder()
                 .setName(name)
                 .setWithUse(true)
@@ -157,7 +157,7 @@ final class ClusterState {
 
     TopicState topic(String name) {
         SortedMap<String, TopicInfo> byBrokerGroup = new TreeMap<>();
-        queryAll(brokerGroup -> CommandFailure.unlessMissing(() ->
+        queryAll(brokerGroup -> CommandFailure.emptyIfNotFound(() ->
                         admin.forGroup(brokerGroup).describeTopic(name, false).getTopic()))
                 .forEach(part -> part.response()
                         .ifPresent(topic -> byBrokerGroup.put(part.group().name(), topic)));
@@ -191,18 +191,18 @@ final class ClusterState {
         BinaryOperator<ConfigureGroupRequest> newer =
                 BinaryOperator.maxBy(Comparator.comparingLong(ConfigureGroupRequest::getChangedMillis));
         SortedMap<String, ConfigureGroupRequest> groups = new TreeMap<>();
-        queryAll(brokerGroup -> groupsAt(admin.forGroup(brokerGroup), selected))
+        queryAll(brokerGroup -> consumerGroupsIn(admin.forGroup(brokerGroup), selected))
                 .forEach(part -> part.response().forEach((name, settings) -> groups.merge(name, settings, newer)));
         return groups;
     }
 
-    private static SortedMap<String, ConfigureGroupRequest> groupsAt(
+    private static SortedMap<String, ConfigureGroupRequest> consumerGroupsIn(
             BrokerGroupAdmin broker, Predicate<String> selected) {
         SortedMap<String, ConfigureGroupRequest> groups = new TreeMap<>();
         broker.groups("", false).stream()
                 .map(BrokerGroupAdmin.ListedGroup::name)
                 .filter(selected)
-                .forEach(name -> CommandFailure.unlessMissing(() -> broker.describeGroup(name))
+                .forEach(name -> CommandFailure.emptyIfNotFound(() -> broker.describeGroup(name))
                         .ifPresent(group -> groups.put(name, group.getSettings().getOwn())));
         return groups;
     }
@@ -219,7 +219,7 @@ final class ClusterState {
 
     <T> List<GroupResult<T>> queryAll(Function<Group, T> request) {
         List<GroupResult<T>> parts = fanOut.request(admin, brokerGroups, request);
-        fanOut.requireAll(
+        fanOut.requireAllAvailable(
                 "this command needs the configuration of every broker group",
                 "or restart the name servers if the broker group is permanently gone");
         return parts;

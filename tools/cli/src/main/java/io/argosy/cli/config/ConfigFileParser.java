@@ -102,7 +102,7 @@ final class ConfigFileParser {
             if (section.isPresent()) {
                 parseSection(section.get(), entry);
             } else if (key.equals("kind") || key.equals("version")) {
-                String expected = key.equals("kind") ? ConfigSchema.KIND : "1";
+                String expected = key.equals("kind") ? ConfigSchema.JSON_KIND : "1";
                 if (!(entry.getValueNode() instanceof ScalarNode value
                         && value.getValue().equals(expected))) {
                     problem(entry.getKeyNode(), key + " must be " + expected + ", or be omitted");
@@ -115,13 +115,13 @@ final class ConfigFileParser {
 
     private <S, B> void parseSection(Section<S, B> section, NodeTuple entry) {
         Node body = entry.getValueNode();
-        config.open(section);
+        config.addSection(section);
         if (section.key().equals(ConfigSchema.CLUSTER.key())) {
             add(section, "", entry.getKeyNode(), values(section, "", body));
         } else if (isNull(body) && prune) {
             problem(
                     entry.getKeyNode(),
-                    "section " + section.key() + " is empty, so --prune would remove every " + section.noun()
+                    "section " + section.key() + " is empty, so --prune would remove every " + section.resourceLabel()
                             + ". If you intend that, write '" + section.key() + ": {}'");
         } else if (body instanceof SequenceNode names) {
             for (Node item : names.getValue()) {
@@ -130,20 +130,21 @@ final class ConfigFileParser {
                 } else {
                     problem(
                             item,
-                            "write each " + section.noun() + " as 'NAME:' without a dash, and its settings below");
+                            "write each " + section.resourceLabel()
+                                    + " as 'NAME:' without a dash, and its settings below");
                 }
             }
         } else {
-            entries(body, "'NAME:' for each " + section.noun())
+            entries(body, "'NAME:' for each " + section.resourceLabel())
                     .forEach((name, resource) ->
                             add(section, name, resource.getKeyNode(), values(section, name, resource.getValueNode())));
         }
     }
 
     private <S, B> void add(Section<S, B> section, String name, Node at, List<Setting.Value<S, B, ?>> values) {
-        section.nameProblem().apply(name).ifPresent(problem -> problem(at, problem));
-        Resource<S, B> first =
-                config.open(section).putIfAbsent(name, new Resource<>(name, location(at), file.directory(), values));
+        section.nameValidator().apply(name).ifPresent(problem -> problem(at, problem));
+        Resource<S, B> first = config.addSection(section)
+                .putIfAbsent(name, new Resource<>(name, location(at), file.directory(), values));
         if (first != null) {
             problem(at, section.describe(name) + " is already listed at " + first.location());
         }
@@ -174,7 +175,7 @@ final class ConfigFileParser {
     private static String unknownSetting(Section<?, ?> section, String key) {
         String known = section.settings().stream().map(Setting::name).collect(Collectors.joining(", "));
         return "unknown setting '" + key + "'; "
-                + (known.isEmpty() ? "a " + section.noun() + " has no settings" : "the settings are " + known);
+                + (known.isEmpty() ? "a " + section.resourceLabel() + " has no settings" : "the settings are " + known);
     }
 
     private List<String> items(Node value, ValueType<?> type) {
@@ -209,12 +210,12 @@ final class ConfigFileParser {
     private Map<String, NodeTuple> entries(Node node, String expected) {
         Map<String, NodeTuple> all = new LinkedHashMap<>();
         if (!isNull(node)) {
-            collect(node, expected, all, 0);
+            collectEntries(node, expected, all, 0);
         }
         return all;
     }
 
-    private void collect(Node node, String expected, Map<String, NodeTuple> all, int depth) {
+    private void collectEntries(Node node, String expected, Map<String, NodeTuple> all, int depth) {
         if (!(node instanceof MappingNode mapping)) {
             problem(node, "expected " + expected + "; check the indentation, and the space after each colon");
             return;
@@ -240,7 +241,7 @@ final class ConfigFileParser {
         if (merge != null) {
             Node sources = merge.getValueNode();
             for (Node source : sources instanceof SequenceNode list ? list.getValue() : List.of(sources)) {
-                collect(source, "a mapping to merge, such as *defaults", all, depth + 1);
+                collectEntries(source, "a mapping to merge, such as *defaults", all, depth + 1);
             }
         }
     }
@@ -254,7 +255,7 @@ final class ConfigFileParser {
     }
 
     private static String sectionKeys() {
-        return String.join(", ", ConfigSchema.KEYS);
+        return String.join(", ", ConfigSchema.SECTION_KEYS);
     }
 
     private void problem(Node at, String text) {

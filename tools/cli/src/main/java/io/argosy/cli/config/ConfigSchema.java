@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 final class ConfigSchema {
 
     /** The value of the {@code kind} field in the JSON output of {@code argosy export}. */
-    static final String KIND = "ClusterConfig";
+    static final String JSON_KIND = "ClusterConfig";
 
     /**
      * One user, paired with the cluster-wide settings that contain the user. The settings are needed because
@@ -135,7 +135,7 @@ final class ConfigSchema {
                     Setting.optional(
                             "retention",
                             ValueType.duration(TopicLimits.RETENTION_MIN, TopicLimits.RETENTION_MAX),
-                            topic -> unlessZero(topic.settings().getRetentionMillis()),
+                            topic -> emptyIfZero(topic.settings().getRetentionMillis()),
                             AlterTopicRequest.Builder::setRetentionMillis),
                     Setting.of(
                             "when-full",
@@ -167,7 +167,7 @@ final class ConfigSchema {
                             "delays",
                             ValueType.durationsOrDefault(
                                     ConsumerGroupSettings.DELAYS_MAX, ConsumerGroupSettings.DELAY_MAX),
-                            ConfigSchema::delays,
+                            ConfigSchema::retryDelays,
                             (request, millis) -> request.setDelays(
                                     ConfigureGroupRequest.Delays.newBuilder().addAllMillis(millis))),
                     Setting.optional(
@@ -233,7 +233,7 @@ final class ConfigSchema {
                                     Setting.optional(
                                             "certificates-since",
                                             ValueType.TIME,
-                                            entry -> unlessZero(entry.user.getCertificatesSinceMillis()),
+                                            entry -> emptyIfZero(entry.user.getCertificatesSinceMillis()),
                                             (entry, millis) -> entry.user.setCertificatesSinceMillis(millis)),
                                     Setting.of(
                                             "permissions",
@@ -248,7 +248,7 @@ final class ConfigSchema {
     /** All sections of a configuration file, in the order in which {@code argosy export} writes them. */
     static final List<Section<?, ?>> SECTIONS = List.of(CLUSTER, NAMESPACES, TOPICS, GROUPS, USERS);
 
-    static final List<String> KEYS = SECTIONS.stream().map(Section::key).toList();
+    static final List<String> SECTION_KEYS = SECTIONS.stream().map(Section::key).toList();
 
     private ConfigSchema() {}
 
@@ -261,11 +261,11 @@ final class ConfigSchema {
         return Setting.of(
                 quota.label(),
                 ValueType.quota(),
-                entry -> quota.of(entry.user.build()),
-                (entry, limit) -> quota.set(entry.user, limit));
+                entry -> quota.limitOf(entry.user.build()),
+                (entry, limit) -> quota.setLimit(entry.user, limit));
     }
 
-    private static Optional<Long> unlessZero(long value) {
+    private static Optional<Long> emptyIfZero(long value) {
         return value == 0 ? Optional.empty() : Optional.of(value);
     }
 
@@ -273,7 +273,7 @@ final class ConfigSchema {
      * Returns a consumer group's retry delays for an export. A single delay of zero is written as two zeros, which have
      * the same effect. In a file, a single {@code 0s} would mean "use the default".
      */
-    private static List<Long> delays(ConfigureGroupRequest group) {
+    private static List<Long> retryDelays(ConfigureGroupRequest group) {
         List<Long> millis = List.copyOf(group.getDelays().getMillisList());
         return millis.equals(List.of(0L)) ? List.of(0L, 0L) : millis;
     }

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  */
 final class ConfigYamlWriter {
 
-    private static final Pattern PLAIN = Pattern.compile(
+    private static final Pattern PLAIN_SCALAR = Pattern.compile(
             "(?!(?i:y|n|yes|no|on|off|true|false|null)$)[A-Za-z][\\w%|.*:@+= -]*(?<![: ])|[0-9]+(ms|s|m|h|d|B|[KMG]iB)");
 
     private ConfigYamlWriter() {}
@@ -42,6 +42,6 @@ final class ConfigYamlWriter {
 
     /** Returns a value without quotes where that is unambiguous, and otherwise as JSON, which is valid YAML. */
     private static String scalar(JsonNode value) {
-        return value.isTextual() && PLAIN.matcher(value.asText()).matches() ? value.asText() : value.toString();
+        return value.isTextual() && PLAIN_SCALAR.matcher(value.asText()).matches() ? value.asText() : value.toString();
     }
 }

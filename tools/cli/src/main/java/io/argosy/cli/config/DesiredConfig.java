@@ -27,7 +27,7 @@ final class DesiredConfig {
         }
 
         /** Returns the values that differ from the given state of the resource. */
-        List<Setting.Value<S, B, ?>> changedFrom(S state) {
+        List<Setting.Value<S, B, ?>> changedValues(S state) {
             return values.stream().filter(value -> value.differsFrom(state)).toList();
         }
     }
@@ -39,18 +39,18 @@ final class DesiredConfig {
         return List.copyOf(bySectionKey.keySet());
     }
 
-    boolean has(Section<?, ?> section) {
+    boolean hasSection(Section<?, ?> section) {
         return bySectionKey.containsKey(section.key());
     }
 
     /** Returns the resources of a section by name, in file order. */
     <S, B> Map<String, Resource<S, B>> resources(Section<S, B> section) {
-        return has(section) ? open(section) : Map.of();
+        return hasSection(section) ? addSection(section) : Map.of();
     }
 
     /** Records that the section is present, and returns its mutable map of resources. */
     @SuppressWarnings("unchecked") // Each key belongs to one section, so each map has that section's types.
-    <S, B> Map<String, Resource<S, B>> open(Section<S, B> section) {
+    <S, B> Map<String, Resource<S, B>> addSection(Section<S, B> section) {
         return (Map<String, Resource<S, B>>) bySectionKey.computeIfAbsent(section.key(), key -> new LinkedHashMap<>());
     }
 }

@@ -29,7 +29,7 @@ public final class ExportCommand extends ClusterClientCommand implements Runnabl
     @Override
     public void run() {
         ExportConfig query = sections.isEmpty() ? new ExportConfig() : new ExportConfig(sections);
-        ExportConfig.Result config = connection.run(query, new BrokerGroupFanOut(connection::note));
+        ExportConfig.Result config = connection.run(query, new BrokerGroupFanOut(connection::printNote));
         connection.show(config, config::yaml);
     }
 }

@@ -29,7 +29,7 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
 
         @Override
         public String kind() {
-            return ConfigSchema.KIND;
+            return ConfigSchema.JSON_KIND;
         }
 
         /** Returns the configuration as the text of a YAML file. */
@@ -42,31 +42,31 @@ public record ExportConfig(List<String> sections) implements ClusterQuery.Admin<
         sections = List.copyOf(sections);
         for (String key : sections) {
             CommandFailure.usageIf(
-                    !ConfigSchema.KEYS.contains(key),
-                    "unknown section '" + key + "'; the sections are " + String.join(", ", ConfigSchema.KEYS));
+                    !ConfigSchema.SECTION_KEYS.contains(key),
+                    "unknown section '" + key + "'; the sections are " + String.join(", ", ConfigSchema.SECTION_KEYS));
         }
     }
 
     /** Exports all sections. */
     public ExportConfig() {
-        this(ConfigSchema.KEYS);
+        this(ConfigSchema.SECTION_KEYS);
     }
 
     @Override
     public Result run(AdminClient admin, BrokerGroupFanOut fanOut) {
         ClusterState cluster = new ClusterState(admin, fanOut);
         ObjectNode all = JsonDocuments.object();
-        ConfigSchema.KEYS.forEach(all::putObject);
+        ConfigSchema.SECTION_KEYS.forEach(all::putObject);
         if (ConfigSchema.needsClusterSettings(sections)) {
             CommandFailure.rejectIf(
-                    !admin.hasSecret()
+                    !admin.hasClusterSecret()
                             && !new DescribeCurrentUser()
                                     .run(admin, fanOut)
                                     .caller()
                                     .getSuperuser(),
                     "only superusers can export cluster settings, namespaces and users: run 'argosy export --sections topics,groups'");
-            ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, fanOut::note);
-            editor.requireAll();
+            ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, fanOut::printNote);
+            editor.requireAllGroups();
             addClusterSettings(editor.read().toBuilder(), all);
         }
         if (sections.contains(ConfigSchema.TOPICS.key())) {

@@ -25,11 +25,11 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 desired,
                 existing.containsKey(name),
                 existing.getOrDefault(name, ConfigureGroupRequest.getDefaultInstance())));
-        for (String name : plan.toPrune(
+        for (String name : plan.namesToPrune(
                 GROUPS,
-                plan.inScope(AccessPermission.Resource.GROUP, cluster.groupNames()),
-                group -> plan.usedBy(client -> client.getGroup().equals(group)))) {
-            plan.requireManage(AccessPermission.Resource.GROUP, name);
+                plan.namesInScope(AccessPermission.Resource.GROUP, cluster.groupNames()),
+                group -> plan.findClientUsing(client -> client.getGroup().equals(group)))) {
+            plan.requireManageAccess(AccessPermission.Resource.GROUP, name);
             plan.add(
                     Change.deletion(GROUPS, name),
                     inAllBrokerGroups(PlannedChange.newBuilder().setDeleteGroup(name)),
@@ -41,12 +41,12 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             Resource<ConfigureGroupRequest, ConfigureGroupRequest.Builder> desired,
             boolean exists,
             ConfigureGroupRequest current) {
-        var changed = desired.changedFrom(current);
-        plan.change(GROUPS, desired, exists, current, changed).ifPresent(change -> {
+        var changed = desired.changedValues(current);
+        plan.planChange(GROUPS, desired, exists, current, changed).ifPresent(change -> {
             ConfigureGroupRequest.Builder request =
                     ConfigureGroupRequest.newBuilder().setName(desired.name());
             changed.forEach(value -> value.applyTo(request));
-            plan.requireManage(AccessPermission.Resource.GROUP, desired.name());
+            plan.requireManageAccess(AccessPermission.Resource.GROUP, desired.name());
             // A consumer may create the consumer group during the run, as soon as its topic exists.
             plan.add(
                     change,
@@ -64,7 +64,7 @@ record GroupPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         try {
             runner.apply(new ConfigureGroup(request), List.of());
         } catch (CommandFailure e) {
-            if (!e.isMissing()) {
+            if (!e.isNotFound()) {
                 throw e;
             }
             // The consumer group was listed, but cannot be altered because it is not stored. That happens if all its

@@ -79,7 +79,7 @@ final class Plan {
                 .addAllGrants(caller.getGrantsList())
                 .build());
         this.featureLevel = cluster.featureLevel();
-        requireLevel("argosy apply", FEATURE_LEVEL_MIN);
+        requireFeatureLevel("argosy apply", FEATURE_LEVEL_MIN);
     }
 
     DesiredConfig desired() {
@@ -137,7 +137,7 @@ final class Plan {
     }
 
     /** Returns the names of the section's resources that the plan creates. */
-    List<String> created(Section<?, ?> section) {
+    List<String> createdNames(Section<?, ?> section) {
         return updates.stream()
                 .flatMap(step -> step.changes().stream())
                 .filter(change -> change.section().equals(section) && change.action() == Change.Action.CREATE)
@@ -162,7 +162,7 @@ final class Plan {
      * @param changed the values that differ from {@code current}
      * @return empty if the resource exists and nothing differs
      */
-    <S, B> Optional<Change> change(
+    <S, B> Optional<Change> planChange(
             Section<S, B> section,
             Resource<S, B> desired,
             boolean exists,
@@ -172,7 +172,7 @@ final class Plan {
             return Optional.empty();
         }
         for (Setting.Value<S, B, ?> value : changed) {
-            requireLevel(
+            requireFeatureLevel(
                     value.location() + ": " + section.describe(desired.name()) + ": "
                             + value.setting().name(),
                     value.setting().level());
@@ -189,10 +189,10 @@ final class Plan {
      * that are not in use. Nothing is deleted if the files lack the whole section, such as topics. Without
      * {@code --prune}, only counts the unlisted resources.
      */
-    List<String> toPrune(Section<?, ?> section, Collection<String> existing, UsageCheck usage) {
+    List<String> namesToPrune(Section<?, ?> section, Collection<String> existing, UsageCheck usage) {
         List<String> removed = new ArrayList<>();
         for (String name : existing) {
-            if (!desired.has(section) || desired.resources(section).containsKey(name)) {
+            if (!desired.hasSection(section) || desired.resources(section).containsKey(name)) {
                 continue;
             }
             if (options.prune) {
@@ -221,7 +221,7 @@ final class Plan {
      * Finds a connected client that uses a resource, according to the predicate. Returns a message that names this
      * client, or empty if there is none.
      */
-    Optional<String> usedBy(Predicate<ClientInfo> uses) {
+    Optional<String> findClientUsing(Predicate<ClientInfo> uses) {
         return cluster.clients().stream()
                 .filter(uses)
                 .findFirst()
@@ -232,7 +232,7 @@ final class Plan {
      * Returns the topics or consumer groups that the caller's files are responsible for: those that it manages, and not
      * those of other teams that it only uses. A caller that manages none, such as a job that detects drift, gets all.
      */
-    List<String> inScope(AccessPermission.Resource type, Collection<String> names) {
+    List<String> namesInScope(AccessPermission.Resource type, Collection<String> names) {
         boolean managesAny = caller.getGrantsList().stream()
                 .anyMatch(grant -> grant.getAction() == AccessPermission.Action.MANAGE.proto()
                         && !grant.getResource().equals("cluster"));
@@ -242,7 +242,7 @@ final class Plan {
     }
 
     /** Rejects the plan if the caller may not change the topic or consumer group. */
-    void requireManage(AccessPermission.Resource type, String name) {
+    void requireManageAccess(AccessPermission.Resource type, String name) {
         if (!options.checkOnly) {
             missingPermission(type, name)
                     .ifPresent(needed -> reject("user " + caller.getUser() + " lacks the permission '" + needed + "'"));
@@ -254,7 +254,7 @@ final class Plan {
                 .filter(needed -> !caller.getSuperuser() && !callerPermissions.allows(caller.getUser(), needed));
     }
 
-    void requireLevel(String subject, int level) {
+    void requireFeatureLevel(String subject, int level) {
         if (!options.checkOnly && featureLevel < level) {
             reject(subject + " requires feature level " + level + ", but a broker group is at level " + featureLevel
                     + ". Upgrade all replicas, then run 'argosy raft features --raise'");

@@ -13,7 +13,7 @@ final class Problems {
     private static final int CHARS_MAX = 600;
 
     /** Characters that look like a space or like nothing, or that control a terminal. */
-    private static final Pattern INVISIBLE = Pattern.compile("[\\p{Z}\\p{Cc}\\p{Cf}&&[^ ]]");
+    private static final Pattern INVISIBLE_CHARS = Pattern.compile("[\\p{Z}\\p{Cc}\\p{Cf}&&[^ ]]");
 
     private final int exitCode;
     private final Set<String> lines = new LinkedHashSet<>();
@@ -25,7 +25,7 @@ final class Problems {
     /** Records a validation error. When the maximum number of errors is reached, stops the validation by throwing. */
     void add(String problem) {
         String shortened = problem.length() > CHARS_MAX ? problem.substring(0, CHARS_MAX) + "..." : problem;
-        lines.add(INVISIBLE
+        lines.add(INVISIBLE_CHARS
                 .matcher(shortened)
                 .replaceAll(
                         found -> TextFormatting.format("<U+%04X>", found.group().codePointAt(0))));

@@ -9,11 +9,14 @@ import java.util.function.Function;
 /**
  * A top-level key of a configuration file, with the settings of its resources.
  *
- * @param noun the word for one resource in messages, such as "topic"
- * @param nameProblem returns why a resource name is invalid
+ * @param resourceLabel the word for one resource in messages, such as "topic"
+ * @param nameValidator returns why a resource name is invalid
  */
 record Section<S, B>(
-        String key, String noun, Function<String, Optional<String>> nameProblem, List<Setting<S, B, ?>> settings) {
+        String key,
+        String resourceLabel,
+        Function<String, Optional<String>> nameValidator,
+        List<Setting<S, B, ?>> settings) {
 
     /** Returns all current settings of one resource. */
     ObjectNode export(S state) {
@@ -24,6 +27,6 @@ record Section<S, B>(
 
     /** Names a resource in a message, as in "topic orders". The cluster has an empty name. */
     String describe(String name) {
-        return name.isEmpty() ? noun : noun + " " + name;
+        return name.isEmpty() ? resourceLabel : resourceLabel + " " + name;
     }
 }

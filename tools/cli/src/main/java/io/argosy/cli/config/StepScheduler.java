@@ -78,12 +78,12 @@ record StepScheduler(ClusterState cluster, ChangeRunner runner, Plan plan) {
         boolean fits = request.getChangesCount() <= TopicLimits.CHECKED_CHANGES_MAX
                 && request.getSerializedSize() <= REQUEST_BYTES_MAX;
         Optional<CheckChangesResponse> response = fits
-                ? CommandFailure.tolerating(
+                ? CommandFailure.emptyOnFailure(
                         CommandFailure::isUnsupported,
                         () -> runner.admin().request(brokerGroup, stub -> stub.checkChanges(request)))
                 : Optional.empty();
         if (response.isEmpty() && request.getChangesCount() > 0) {
-            runner.note("warning: broker group " + brokerGroup.name()
+            runner.printNote("warning: broker group " + brokerGroup.name()
                     + " cannot check quotas and reserves in advance, because "
                     + (fits ? "it runs an older version" : "there are too many changes")
                     + ". It may still reject a change");

@@ -42,14 +42,14 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
                 .forEach((name, desired) -> planTopic(desired, existing.getOrDefault(name, TopicState.ABSENT), later));
         later.forEach(Runnable::run);
 
-        List<String> prunable = plan.inScope(
+        List<String> prunable = plan.namesInScope(
                 AccessPermission.Resource.TOPIC,
                 existing.keySet().stream()
                         .filter(ResourceNames::creatableBySend)
                         .toList());
-        var probe = new TopicUsageProbe(System::nanoTime, Sleeper::sleep, runner::note);
-        for (String name : plan.toPrune(TOPICS, prunable, topic -> reasonToKeep(topic, probe))) {
-            plan.requireManage(AccessPermission.Resource.TOPIC, name);
+        var probe = new TopicUsageProbe(System::nanoTime, Sleeper::sleep, runner::printNote);
+        for (String name : plan.namesToPrune(TOPICS, prunable, topic -> reasonToKeep(topic, probe))) {
+            plan.requireManageAccess(AccessPermission.Resource.TOPIC, name);
             List<String> hosts = existing.getOrDefault(name, TopicState.ABSENT).hosts();
             plan.add(
                     Change.deletion(TOPICS, name),
@@ -69,31 +69,31 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
      * only a limited number of topics per client, so a client that exceeds this number is assumed to use every topic.
      */
     private Optional<String> reasonToKeep(String topic, TopicUsageProbe probe) {
-        return plan.usedBy(client -> client.getTopicsList().contains(topic))
+        return plan.findClientUsing(client -> client.getTopicsList().contains(topic))
                 .or(() -> cluster.clients().stream()
                         .filter(ClientInfo::getMoreTopics)
                         .findFirst()
                         .map(client -> "the connected client " + ControlCharEscaper.escape(client.getClientId())
                                 + " uses more topics than the brokers list. If it does not use this one, run 'argosy"
                                 + " topic delete " + topic + "'"))
-                .or(() -> probe.describeUse(topic, !plan.options().checkOnly(), () -> cluster.topicUse(topic))
+                .or(() -> probe.describeUse(topic, !plan.options().checkOnly(), () -> cluster.describeTopicUsage(topic))
                         .map(use -> use + ". To delete it anyway, run 'argosy topic delete "
-                                + ShellQuoting.quoteLast(topic) + "'"));
+                                + ShellQuoting.quoteLastArgument(topic) + "'"));
     }
 
     /** Adds a step that lowers the topic's reserve at once, and leaves any other step to {@code later}. */
     private void planTopic(
             Resource<TopicState, AlterTopicRequest.Builder> desired, TopicState current, List<Runnable> later) {
         if (!current.exists() && !ResourceNames.creatableBySend(desired.name())) {
-            runner.note("note: topic " + desired.name()
+            runner.printNote("note: topic " + desired.name()
                     + " is skipped, because the brokers have not created it yet; apply the file again when it exists");
             return;
         }
-        var changed = desired.changedFrom(current);
+        var changed = desired.changedValues(current);
         if (current.exists() && changed.isEmpty()) {
             return;
         }
-        plan.requireManage(AccessPermission.Resource.TOPIC, desired.name());
+        plan.requireManageAccess(AccessPermission.Resource.TOPIC, desired.name());
         List<String> hosts = hosts(desired, current);
         Optional<String> problem = problem(desired, current, hosts);
         if (problem.isPresent()) {
@@ -105,7 +105,7 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         } else {
             // The topic frees a reserve in its current broker groups, but needs one in the added broker groups.
             var settings = TopicUpdate.withoutPlacement(desired);
-            addStep(settings, settings.changedFrom(current), current, current.hosts());
+            addStep(settings, settings.changedValues(current), current, current.hosts());
             var placement = changed.stream().filter(TopicUpdate::isPlacement).toList();
             later.add(() -> addStep(desired, placement, current, hosts));
         }
@@ -117,9 +117,9 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
             TopicState current,
             List<String> hosts) {
         TopicUpdate update = new TopicUpdate(cluster, runner, desired, current, hosts);
-        plan.change(TOPICS, desired, current.exists(), current, shown)
+        plan.planChange(TOPICS, desired, current.exists(), current, shown)
                 .ifPresent(change ->
-                        plan.add(change, plan.options().checkOnly() ? Map.of() : update.effects(), update::run));
+                        plan.add(change, plan.options().checkOnly() ? Map.of() : update.plannedChanges(), update::run));
     }
 
     /**
@@ -133,8 +133,8 @@ record TopicPlanner(AdminClient admin, ClusterState cluster, ChangeRunner runner
         }
         int count = desired.get(BROKER_GROUP_COUNT).map(Setting.Value::value).orElse(1);
         List<String> hosts = new ArrayList<>(current.hosts());
-        for (String name :
-                BrokerGroupChooser.names(BrokerGroupChooser.hostsFor(desired.name(), cluster.brokerGroups()))) {
+        for (String name : BrokerGroupChooser.names(
+                BrokerGroupChooser.candidatesForTopic(desired.name(), cluster.brokerGroups()))) {
             if (hosts.size() < count && !hosts.contains(name)) {
                 hosts.add(name);
             }

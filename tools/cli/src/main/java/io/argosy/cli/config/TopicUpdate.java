@@ -30,7 +30,7 @@ record TopicUpdate(
         ClusterState cluster,
         ChangeRunner runner,
         Resource<TopicState, AlterTopicRequest.Builder> desired,
-        TopicState before,
+        TopicState oldState,
         List<String> hosts) {
 
     /** Returns whether the value decides the number of the topic's queues or their broker groups. */
@@ -52,12 +52,12 @@ record TopicUpdate(
     }
 
     /** Returns what {@link #run} changes in each broker group. */
-    Map<String, PlannedChange> effects() {
-        AlterTopicRequest request = request(before);
+    Map<String, PlannedChange> plannedChanges() {
+        AlterTopicRequest request = request(oldState);
         Map<String, PlannedChange> effects = new HashMap<>();
-        if (!before.exists()) {
-            List<String> order =
-                    BrokerGroupChooser.names(BrokerGroupChooser.hostsFor(desired.name(), cluster.brokerGroups(hosts)));
+        if (!oldState.exists()) {
+            List<String> order = BrokerGroupChooser.names(
+                    BrokerGroupChooser.candidatesForTopic(desired.name(), cluster.brokerGroups(hosts)));
             List<Integer> shares = TopicPlacementPolicy.divideQueues(request.getQueueCount(), order.size());
             for (int i = 0; i < order.size(); i++) {
                 effects.put(
@@ -68,28 +68,28 @@ record TopicUpdate(
             }
             return effects;
         }
-        List<String> added = before.missingIn(hosts);
+        List<String> added = oldState.missingIn(hosts);
         SpreadTopicRequest spread = added.isEmpty()
                 ? SpreadTopicRequest.getDefaultInstance()
                 : TopicBrokerGroupSpreader.request(
                         runner.admin(),
-                        new BrokerGroupFanOut(runner::note),
+                        new BrokerGroupFanOut(runner::printNote),
                         desired.name(),
-                        cluster.brokerGroups(before.hosts()),
+                        cluster.brokerGroups(oldState.hosts()),
                         addedQueues());
-        SortedMap<String, TopicInfo> places = new TreeMap<>(before.byBrokerGroup());
+        SortedMap<String, TopicInfo> places = new TreeMap<>(oldState.byBrokerGroup());
         added.forEach(host -> places.put(host, spread.getLike()));
         new TopicChangePlanner(request, places)
                 .requests(0)
                 .forEach((host, alter) -> effects.put(
                         host,
                         added.contains(host)
-                                ? altered(spread, alter)
+                                ? plannedAlteration(spread, alter)
                                 : PlannedChange.newBuilder().setTopic(alter).build()));
         return effects;
     }
 
-    private static PlannedChange altered(SpreadTopicRequest spread, AlterTopicRequest alter) {
+    private static PlannedChange plannedAlteration(SpreadTopicRequest spread, AlterTopicRequest alter) {
         TopicInfo.Builder like = spread.getLike().toBuilder().clearType();
         like.setQueueCount(Math.max(like.getQueueCount(), alter.getQueueCount()));
         if (alter.hasReserveBytes()) {
@@ -101,9 +101,9 @@ record TopicUpdate(
     }
 
     void run() {
-        List<String> added = before.missingIn(hosts);
-        if (!before.exists()) {
-            create(request(before));
+        List<String> added = oldState.missingIn(hosts);
+        if (!oldState.exists()) {
+            create(request(oldState));
         } else if (!added.isEmpty()) {
             // The added broker groups copy the settings, and may not accept the old type or reserve.
             alter(request(cluster.topic(desired.name())).toBuilder()
@@ -115,26 +115,26 @@ record TopicUpdate(
                             runner.admin(),
                             fanOut,
                             desired.name(),
-                            cluster.brokerGroups(before.hosts()),
+                            cluster.brokerGroups(oldState.hosts()),
                             cluster.brokerGroups(added),
                             addedQueues()));
         }
-        alter(request(added.isEmpty() ? before : cluster.topic(desired.name())));
+        alter(request(added.isEmpty() ? oldState : cluster.topic(desired.name())));
     }
 
     /** Returns the queues for each added broker group, rounded down. The remaining queues are added afterwards. */
     private OptionalInt addedQueues() {
-        int queues = request(before).getQueueCount();
+        int queues = request(oldState).getQueueCount();
         return queues == 0
                 ? OptionalInt.empty()
                 : OptionalInt.of(Math.min(
                         queues / hosts.size(),
-                        (queues - before.queues()) / before.missingIn(hosts).size()));
+                        (queues - oldState.queues()) / oldState.missingIn(hosts).size()));
     }
 
     private AlterTopicRequest request(TopicState current) {
         AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder().setName(desired.name());
-        desired.changedFrom(current).forEach(value -> value.applyTo(request));
+        desired.changedValues(current).forEach(value -> value.applyTo(request));
         return request.build();
     }
 

@@ -28,14 +28,14 @@ public record CliEnvironment(Map<String, String> environment, Optional<ProfileSt
     }
 
     /** Returns the value of {@code ARGOSY_PROFILE}. */
-    public Optional<String> profileOfShell() {
-        return ConnectionOptionDefaults.in(environment).of("profile");
+    public Optional<String> profileFromEnv() {
+        return ConnectionOptionDefaults.fromEnvironment(environment).of("profile");
     }
 
     /** Returns the name of the profile that commands use if {@code --profile} is omitted. */
     public Optional<String> current() {
-        return profiles.flatMap(all -> profileOfShell().or(all::current))
-                .filter(name -> !name.equals(ProfileStore.NONE));
+        return profiles.flatMap(all -> profileFromEnv().or(all::current))
+                .filter(name -> !name.equals(ProfileStore.NO_PROFILE));
     }
 
     /** Returns the profiles, or fails with a usage error if there is no profile directory. */

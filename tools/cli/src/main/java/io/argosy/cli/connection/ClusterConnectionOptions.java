@@ -186,7 +186,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
      */
     public void noteIfEmptyForUser(List<?> items) {
         if (items.isEmpty() && secretFile().isEmpty() && hasAdminCredentials()) {
-            note("argosy: the list is empty, but it includes only resources for which this user has the"
+            printNote("argosy: the list is empty, but it includes only resources for which this user has the"
                     + " describe permission. 'argosy user whoami' shows the user's permissions");
         }
     }
@@ -218,12 +218,12 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     }
 
     /** Sets a longer default timeout, which applies unless {@code --timeout} was given. */
-    public void timeoutUnlessGiven(Duration longer) {
-        timeout = givenTimeout().orElse(longer);
+    public void setDefaultTimeout(Duration longer) {
+        timeout = explicitTimeout().orElse(longer);
     }
 
     /** Returns the value of {@code --timeout}, or empty if the option was not given. */
-    public Optional<Duration> givenTimeout() {
+    public Optional<Duration> explicitTimeout() {
         return Optional.ofNullable(timeout);
     }
 
@@ -241,8 +241,8 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     public ClusterConnectionConfig config() {
         Optional<PemFiles> certificate =
                 tls.certificate().map(files -> new PemFiles(files.certificateChain(), files.key()));
-        var encryption =
-                new ClusterConnectionConfig.Tls(tls.isOn(), tls.isInsecure(), tls.caFile(), certificate, tls.problem());
+        var encryption = new ClusterConnectionConfig.Tls(
+                tls.isEnabled(), tls.isInsecure(), tls.caFile(), certificate, tls.problem());
         return new ClusterConnectionConfig(
                 endpoints(),
                 defaults().profile(),
@@ -279,7 +279,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
     @Override
     public void onRetry(String problem) {
         if (output().isTable()) {
-            note("argosy: " + problem + "; retrying for " + Durations.format(timeout()));
+            printNote("argosy: " + problem + "; retrying for " + Durations.format(timeout()));
         }
     }
 

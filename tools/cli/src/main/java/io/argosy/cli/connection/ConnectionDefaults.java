@@ -20,7 +20,7 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
      * example, {@code --user} causes the profile's {@code secret-file} and {@code user-secret-file} to be ignored.
      * Otherwise the command would log in with the cluster secret or with another user's secret.
      */
-    private static final Map<String, List<String>> SUPPRESSED_BY = Map.of(
+    private static final Map<String, List<String>> OVERRIDING_OPTIONS = Map.of(
             "secret-file", List.of("user", "tls-certificate"),
             "user", List.of("tls-certificate"),
             "user-secret-file", List.of("user", "tls-certificate"),
@@ -39,11 +39,12 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
 
     /** Determines which profile and environment variables supply the omitted connection options of a parsed command. */
     static ConnectionDefaults of(CommandSpec command, CliEnvironment around) {
-        ConnectionOptionDefaults environment = ConnectionOptionDefaults.in(around.environment());
-        Optional<String> named = ConnectionOptionDefaults.given(command, "profile");
-        if (named.isPresent() && !named.get().equals(ProfileStore.NONE)) {
-            ConnectionProfile profile = around.requireProfiles().readForUse(named.get());
-            return new ConnectionDefaults(command, ConnectionOptionDefaults.in(Map.of()), Optional.of(profile));
+        ConnectionOptionDefaults environment = ConnectionOptionDefaults.fromEnvironment(around.environment());
+        Optional<String> named = ConnectionOptionDefaults.commandLineValue(command, "profile");
+        if (named.isPresent() && !named.get().equals(ProfileStore.NO_PROFILE)) {
+            ConnectionProfile profile = around.requireProfiles().readForConnecting(named.get());
+            return new ConnectionDefaults(
+                    command, ConnectionOptionDefaults.fromEnvironment(Map.of()), Optional.of(profile));
         }
         boolean without = named.isPresent()
                 || hasExplicitAddress(command)
@@ -53,7 +54,7 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
                 environment,
                 without
                         ? Optional.empty()
-                        : around.current().map(name -> around.requireProfiles().readForUse(name)));
+                        : around.current().map(name -> around.requireProfiles().readForConnecting(name)));
     }
 
     /**
@@ -61,17 +62,18 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
      */
     private static boolean hasExplicitAddress(CommandSpec command) {
         OptionSpec admin = command.findOption("--admin");
-        return ConnectionOptionDefaults.given(command, "endpoints").isPresent() || (admin != null && admin.required());
+        return ConnectionOptionDefaults.commandLineValue(command, "endpoints").isPresent()
+                || (admin != null && admin.required());
     }
 
     @Override
     public Optional<String> of(String option) {
-        return environment.of(option).or(() -> ofProfile(option));
+        return environment.of(option).or(() -> profileValue(option));
     }
 
-    private Optional<String> ofProfile(String option) {
-        boolean overridden = SUPPRESSED_BY.getOrDefault(option, List.of()).stream()
-                .anyMatch(other -> ConnectionOptionDefaults.given(command, other)
+    private Optional<String> profileValue(String option) {
+        boolean overridden = OVERRIDING_OPTIONS.getOrDefault(option, List.of()).stream()
+                .anyMatch(other -> ConnectionOptionDefaults.commandLineValue(command, other)
                         .or(() -> environment.of(other))
                         .isPresent());
         return overridden
@@ -94,15 +96,15 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
      * default.
      */
     public String origin(String option) {
-        if (ConnectionOptionDefaults.given(command, option)
+        if (ConnectionOptionDefaults.commandLineValue(command, option)
                 .filter(value -> !value.equals("false"))
                 .isPresent()) {
             return "option";
         }
         if (environment.of(option).isPresent()) {
-            return ConnectionOptionDefaults.variable(option);
+            return ConnectionOptionDefaults.variableName(option);
         }
-        return ofProfile(option)
+        return profileValue(option)
                 .flatMap(value -> profile())
                 .map("profile "::concat)
                 .orElse("default");

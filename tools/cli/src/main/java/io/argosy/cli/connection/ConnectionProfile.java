@@ -46,7 +46,7 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
             Set.of("secret-file", "user-secret-file", "tls-ca", "tls-certificate", "tls-key");
 
     private static final Set<String> FLAGS = Set.of("tls", "tls-insecure");
-    private static final String RUNS_IN = "runs-in";
+    private static final String CLUSTER_DIR_KEY = "runs-in";
 
     /**
      * Validates the options.
@@ -79,14 +79,14 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
      */
     static ConnectionProfile read(String name, Path file, Path home) {
         List<String> keys = new ArrayList<>(OPTIONS);
-        keys.add(RUNS_IN);
+        keys.add(CLUSTER_DIR_KEY);
         try {
             Map<String, String> values = new HashMap<>(
-                    YamlFile.parse(file.toString(), TextFileDecoder.read(file)).texts(keys));
+                    YamlFile.parse(file.toString(), TextFileDecoder.read(file)).valuesByKey(keys));
             values.values().removeIf(String::isBlank);
             values.replaceAll((key, text) -> FILE_OPTIONS.contains(key) ? path(text, file, home) : text);
             Optional<Path> clusterDirectory =
-                    Optional.ofNullable(values.remove(RUNS_IN)).map(Path::of);
+                    Optional.ofNullable(values.remove(CLUSTER_DIR_KEY)).map(Path::of);
             return new ConnectionProfile(name, values, clusterDirectory);
         } catch (IOException e) {
             throw CommandFailure.usage("cannot read the profile " + file + ": " + FileErrorText.of(e));
@@ -107,7 +107,7 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
     String yaml() {
         StringBuilder text = new StringBuilder();
         OPTIONS.stream().filter(options::containsKey).forEach(key -> line(text, key, options.getOrDefault(key, "")));
-        clusterDirectory.ifPresent(directory -> line(text, RUNS_IN, directory.toString()));
+        clusterDirectory.ifPresent(directory -> line(text, CLUSTER_DIR_KEY, directory.toString()));
         return text.toString();
     }
 
@@ -130,7 +130,7 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
     private static boolean hasProcess(Path directory) {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.pid")) {
             for (Path file : files) {
-                if (isServer(file, directory)) {
+                if (isServerRunning(file, directory)) {
                     return true;
                 }
             }
@@ -144,7 +144,7 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
      * Returns whether the PID file names a running Argosy server. Checks the process's command line, because the PID
      * may have been reused.
      */
-    private static boolean isServer(Path pidFile, Path directory) throws IOException {
+    private static boolean isServerRunning(Path pidFile, Path directory) throws IOException {
         try {
             return ProcessHandle.of(Long.parseLong(Files.readString(pidFile).strip()))
                     .flatMap(process -> process.info().commandLine())

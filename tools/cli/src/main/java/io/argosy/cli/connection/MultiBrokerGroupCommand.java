@@ -16,7 +16,7 @@ public abstract class MultiBrokerGroupCommand extends ClusterClientCommand imple
     @Override
     public final Integer call() {
         validateArgs();
-        BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::note);
+        BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::printNote);
         try (AdminClient admin = connection.admin()) {
             run(admin, fanOut);
         }

@@ -26,12 +26,12 @@ import java.util.stream.Stream;
 public final class ProfileStore {
 
     /** The reserved name that means "use no profile". */
-    public static final String NONE = "none";
+    public static final String NO_PROFILE = "none";
 
-    private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._-]{0,63}");
+    private static final Pattern NAME_PATTERN = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._-]{0,63}");
     private static final String EXTENSION = ".yaml";
-    private static final String CHOSEN_FILE = "chosen";
-    private static final String STARTED_FILE = "started";
+    private static final String SELECTED_PROFILE_FILE = "chosen";
+    private static final String LOCAL_PROFILE_FILE = "started";
 
     private final Path directory;
     private final Path home;
@@ -43,27 +43,27 @@ public final class ProfileStore {
 
     /** Returns the profiles in the XDG configuration directory, or empty if the user has no home directory. */
     public static Optional<ProfileStore> of(Map<String, String> environment, String systemHome) {
-        Optional<Path> home = absolute(environment.getOrDefault("HOME", "")).or(() -> absolute(systemHome));
-        return absolute(environment.getOrDefault("XDG_CONFIG_HOME", ""))
+        Optional<Path> home = absolutePath(environment.getOrDefault("HOME", "")).or(() -> absolutePath(systemHome));
+        return absolutePath(environment.getOrDefault("XDG_CONFIG_HOME", ""))
                 .or(() -> home.map(path -> path.resolve(".config")))
                 .map(config -> new ProfileStore(config.resolve("argosy"), home.orElse(config)));
     }
 
-    private static Optional<Path> absolute(String text) {
+    private static Optional<Path> absolutePath(String text) {
         return Optional.of(Path.of(text)).filter(Path::isAbsolute);
     }
 
     /** Returns the path of the profile's file, which need not exist. */
     public Path file(String name) {
         CommandFailure.usageIf(
-                !isName(name),
-                "invalid profile name '" + name + "': use up to 64 letters, digits, '.', '_' and '-'. The name '" + NONE
-                        + "' is reserved");
+                !isValidName(name),
+                "invalid profile name '" + name + "': use up to 64 letters, digits, '.', '_' and '-'. The name '"
+                        + NO_PROFILE + "' is reserved");
         return directory.resolve(name + EXTENSION);
     }
 
-    private static boolean isName(String name) {
-        return NAME.matcher(name).matches() && !name.equals(NONE);
+    private static boolean isValidName(String name) {
+        return NAME_PATTERN.matcher(name).matches() && !name.equals(NO_PROFILE);
     }
 
     /** Returns the profile names in alphabetical order. */
@@ -75,7 +75,7 @@ public final class ProfileStore {
             return files.map(file -> file.getFileName().toString())
                     .filter(name -> name.endsWith(EXTENSION))
                     .map(name -> name.substring(0, name.length() - EXTENSION.length()))
-                    .filter(ProfileStore::isName)
+                    .filter(ProfileStore::isValidName)
                     .sorted()
                     .toList();
         } catch (IOException e) {
@@ -101,7 +101,7 @@ public final class ProfileStore {
      * Reads a profile in order to connect with it. Fails if the profile belongs to a locally started cluster that has
      * stopped, because another cluster may now listen at the same address.
      */
-    ConnectionProfile readForUse(String name) {
+    ConnectionProfile readForConnecting(String name) {
         ConnectionProfile profile = read(name);
         if (profile.isClusterStopped()) {
             throw CommandFailure.unreachable("the cluster of profile '" + name + "' is not running (data in "
@@ -113,7 +113,8 @@ public final class ProfileStore {
 
     /** Returns the name of the profile that commands use by default. */
     public Optional<String> current() {
-        return nameIn(CHOSEN_FILE).or(() -> nameIn(STARTED_FILE).filter(this::isClusterRunning));
+        return readProfileName(SELECTED_PROFILE_FILE)
+                .or(() -> readProfileName(LOCAL_PROFILE_FILE).filter(this::isClusterRunning));
     }
 
     /**
@@ -121,7 +122,9 @@ public final class ProfileStore {
      * there is none.
      */
     Optional<ConnectionProfile> stoppedProfile() {
-        return nameIn(STARTED_FILE).flatMap(this::localProfile).filter(ConnectionProfile::isClusterStopped);
+        return readProfileName(LOCAL_PROFILE_FILE)
+                .flatMap(this::localProfile)
+                .filter(ConnectionProfile::isClusterStopped);
     }
 
     private boolean isClusterRunning(String name) {
@@ -145,14 +148,14 @@ public final class ProfileStore {
     /**
      * Selects the default profile.
      *
-     * @param name the profile's name, or {@link #NONE} to use no profile
+     * @param name the profile's name, or {@link #NO_PROFILE} to use no profile
      */
     public void setDefault(String name) {
-        if (name.equals(NONE)) {
-            delete(directory.resolve(CHOSEN_FILE));
-            delete(directory.resolve(STARTED_FILE));
+        if (name.equals(NO_PROFILE)) {
+            delete(directory.resolve(SELECTED_PROFILE_FILE));
+            delete(directory.resolve(LOCAL_PROFILE_FILE));
         } else {
-            write(directory.resolve(CHOSEN_FILE), read(name).name() + "\n");
+            write(directory.resolve(SELECTED_PROFILE_FILE), read(name).name() + "\n");
         }
     }
 
@@ -164,8 +167,8 @@ public final class ProfileStore {
     /** Deletes the profile, and deselects it if it is the default. */
     public void remove(String name) {
         Path file = existingFile(name);
-        for (String choice : List.of(CHOSEN_FILE, STARTED_FILE)) {
-            if (nameIn(choice).equals(Optional.of(name))) {
+        for (String choice : List.of(SELECTED_PROFILE_FILE, LOCAL_PROFILE_FILE)) {
+            if (readProfileName(choice).equals(Optional.of(name))) {
                 delete(directory.resolve(choice));
             }
         }
@@ -180,32 +183,33 @@ public final class ProfileStore {
      * @param defaultIsTaken whether a cluster is listening at the address that commands use without a profile
      * @return the name under which the profile was saved
      */
-    public String saveStarted(ConnectionProfile wanted, BooleanSupplier defaultIsTaken) {
+    public String saveLocalCluster(ConnectionProfile wanted, BooleanSupplier defaultIsTaken) {
         try (FileChannel lock = FileChannel.open(
                 Files.createDirectories(directory).resolve(".lock"),
                 StandardOpenOption.CREATE,
                 StandardOpenOption.WRITE)) {
             lock.lock(); // Clusters that start at the same moment must not take the same name.
             String name = nameFor(wanted);
-            boolean chosenHasEnded =
-                    nameIn(CHOSEN_FILE).filter(this::isClusterStopped).isPresent();
-            Optional<String> before = nameIn(STARTED_FILE).filter(this::isClusterRunning);
+            boolean chosenHasEnded = readProfileName(SELECTED_PROFILE_FILE)
+                    .filter(this::isClusterStopped)
+                    .isPresent();
+            Optional<String> before = readProfileName(LOCAL_PROFILE_FILE).filter(this::isClusterRunning);
             save(new ConnectionProfile(name, wanted.options(), wanted.clusterDirectory()));
             if (chosenHasEnded) {
                 setDefault(name);
             }
             if (wanted.endpoints().equals(ClusterConnectionOptions.ENDPOINTS_DEFAULT)) {
-                write(directory.resolve(STARTED_FILE), name + "\n");
+                write(directory.resolve(LOCAL_PROFILE_FILE), name + "\n");
             } else if (before.isEmpty() || before.get().equals(name)) {
                 if (defaultIsTaken.getAsBoolean()) {
-                    delete(directory.resolve(STARTED_FILE));
+                    delete(directory.resolve(LOCAL_PROFILE_FILE));
                 } else {
-                    write(directory.resolve(STARTED_FILE), name + "\n");
+                    write(directory.resolve(LOCAL_PROFILE_FILE), name + "\n");
                 }
             }
             return name;
         } catch (IOException e) {
-            throw cannotWrite(directory, e);
+            throw writeFailure(directory, e);
         }
     }
 
@@ -223,7 +227,7 @@ public final class ProfileStore {
         return name;
     }
 
-    private Optional<String> nameIn(String choice) {
+    private Optional<String> readProfileName(String choice) {
         Path file = directory.resolve(choice);
         try {
             return Files.exists(file)
@@ -241,7 +245,7 @@ public final class ProfileStore {
             Files.createDirectories(directory);
             Files.move(Files.writeString(temporary, text), file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw cannotWrite(file, e);
+            throw writeFailure(file, e);
         }
     }
 
@@ -253,7 +257,7 @@ public final class ProfileStore {
         }
     }
 
-    private static CommandFailure cannotWrite(Path where, IOException failure) {
+    private static CommandFailure writeFailure(Path where, IOException failure) {
         return CommandFailure.failed("cannot write " + where + ": " + FileErrorText.of(failure));
     }
 }

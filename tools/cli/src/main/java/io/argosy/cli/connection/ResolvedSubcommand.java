@@ -33,7 +33,7 @@ public record ResolvedSubcommand(CommandLine command, List<String> name, List<St
     }
 
     /** Returns whether the command accepts the cluster connection options. */
-    public boolean talksToCluster() {
+    public boolean connectsToCluster() {
         return command.getCommandSpec().findOption("--secret-file") != null;
     }
 

@@ -18,7 +18,7 @@ public abstract class SingleBrokerGroupCommand extends ClusterClientCommand impl
     public final void run() {
         validateArgs();
         try (AdminClient admin = connection.admin()) {
-            run(admin, selectGroup(admin, brokerGroup.fanOut(connection::note)));
+            run(admin, selectGroup(admin, brokerGroup.fanOut(connection::printNote)));
         }
     }
 

@@ -63,7 +63,7 @@ public final class DlqCommand extends ParentCommand {
         @Override
         protected void run(AdminClient admin, BrokerGroupFanOut fanOut) {
             var rows = new CountDeadLetters(group).run(admin, fanOut);
-            rows.items().removeIf(row -> pendingOnly && row.pending().orElse(row.all()) == 0);
+            rows.items().removeIf(row -> pendingOnly && row.pending().orElse(row.total()) == 0);
             connection.output().list(rows);
         }
     }
@@ -96,7 +96,7 @@ public final class DlqCommand extends ParentCommand {
                     id != null && deadLetters.isEmpty(),
                     "consumer group " + group + " has no dead-letter message with the ID " + id);
             if (deadLetters.isEmpty() && connection.output().isTable()) {
-                connection.note("argosy: there are no dead-letter messages for consumer group " + group);
+                connection.printNote("argosy: there are no dead-letter messages for consumer group " + group);
             }
             connection
                     .output()

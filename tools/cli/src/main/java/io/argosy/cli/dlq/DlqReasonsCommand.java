@@ -34,15 +34,15 @@ final class DlqReasonsCommand extends ClusterClientCommand implements Runnable {
     @Override
     public void run() {
         CommandFailure.usageIf(count < 1, "--count must be 1 or more");
-        var found =
-                new CountFailureReasons(group, count).run(connection.config(), new BrokerGroupFanOut(connection::note));
+        var found = new CountFailureReasons(group, count)
+                .run(connection.config(), new BrokerGroupFanOut(connection::printNote));
         long again = found.readCount()
                 - found.causes().stream()
                         .mapToLong(CountFailureReasons.CauseCount::count)
                         .sum();
         connection.show(
                 found,
-                () -> "looked at " + found.readCount() + " of " + found.stored() + " dead letters of " + group
+                () -> "looked at " + found.readCount() + " of " + found.storedCount() + " dead letters of " + group
                         + (again == 0 ? "" : "; " + again + " failed again after a redrive, and are counted once")
                         + System.lineSeparator()
                         + (found.causes().isEmpty()

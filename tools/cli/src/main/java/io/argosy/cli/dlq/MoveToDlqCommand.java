@@ -51,7 +51,7 @@ final class MoveToDlqCommand extends SingleBrokerGroupCommand {
     @Override
     protected Group selectGroup(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<Group> places = fanOut.groupsHosting(admin, topic);
-        fanOut.requireAll("may have the message");
+        fanOut.requireAllAvailable("may have the message");
         return AdminClient.requireSingle(places);
     }
 

@@ -78,7 +78,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     + newline
                     + String.join(newline, notes(group))
                     + newline
-                    + TerminalTable.of(DescribeGroup.PROGRESS, group.queues());
+                    + TerminalTable.of(DescribeGroup.OFFSET_FIELDS, group.queues());
             return group.failingMessages().isEmpty()
                     ? text
                     : text + newline
@@ -95,23 +95,23 @@ public final class ConsumerGroupCommand extends ParentCommand {
                 if (response.hasRemotingMode()) {
                     notes.add(GroupSettingsCommands.remotingNote(response.getSettings()));
                 }
-                if (group.conflicts().isEmpty() && !group.broadcasting()) {
+                if (group.conflicts().isEmpty() && !group.isBroadcasting()) {
                     notes.addAll(filterNotes(response.getFiltersList()));
                 }
-                response.getRefusedFiltersList().forEach(filter -> notes.add(rejectedNote(filter)));
+                response.getRefusedFiltersList().forEach(filter -> notes.add(rejectedFilterNote(filter)));
                 response.getAbsentFiltersList().forEach(filter -> notes.add(offlineFilterNote(filter)));
             }
             group.conflicts().stream()
                     .flatMap(conflict -> ConsumerConflictIssues.of(name, conflict).stream())
-                    .forEach(issue ->
-                            notes.add("!! " + ControlCharEscaper.escape(issue.description() + " " + issue.next())));
-            if (group.broadcasting()) {
+                    .forEach(issue -> notes.add(
+                            "!! " + ControlCharEscaper.escape(issue.description() + " " + issue.suggestedFix())));
+            if (group.isBroadcasting()) {
                 notes.add("broadcasting consumers store their own offsets, so the broker cannot show their lag");
             }
             group.retries()
                     .filter(RetryBacklog::hasMessages)
                     .ifPresent(retries -> notes.add("pending retries of remoting consumers: " + retries.messages()
-                            + ", due now: " + retries.due()));
+                            + ", due now: " + retries.dueCount()));
             group.failures().forEach(failure -> notes.add(failureNote(failure.failure())));
             return notes;
         }
@@ -146,7 +146,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     .toList();
         }
 
-        private static String rejectedNote(RefusedFilter filter) {
+        private static String rejectedFilterNote(RefusedFilter filter) {
             return "!! topic " + filter.getTopic() + ": client " + ControlCharEscaper.escape(filter.getClientId())
                     + " receives nothing, because its filter was rejected: " + (filter.getSql() ? "SQL " : "tags ")
                     + ControlCharEscaper.escape(filter.getExpression()) + ": "

@@ -38,7 +38,7 @@ final class DeleteGroupCommand extends MultiBrokerGroupCommand {
 
     @Override
     protected void validateArgs() {
-        confirmation.require(
+        confirmation.requireConfirmed(
                 connection.cluster(),
                 () -> "this deletes consumer group " + name + " and its offsets"
                         + (permanently

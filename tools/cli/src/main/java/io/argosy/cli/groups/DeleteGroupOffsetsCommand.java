@@ -32,7 +32,7 @@ final class DeleteGroupOffsetsCommand extends ClusterChangeCommand {
 
     @Override
     protected ClusterChange change() {
-        confirmation.require(
+        confirmation.requireConfirmed(
                 connection.cluster(),
                 () -> "this deletes the offsets of consumer group " + name + " for topic " + topic);
         return new DeleteGroupOffsets(name, topic);

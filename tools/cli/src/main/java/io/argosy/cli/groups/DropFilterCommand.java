@@ -42,7 +42,7 @@ final class DropFilterCommand extends MultiBrokerGroupCommand {
 
     @Override
     protected void validateArgs() {
-        confirmation.require(
+        confirmation.requireConfirmed(
                 connection.cluster(),
                 () -> "consumer group " + name
                         + " will never receive the pending messages that match only this filter");

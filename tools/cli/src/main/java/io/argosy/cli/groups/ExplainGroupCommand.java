@@ -79,7 +79,7 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
     public Integer call() {
         CommandFailure.usageIf(lagThreshold.toSeconds() < 1, "--lag-threshold must be 1s or more");
         try (AdminClient admin = connection.admin()) {
-            var described = read(admin, new DescribeGroup(name)).merged();
+            var described = runQuery(admin, new DescribeGroup(name)).mergedResponse();
             List<Group> groups = admin.groups();
             LagSample first = sample(admin, groups);
             Sleeper.sleep(first.stats.hasStats() ? sampleInterval : Duration.ZERO);
@@ -89,26 +89,27 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
                         "the brokers did not report consumer lag. Either there is no leader, or the brokers run an"
                                 + " older version; check 'argosy raft status'");
             }
-            var clients = read(admin, new ListClients(name)).items();
-            var deadLetters = read(admin, new CountDeadLetters(name)).items();
+            var clients = runQuery(admin, new ListClients(name)).items();
+            var deadLetters = runQuery(admin, new CountDeadLetters(name)).items();
             List<HealthIssue> clusterIssues = new ArrayList<>();
             groups.forEach(brokerGroup -> clusterIssues.addAll(leaderIssues(admin, brokerGroup)));
-            GroupMeasurements measurements = GroupMeasurements.between(
+            GroupMeasurements measurements = GroupMeasurements.fromSamples(
                             name, first.stats, second.stats, (second.nanos - first.nanos) / 1e9)
-                    .withDetails(ListClients.disconnected(clients), described);
+                    .withDetails(ListClients.disconnectedConsumers(clients), described);
             return show(
-                    ConsumerGroupHealthRules.explain(measurements, CountDeadLetters.sums(deadLetters), clusterIssues),
+                    ConsumerGroupHealthRules.explain(
+                            measurements, CountDeadLetters.totalsByGroup(deadLetters), clusterIssues),
                     timeUntilLagging(measurements, lagThreshold));
         }
     }
 
-    private static <R extends QueryResult> R read(AdminClient admin, ClusterQuery.Admin<R> query) {
+    private static <R extends QueryResult> R runQuery(AdminClient admin, ClusterQuery.Admin<R> query) {
         try {
             return query.run(admin, new BrokerGroupFanOut(warning -> {}));
         } catch (CommandFailure e) {
             // Report a rejection as "not found": it means that the consumer group does not exist or is hidden from this
             // user.
-            throw e.isRejected() ? CommandFailure.missing(e.getMessage()) : e;
+            throw e.isRejected() ? CommandFailure.notFound(e.getMessage()) : e;
         }
     }
 
@@ -154,8 +155,8 @@ final class ExplainGroupCommand extends ClusterClientCommand implements Callable
             for (HealthIssue reason : reasons) {
                 lines.add((reason.kind().level() == Severity.WRONG ? "!! " : "")
                         + ControlCharEscaper.escape(reason.description()));
-                if (!reason.next().isEmpty()) {
-                    lines.add("   " + ControlCharEscaper.escape(reason.next()));
+                if (!reason.suggestedFix().isEmpty()) {
+                    lines.add("   " + ControlCharEscaper.escape(reason.suggestedFix()));
                 }
             }
             if (lateIn.filter(time -> !time.isZero()).isPresent()) {

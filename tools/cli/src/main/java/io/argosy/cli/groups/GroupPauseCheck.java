@@ -44,12 +44,12 @@ public final class GroupPauseCheck {
             return admin
                     .inParallel(
                             admin.groups(),
-                            brokerGroup -> CommandFailure.unlessMissing(
+                            brokerGroup -> CommandFailure.emptyIfNotFound(
                                     () -> admin.requestOnce(brokerGroup, stub -> stub.describeGroup(request))
                                             .getSettings()))
                     .stream()
                     .flatMap(settings -> settings.get().stream())
-                    .flatMap(settings -> GroupSettingsFormat.paused(settings).stream())
+                    .flatMap(settings -> GroupSettingsFormat.settingsIfPaused(settings).stream())
                     .max(Comparator.comparingLong(GroupSettingsInfo::getPausedUntilMillis))
                     .map(settings -> pauseNotice(
                             name,

@@ -103,7 +103,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
      * Each consumer group's statistics from the previous query. Comparing them with the current statistics gives the
      * rates at which messages arrive and are consumed.
      */
-    private Map<GroupKey, GroupStatsSample> before = Map.of();
+    private Map<GroupKey, GroupStatsSample> previousSamples = Map.of();
 
     @Override
     public Integer call() {
@@ -121,7 +121,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
                 rows(admin, brokerGroup.fanOut(ignoredWarning -> {}));
                 Sleeper.sleep(ExplainGroupCommand.SAMPLE_INTERVAL);
             }
-            BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::note);
+            BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::printNote);
             if (deleted) {
                 connection.output().list(new ListDeletedResources(DeletedResource.Kind.GROUP).run(admin, fanOut));
                 return fanOut.exitCode();
@@ -135,7 +135,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
 
     private Runnable refresh(AdminClient admin, Optional<TerminalScreen> screen) {
         if (screen.isEmpty()) {
-            List<GroupStatsSample> rows = rows(admin, brokerGroup.fanOut(connection::note));
+            List<GroupStatsSample> rows = rows(admin, brokerGroup.fanOut(connection::printNote));
             return () -> print(rows);
         }
         // Show warnings below the table as part of the screen. If they were printed separately, the next redraw would
@@ -150,11 +150,11 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
         Map<GroupKey, GroupStatsSample> seen = new HashMap<>();
         for (GroupStatsSample row : new ListGroups().run(admin, fanOut).items()) {
             GroupKey key = new GroupKey(row.brokerGroup(), row.name());
-            Optional<Rate> rate = Optional.ofNullable(before.get(key)).flatMap(earlier -> rate(earlier, row));
+            Optional<Rate> rate = Optional.ofNullable(previousSamples.get(key)).flatMap(earlier -> rate(earlier, row));
             seen.put(key, row);
             rows.add(new GroupStatsSample(row.group(), row.brokerGroup(), rate));
         }
-        before = seen;
+        previousSamples = seen;
         if (order != null) {
             rows.sort(Comparator.comparing(GroupStatsSample::group, order.comparator()));
         }
@@ -163,7 +163,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
 
     private Optional<Rate> rate(GroupStatsSample earlier, GroupStatsSample now) {
         double seconds = (now.group().atMillis() - earlier.group().atMillis()) / 1e3;
-        GroupMeasurements measurements = GroupMeasurements.between(
+        GroupMeasurements measurements = GroupMeasurements.fromSamples(
                 now.name(), AggregatedGroupStats.of(List.of(earlier)), AggregatedGroupStats.of(List.of(now)), seconds);
         Optional<Duration> lateIn = Optional.ofNullable(lagThreshold)
                 .flatMap(limit -> ExplainGroupCommand.timeUntilLagging(measurements, limit));
@@ -171,10 +171,10 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
                         || measurements.arrivalRate().isEmpty()
                 ? Optional.empty()
                 : Optional.of(
-                        new Rate(rounded(measurements.consumeRate()), rounded(measurements.arrivalRate()), lateIn));
+                        new Rate(roundRate(measurements.consumeRate()), roundRate(measurements.arrivalRate()), lateIn));
     }
 
-    private static double rounded(OptionalDouble rate) {
+    private static double roundRate(OptionalDouble rate) {
         return Math.round(10 * rate.orElseThrow()) / 10.0;
     }
 

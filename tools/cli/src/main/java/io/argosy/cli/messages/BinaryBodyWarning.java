@@ -12,7 +12,7 @@ final class BinaryBodyWarning {
     void check(DisplayMessage message, OutputOptions options) {
         if (!printed && message.content().text().isEmpty() && !options.isTerminal()) {
             printed = true;
-            options.note("argosy: the output omits bodies that are not UTF-8 text. To export them, use -o jsonl");
+            options.printNote("argosy: the output omits bodies that are not UTF-8 text. To export them, use -o jsonl");
         }
     }
 }

@@ -63,7 +63,7 @@ final class BulkMessageSender {
 
     private final boolean hasLineNumbers;
 
-    private volatile long sent;
+    private volatile long sentCount;
     /** The number of the last input line that was processed. */
     private volatile long lastLine;
 
@@ -96,10 +96,10 @@ final class BulkMessageSender {
             Optional<Line> next = bodies.next();
             while (next.isPresent() && !stopped && stopReason.isEmpty()) {
                 Line line = next.get();
-                pace.accept(sent);
-                long ordinal = sent + 1;
-                sent = ordinal;
-                lastLine = line.lastNumber();
+                pace.accept(sentCount);
+                long ordinal = sentCount + 1;
+                sentCount = ordinal;
+                lastLine = line.lastLineNumber();
                 CompletableFuture<SendReceipt> outcome = send(producer, messages, line);
                 var unused = outcome.whenComplete((receipt, failure) -> {
                     if (failure == null) {
@@ -188,7 +188,7 @@ final class BulkMessageSender {
         }
         StringBuilder text = new StringBuilder();
         if (first != null) {
-            text.append(TextFormatting.number(failed.sum()) + " of " + TextFormatting.count(sent, "message")
+            text.append(TextFormatting.number(failed.sum()) + " of " + TextFormatting.count(sentCount, "message")
                     + " failed, the first"
                     + (hasLineNumbers ? " at line " + TextFormatting.number(first.line()) : "") + ": "
                     + first.cause().getMessage());
@@ -247,8 +247,8 @@ final class BulkMessageSender {
     }
 
     private String resumeHint() {
-        long unknown = sent - acknowledged() - failed.sum();
-        String done = TextFormatting.countWere(acknowledged(), "message") + " sent and acknowledged"
+        long unknown = sentCount - acknowledged() - failed.sum();
+        String done = TextFormatting.countWithVerb(acknowledged(), "message") + " sent and acknowledged"
                 + (unknown > 0 ? ", the outcome of " + TextFormatting.number(unknown) + " is unknown" : "") + ".";
         if (!hasLineNumbers || unknown > 0) {
             return done;
@@ -265,7 +265,7 @@ final class BulkMessageSender {
     void report(ResultPrinter output, String topic, ProgressLine progress) {
         ObjectNode body = JsonDocuments.object()
                 .put("topic", topic)
-                .put("sent", sent)
+                .put("sent", sentCount)
                 .put("acknowledged", acknowledged())
                 .put("failed", failed.sum())
                 .put("millis", progress.elapsed().toMillis())
@@ -283,7 +283,7 @@ final class BulkMessageSender {
                 body,
                 () -> TextFormatting.format(
                         "sent %,d, acknowledged %,d, failed %,d in %.1f s (%,.0f/s)%n",
-                        sent,
+                        sentCount,
                         acknowledged(),
                         failed.sum(),
                         progress.elapsed().toMillis() / 1000.0,

@@ -62,11 +62,11 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
      * The maximum batch size when receiving for a consumer group. It is small, because messages that are received but
      * not printed must be handed back to the broker.
      */
-    private static final int RECEIVE_MAX = 32;
+    private static final int BATCH_SIZE_MAX = 32;
 
     private static final int RECEIVE_MAX_QUIET = 256;
     /** The maximum long-poll time of one request. */
-    private static final Duration POLL_MAX = Duration.ofSeconds(10);
+    private static final Duration POLL_TIMEOUT_MAX = Duration.ofSeconds(10);
     /**
      * The long-poll time with {@code --until-end}. It is short, because the command exits once no more messages arrive.
      */
@@ -141,7 +141,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     @Option(names = "--quiet", description = "Print only the final message count, not the messages")
     private boolean quiet;
 
-    private long consumed;
+    private long consumedCount;
     private long lastMessageNanos;
     /**
      * Whether the command still asks the brokers if the consumer group is paused. Turned off once such a request is too
@@ -172,7 +172,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             Predicate<ReceivedMessage> counting = message -> {
                 boolean taken = sink.test(message);
                 if (taken) {
-                    consumed++;
+                    consumedCount++;
                     progress.add(1);
                 }
                 return taken;
@@ -189,14 +189,14 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         if (quiet) {
             connection.show(
                     "ConsumeReport",
-                    JsonDocuments.object().put("topic", topic).put("messages", consumed),
-                    () -> TextFormatting.count(consumed, "message") + System.lineSeparator());
+                    JsonDocuments.object().put("topic", topic).put("messages", consumedCount),
+                    () -> TextFormatting.count(consumedCount, "message") + System.lineSeparator());
         }
-        if (count == Long.MAX_VALUE || consumed >= count) {
-            return pauseNotice.isPresent() && consumed < count ? CliExitCodes.PARTIAL : CliExitCodes.OK;
+        if (count == Long.MAX_VALUE || consumedCount >= count) {
+            return pauseNotice.isPresent() && consumedCount < count ? CliExitCodes.PARTIAL : CliExitCodes.OK;
         }
-        connection.note(
-                TextFormatting.format("argosy: received %,d of %s", consumed, TextFormatting.count(count, "message")));
+        connection.printNote(TextFormatting.format(
+                "argosy: received %,d of %s", consumedCount, TextFormatting.count(count, "message")));
         return CliExitCodes.PARTIAL;
     }
 
@@ -220,9 +220,9 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             // closes the pipe.
             int batch = 1;
             int emptyInARow = 0;
-            while (consumed < count && !stop.isRequested()) {
-                int wanted = (int) Math.min(batch, count - consumed);
-                batch = Math.min(batch * 2, quiet ? RECEIVE_MAX_QUIET : RECEIVE_MAX);
+            while (consumedCount < count && !stop.isRequested()) {
+                int wanted = (int) Math.min(batch, count - consumedCount);
+                batch = Math.min(batch * 2, quiet ? RECEIVE_MAX_QUIET : BATCH_SIZE_MAX);
                 List<ReceivedMessage> messages = receive(client, consumer, wanted, await, stop);
                 if (messages.isEmpty()) {
                     // Each receive asks only one broker group, so the topic is empty only after one empty response per
@@ -238,7 +238,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                     continue;
                 }
                 emptyInARow = 0;
-                renewer.hold(messages);
+                renewer.startRenewing(messages);
                 int printed = 0;
                 while (printed < messages.size() && !stop.isRequested() && sink.test(messages.get(printed))) {
                     printed++;
@@ -248,7 +248,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                 if (released > 0 && !stop.isRequested()) {
                     throw outputFailure(TextFormatting.format(
                             ": %s written and acknowledged, and the next %,d %s returned to consumer group %s",
-                            TextFormatting.countWere(consumed, "message"),
+                            TextFormatting.countWithVerb(consumedCount, "message"),
                             released,
                             released == 1 ? "was" : "were",
                             name));
@@ -265,7 +265,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
         long startNanos = System.nanoTime();
         Optional<String> now = GroupPauseCheck.pauseNotice(connection, name);
         checksPause = System.nanoTime() - startNanos < PAUSE_RESPONSE_NANOS;
-        now.filter(text -> !now.equals(pauseNotice)).ifPresent(connection::note);
+        now.filter(text -> !now.equals(pauseNotice)).ifPresent(connection::printNote);
         pauseNotice = now;
     }
 
@@ -277,7 +277,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
             GracefulCommandShutdown stop) {
         Duration time = await.plus(connection.timeout());
         try {
-            return stop.interruptible(() ->
+            return stop.runInterruptibly(() ->
                     client.request(time, asked -> consumer.receive(wanted, MessageLeaseRenewer.INVISIBLE_DURATION)));
         } catch (ArgosyException | CommandFailure e) {
             if (stop.isRequested()) {
@@ -298,7 +298,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     private void read(RetryingClusterClient client, TopicBrowser.StartPosition start, Predicate<ReceivedMessage> sink) {
         try (TopicBrowser browser = new TopicBrowser(client, topic, Set.copyOf(tags), start, queue)) {
             lastMessageNanos = System.nanoTime();
-            while (consumed < count && !(untilEnd && browser.isFinished())) {
+            while (consumedCount < count && !(untilEnd && browser.isFinished())) {
                 Optional<List<ReceivedMessage>> messages = browser.next(pollTimeout(), untilEnd);
                 if (messages.isEmpty()) {
                     if (isIdle() && isFinished(browser)) {
@@ -307,13 +307,13 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
                     continue;
                 }
                 for (ReceivedMessage message : messages.get()) {
-                    if (consumed < count && !sink.test(message)) {
+                    if (consumedCount < count && !sink.test(message)) {
                         if (connection.isPiped()) {
                             // The process reading the pipe has exited. This is not an error: without a consumer group,
                             // no message is lost.
                             return;
                         }
-                        throw outputFailure(" after " + TextFormatting.count(consumed, "message"));
+                        throw outputFailure(" after " + TextFormatting.count(consumedCount, "message"));
                     }
                 }
                 lastMessageNanos = System.nanoTime();
@@ -345,7 +345,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
      * {@code --timeout}, which older scripts pass for this purpose.
      */
     private Optional<Duration> idle() {
-        return idle != null || untilEnd ? Optional.ofNullable(idle) : connection.givenTimeout();
+        return idle != null || untilEnd ? Optional.ofNullable(idle) : connection.explicitTimeout();
     }
 
     /**
@@ -359,7 +359,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
     }
 
     private Duration pollTimeout() {
-        Duration most = untilEnd ? POLL_AT_END : POLL_MAX;
+        Duration most = untilEnd ? POLL_AT_END : POLL_TIMEOUT_MAX;
         return idle().filter(given -> given.compareTo(most) < 0).orElse(most);
     }
 
@@ -373,7 +373,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
 
     private CommandFailure outputFailure(String whatWasDone) {
         return new CommandFailure(
-                consumed == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL,
+                consumedCount == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL,
                 "the output cannot be written (" + connection.outputFailure() + ")" + whatWasDone);
     }
 }

@@ -89,7 +89,7 @@ final class CsvColumnMapping implements LineToMessageParser {
         return BLANKS.matcher(text).replaceAll(" ").strip().toLowerCase(Locale.ROOT);
     }
 
-    private static List<String> titles(List<byte[]> cells) {
+    private static List<String> headerNames(List<byte[]> cells) {
         return cells.stream()
                 .map(cell -> normalizeHeader(new String(cell, UTF_8)))
                 .toList();
@@ -133,7 +133,7 @@ final class CsvColumnMapping implements LineToMessageParser {
     private static Optional<CsvColumnMapping> of(Line row, Map<MessageField, String> mapping) {
         for (char separator : CsvRowParser.SEPARATORS.toCharArray()) {
             CsvRowParser cells = new CsvRowParser(separator, CsvRowParser.NO_REMAINDER).add(row.bytes());
-            List<String> headers = cells.problem().isEmpty() ? titles(cells.values()) : List.of();
+            List<String> headers = cells.problem().isEmpty() ? headerNames(cells.values()) : List.of();
             if (headers.containsAll(mapping.values())) {
                 int count = headers.size();
                 while (headers.get(count - 1).isEmpty()) {
@@ -171,8 +171,8 @@ final class CsvColumnMapping implements LineToMessageParser {
         // Reject a repeated header row, which results from concatenating CSV files. Skip this test for a file with one
         // column, where a value may well equal the header.
         if (count > 1
-                && titles(cells.subList(0, 1)).equals(headers.subList(0, 1))
-                && titles(cells.subList(0, count)).equals(headers)) {
+                && headerNames(cells.subList(0, 1)).equals(headers.subList(0, 1))
+                && headerNames(cells.subList(0, count)).equals(headers)) {
             throw CommandFailure.usage("the line repeats the header row");
         }
         Message.Builder message =

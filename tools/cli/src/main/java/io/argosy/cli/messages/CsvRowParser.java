@@ -27,14 +27,14 @@ final class CsvRowParser {
     static final int NO_REMAINDER = -1;
 
     /** The maximum number of cells in a row, which is the column limit of spreadsheets. */
-    private static final int COUNT_MAX = 16_384;
+    private static final int CELLS_MAX = 16_384;
 
     private static final byte QUOTE = '"';
 
     private final String separators;
     private final int remainderColumn;
-    private final List<byte[]> done = new ArrayList<>();
-    private final ByteArrayOutputStream quoted = new ByteArrayOutputStream();
+    private final List<byte[]> parsedCells = new ArrayList<>();
+    private final ByteArrayOutputStream quotedCell = new ByteArrayOutputStream();
     private boolean inQuotes;
     private boolean skipsBlanks;
     private Optional<String> problem = Optional.empty();
@@ -67,13 +67,13 @@ final class CsvRowParser {
     /** Parses a whole row or its first line. While {@link #isInQuotes} is true, call this again with the next line. */
     CsvRowParser add(byte[] line) {
         if (inQuotes) {
-            quoted.write('\n');
+            quotedCell.write('\n');
         }
         int at = 0;
         while (at <= line.length && problem.isEmpty()) {
             at = parseCell(line, at) + 1;
-            if (done.size() > COUNT_MAX) {
-                problem = Optional.of("the line has more than " + COUNT_MAX + " cells");
+            if (parsedCells.size() > CELLS_MAX) {
+                problem = Optional.of("the line has more than " + CELLS_MAX + " cells");
             }
         }
         return this;
@@ -82,26 +82,26 @@ final class CsvRowParser {
     /** Parses one cell, and returns the position of the following separator or of the end of the line. */
     private int parseCell(byte[] line, int from) {
         boolean continues = inQuotes;
-        int first = afterBlanks(line, from);
+        int first = skipSpaces(line, from);
         if (continues || (first < line.length && line[first] == QUOTE)) {
-            int end = afterBlanks(line, unquote(line, continues ? from : first + 1));
+            int end = skipSpaces(line, unquote(line, continues ? from : first + 1));
             if (inQuotes) {
                 return line.length;
             }
-            byte[] value = quoted.toByteArray();
-            quoted.reset();
+            byte[] value = quotedCell.toByteArray();
+            quotedCell.reset();
             if (end == line.length || separators.indexOf(line[end]) >= 0) {
-                done.add(value);
+                parsedCells.add(value);
                 return end;
             }
-            if (continues || done.size() != remainderColumn) {
-                problem = Optional.of("cell " + (done.size() + 1)
+            if (continues || parsedCells.size() != remainderColumn) {
+                problem = Optional.of("cell " + (parsedCells.size() + 1)
                         + " has text after its closing quote; write a quote inside a quoted cell as two quotes");
                 return line.length;
             }
         }
-        int end = done.size() == remainderColumn ? line.length : indexOf(line, separators, from);
-        done.add(Arrays.copyOfRange(line, skipsBlanks ? first : from, end));
+        int end = parsedCells.size() == remainderColumn ? line.length : indexOf(line, separators, from);
+        parsedCells.add(Arrays.copyOfRange(line, skipsBlanks ? first : from, end));
         return end;
     }
 
@@ -110,12 +110,12 @@ final class CsvRowParser {
         int at = from;
         while (true) {
             int quote = indexOf(line, "\"", at);
-            quoted.write(line, at, quote - at);
+            quotedCell.write(line, at, quote - at);
             inQuotes = quote == line.length;
             if (inQuotes || quote + 1 == line.length || line[quote + 1] != QUOTE) {
                 return Math.min(line.length, quote + 1);
             }
-            quoted.write(QUOTE);
+            quotedCell.write(QUOTE);
             at = quote + 2;
         }
     }
@@ -129,7 +129,7 @@ final class CsvRowParser {
         return at;
     }
 
-    private static int afterBlanks(byte[] line, int from) {
+    private static int skipSpaces(byte[] line, int from) {
         int at = from;
         while (at < line.length && line[at] == ' ') {
             at++;
@@ -144,12 +144,14 @@ final class CsvRowParser {
 
     /** Returns the cells that have been parsed completely so far. An unclosed or malformed cell is left out. */
     List<byte[]> completedCells() {
-        return done;
+        return parsedCells;
     }
 
     /** Returns why the row is malformed, or empty if it is valid. */
     Optional<String> problem() {
-        return inQuotes ? Optional.of("the opening quote of cell " + (done.size() + 1) + " is not closed") : problem;
+        return inQuotes
+                ? Optional.of("the opening quote of cell " + (parsedCells.size() + 1) + " is not closed")
+                : problem;
     }
 
     /**
@@ -161,11 +163,11 @@ final class CsvRowParser {
         problem().ifPresent(reason -> {
             throw CommandFailure.usage(reason);
         });
-        return done;
+        return parsedCells;
     }
 
     static boolean areEmpty(List<byte[]> cells) {
-        return cells.stream().allMatch(cell -> afterBlanks(cell, 0) == cell.length);
+        return cells.stream().allMatch(cell -> skipSpaces(cell, 0) == cell.length);
     }
 
     /**

@@ -88,7 +88,7 @@ final class CsvRowReader implements BulkMessageSender.BodySource {
         row.writeBytes(first.bytes());
         Line last = first;
         while (cells.isInQuotes() && row.size() < InputLineReader.LINE_BYTES_MAX) {
-            Optional<Line> next = lines.nextOrEmpty();
+            Optional<Line> next = lines.nextIncludingEmpty();
             if (next.isEmpty() || next.get().isTooLong()) {
                 break;
             }

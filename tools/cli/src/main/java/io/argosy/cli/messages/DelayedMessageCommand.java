@@ -101,7 +101,7 @@ public final class DelayedMessageCommand extends ParentCommand {
             connection.showText(
                     counts.kind(),
                     counts.json(),
-                    TerminalTable.of(CountDelayedMessages.LINES, lines) + "total pending: " + counts.all());
+                    TerminalTable.of(CountDelayedMessages.INTERVAL_FIELDS, lines) + "total pending: " + counts.total());
         }
     }
 

@@ -40,11 +40,11 @@ final class ExplainMessageCommand extends ClusterClientCommand implements Callab
 
     @Override
     public Integer call() {
-        BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::note);
+        BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
         ExplainMessage.Result result = connection.run(new ExplainMessage(id, group), fanOut);
         connection.show(result, () -> text(result));
         if (result.history().getPartial()) {
-            connection.note(
+            connection.printNote(
                     "argosy: the search did not cover the whole log, so steps may be missing. Use a longer --timeout");
         }
         return result.history().getPartial() ? CliExitCodes.PARTIAL : fanOut.exitCode();
@@ -65,7 +65,7 @@ final class ExplainMessageCommand extends ClusterClientCommand implements Callab
                         text, MessageTraceFormat.time(event.getMillis()) + "  " + MessageTraceFormat.describe(event)));
         if (result.isParked()) {
             line(text, "");
-            line(text, "Now " + MessageTraceFormat.PARKED + ": " + MessageTraceFormat.RESOLVE_HINT);
+            line(text, "Now " + MessageTraceFormat.PARKED_TEXT + ": " + MessageTraceFormat.RESOLVE_HINT);
         }
         if (result.history().getFatesCount() > 0) {
             line(text, "");

@@ -21,19 +21,19 @@ final class GracefulCommandShutdown implements AutoCloseable {
     private final Thread worker = Thread.currentThread();
     private final CountDownLatch finished = new CountDownLatch(1);
     private final RemovableShutdownHook hook = new RemovableShutdownHook(this::stop);
-    private boolean waiting;
-    private volatile boolean requested;
+    private boolean inBlockingCall;
+    private volatile boolean shutdownRequested;
 
     /** Returns whether shutdown was requested, so that the command should start no new work. */
     boolean isRequested() {
-        return requested;
+        return shutdownRequested;
     }
 
     /** Runs a blocking call, such as a long poll, that a shutdown request may interrupt. */
-    <T> T interruptible(Supplier<T> call) {
+    <T> T runInterruptibly(Supplier<T> call) {
         synchronized (this) {
-            waiting = true;
-            if (requested) {
+            inBlockingCall = true;
+            if (shutdownRequested) {
                 worker.interrupt();
             }
         }
@@ -41,7 +41,7 @@ final class GracefulCommandShutdown implements AutoCloseable {
             return call.get();
         } finally {
             synchronized (this) {
-                waiting = false;
+                inBlockingCall = false;
                 // Clear the interrupt flag, because the cleanup that follows also makes blocking calls.
                 boolean unused = Thread.interrupted();
             }
@@ -51,8 +51,8 @@ final class GracefulCommandShutdown implements AutoCloseable {
     /** Requests the shutdown and waits for the worker thread. Called by the JVM shutdown hook. */
     void stop() {
         synchronized (this) {
-            requested = true;
-            if (waiting) {
+            shutdownRequested = true;
+            if (inBlockingCall) {
                 worker.interrupt();
             }
         }

@@ -20,18 +20,18 @@ final class InputLineReader implements AutoCloseable {
     /** The default maximum line length, which equals the maximum message body size. */
     static final int LINE_BYTES_MAX = 4 << 20;
 
-    private static final int END = -1;
+    private static final int EOF = -1;
 
     /**
      * The input for one message.
      *
      * @param number the 1-based line number
-     * @param lastNumber the number of the last line, which differs for a CSV row that spans several lines
+     * @param lastLineNumber the number of the last line, which differs for a CSV row that spans several lines
      * @param bytes the content without the line terminator, truncated if the line is too long
      * @param sizeBytes the length of the line before truncation
      */
     @SuppressWarnings("ArrayRecordComponent") // The array is only read, and records are never compared.
-    record Line(long number, long lastNumber, byte[] bytes, long sizeBytes) {
+    record Line(long number, long lastLineNumber, byte[] bytes, long sizeBytes) {
 
         Line(long number, byte[] bytes, long sizeBytes) {
             this(number, number, bytes, sizeBytes);
@@ -46,11 +46,11 @@ final class InputLineReader implements AutoCloseable {
     private final String name;
     private final int lineBytesMax;
     private final byte[] buffer = new byte[1 << 16];
-    private int from;
-    private int to;
+    private int bufferStart;
+    private int bufferEnd;
     private long number;
     private long emptyLines;
-    private Optional<Line> peeked = Optional.empty();
+    private Optional<Line> peekedLine = Optional.empty();
     /**
      * Whether the last line ended with CR, so that a directly following LF must be skipped. The LF is skipped on the
      * next read, because waiting to see if one arrives would delay the finished line.
@@ -80,7 +80,7 @@ final class InputLineReader implements AutoCloseable {
         String name = standardInput ? "the standard input" : file.toString();
         if (!standardInput && Files.isDirectory(file)) {
             throw CommandFailure.usage(name + " is a directory; specify one file, or run: cat "
-                    + ShellQuoting.quoteLast(name) + "/* | argosy produce ... -f -");
+                    + ShellQuoting.quoteLastArgument(name) + "/* | argosy produce ... -f -");
         }
         try {
             return of(standardInput ? System.in : Files.newInputStream(file), name, lineBytesMax);
@@ -105,16 +105,16 @@ final class InputLineReader implements AutoCloseable {
      * order mark.
      */
     private void checkByteOrderMark() throws IOException {
-        to = Math.max(0, in.read(buffer));
-        while (to > 0 && to < 3 && (buffer[0] & 0xFF) >= 0xEF) {
-            int count = in.read(buffer, to, buffer.length - to);
+        bufferEnd = Math.max(0, in.read(buffer));
+        while (bufferEnd > 0 && bufferEnd < 3 && (buffer[0] & 0xFF) >= 0xEF) {
+            int count = in.read(buffer, bufferEnd, buffer.length - bufferEnd);
             if (count < 0) {
                 break;
             }
-            to += count;
+            bufferEnd += count;
         }
         if (startsWith(0xEF, 0xBB, 0xBF)) {
-            from = 3;
+            bufferStart = 3;
         } else if (startsWith(0xFF, 0xFE) || startsWith(0xFE, 0xFF) || looksLikeUtf16()) {
             throw CommandFailure.usage(name
                     + " is UTF-16, which is not supported; convert it to UTF-8 first: iconv -f UTF-16 -t UTF-8 FILE |"
@@ -124,7 +124,7 @@ final class InputLineReader implements AutoCloseable {
 
     private boolean startsWith(int... bytes) {
         for (int i = 0; i < bytes.length; i++) {
-            if (i >= to || (buffer[i] & 0xFF) != bytes[i]) {
+            if (i >= bufferEnd || (buffer[i] & 0xFF) != bytes[i]) {
                 return false;
             }
         }
@@ -133,7 +133,7 @@ final class InputLineReader implements AutoCloseable {
 
     /** Detects UTF-16 without a byte order mark: in Latin text, every second byte is zero. */
     private boolean looksLikeUtf16() {
-        if (to < 4) {
+        if (bufferEnd < 4) {
             return false;
         }
         boolean little = buffer[0] != 0 && buffer[1] == 0 && buffer[2] != 0 && buffer[3] == 0;
@@ -147,19 +147,19 @@ final class InputLineReader implements AutoCloseable {
      * @throws IOException if reading fails; the message contains the line number
      */
     Optional<Line> next() throws IOException {
-        Optional<Line> line = nextOrEmpty();
+        Optional<Line> line = nextIncludingEmpty();
         while (line.isPresent() && line.get().sizeBytes() == 0) {
             countEmptyLine();
-            line = nextOrEmpty();
+            line = nextIncludingEmpty();
         }
         return line;
     }
 
     /** Like {@link #next}, but also returns empty lines. */
-    Optional<Line> nextOrEmpty() throws IOException {
+    Optional<Line> nextIncludingEmpty() throws IOException {
         try {
-            Optional<Line> line = peeked.isPresent() ? peeked : read();
-            peeked = Optional.empty();
+            Optional<Line> line = peekedLine.isPresent() ? peekedLine : read();
+            peekedLine = Optional.empty();
             return line;
         } catch (IOException e) {
             throw new IOException(
@@ -168,10 +168,10 @@ final class InputLineReader implements AutoCloseable {
         }
     }
 
-    /** Returns the line that {@link #nextOrEmpty} will return next, without consuming it. */
+    /** Returns the line that {@link #nextIncludingEmpty} will return next, without consuming it. */
     Optional<Line> peekLine() throws IOException {
-        peeked = nextOrEmpty();
-        return peeked;
+        peekedLine = nextIncludingEmpty();
+        return peekedLine;
     }
 
     void countEmptyLine() {
@@ -198,7 +198,7 @@ final class InputLineReader implements AutoCloseable {
      * @throws CommandFailure if the input has fewer lines
      */
     void skip(long lines) throws IOException {
-        peeked = peeked.filter(line -> line.number() > lines);
+        peekedLine = peekedLine.filter(line -> line.number() > lines);
         while (number < lines) {
             if (read().isEmpty()) {
                 throw CommandFailure.usage(TextFormatting.format("%s has only %,d lines", name, number));
@@ -208,24 +208,24 @@ final class InputLineReader implements AutoCloseable {
 
     private Optional<Line> read() throws IOException {
         int next = peek();
-        if (next == END) {
+        if (next == EOF) {
             return Optional.empty();
         }
         ByteArrayOutputStream kept = new ByteArrayOutputStream();
         long size = 0;
-        while (next != END && next != '\n' && next != '\r') {
-            int end = from;
-            while (end < to && buffer[end] != '\n' && buffer[end] != '\r') {
+        while (next != EOF && next != '\n' && next != '\r') {
+            int end = bufferStart;
+            while (end < bufferEnd && buffer[end] != '\n' && buffer[end] != '\r') {
                 end++;
             }
             int remaining = lineBytesMax - kept.size();
-            kept.write(buffer, from, Math.min(remaining, end - from));
-            size += end - from;
-            from = end;
+            kept.write(buffer, bufferStart, Math.min(remaining, end - bufferStart));
+            size += end - bufferStart;
+            bufferStart = end;
             next = peek();
         }
-        if (next != END) {
-            from++;
+        if (next != EOF) {
+            bufferStart++;
             skipLineFeed = next == '\r';
             hasLineFeed |= next == '\n';
         }
@@ -235,23 +235,23 @@ final class InputLineReader implements AutoCloseable {
 
     private int peek() throws IOException {
         while (true) {
-            if (from == to) {
-                from = 0;
-                to = Math.max(0, in.read(buffer));
-                if (to == 0) {
-                    return END;
+            if (bufferStart == bufferEnd) {
+                bufferStart = 0;
+                bufferEnd = Math.max(0, in.read(buffer));
+                if (bufferEnd == 0) {
+                    return EOF;
                 }
             }
-            boolean skip = skipLineFeed && buffer[from] == '\n';
+            boolean skip = skipLineFeed && buffer[bufferStart] == '\n';
             hasLineFeed |= skip;
             if (skipLineFeed && !skip && firstCarriageReturnLine == 0) {
                 firstCarriageReturnLine = number;
             }
             skipLineFeed = false;
             if (!skip) {
-                return buffer[from];
+                return buffer[bufferStart];
             }
-            from++;
+            bufferStart++;
         }
     }
 

@@ -98,7 +98,7 @@ final class JsonLinesFormat implements LineToMessageParser {
         for (Map.Entry<String, JsonNode> property : properties.properties()) {
             // Drop the properties that record where a dead-letter message came from. Only brokers may set them, and
             // the resent message counts as new.
-            if (!DeadLetterProperties.ORIGIN.contains(property.getKey())) {
+            if (!DeadLetterProperties.ORIGIN_PROPERTIES.contains(property.getKey())) {
                 value(property.getValue(), "property " + property.getKey())
                         .ifPresent(value -> message.property(property.getKey(), value));
             }
@@ -135,7 +135,7 @@ final class JsonLinesFormat implements LineToMessageParser {
                 "the line begins a JSON array, but each line must be one message; convert the file with:"
                         + " jq -c '.[]' FILE");
         try (JsonParser parser = JSON.createParser(line)) {
-            JsonNode read = parser.nextToken() == null ? JSON.missingNode() : tree(parser);
+            JsonNode read = parser.nextToken() == null ? JSON.missingNode() : readTree(parser);
             if (parser.nextToken() != null) {
                 throw new JsonParseException(parser, "text after the message");
             }
@@ -149,7 +149,7 @@ final class JsonLinesFormat implements LineToMessageParser {
     }
 
     /** Reads the current value. Numbers stay text, because Jackson's own tree would turn 1.10 into 1.1. */
-    private JsonNode tree(JsonParser parser) throws IOException {
+    private JsonNode readTree(JsonParser parser) throws IOException {
         if (parser.hasToken(JsonToken.START_OBJECT)) {
             ObjectNode object = JSON.createObjectNode();
             boolean isMessage = parser.getParsingContext().getParent().inRoot();
@@ -162,7 +162,7 @@ final class JsonLinesFormat implements LineToMessageParser {
                     parser.skipChildren();
                     continue;
                 }
-                JsonNode earlier = object.replace(name, tree(parser));
+                JsonNode earlier = object.replace(name, readTree(parser));
                 if (earlier != null && !earlier.equals(object.get(name))) {
                     throw CommandFailure.usage(
                             "the field " + ControlCharEscaper.escape(name) + " occurs twice; remove one of them");
@@ -173,7 +173,7 @@ final class JsonLinesFormat implements LineToMessageParser {
         if (parser.hasToken(JsonToken.START_ARRAY)) {
             ArrayNode array = JSON.createArrayNode();
             while (parser.nextToken() != JsonToken.END_ARRAY) {
-                array.add(tree(parser));
+                array.add(readTree(parser));
             }
             return array;
         }
@@ -182,7 +182,7 @@ final class JsonLinesFormat implements LineToMessageParser {
 
     private static byte[] body(JsonNode read) {
         Optional<byte[]> text = value(read.path("body"), "body").map(body -> body.getBytes(UTF_8));
-        Optional<byte[]> binary = value(read.path("bodyBase64"), "bodyBase64").map(JsonLinesFormat::decoded);
+        Optional<byte[]> binary = value(read.path("bodyBase64"), "bodyBase64").map(JsonLinesFormat::decodeBase64);
         CommandFailure.usageIf(
                 text.isPresent()
                         && binary.isPresent()
@@ -205,11 +205,11 @@ final class JsonLinesFormat implements LineToMessageParser {
     }
 
     private static Instant deliveryTime(String text) {
-        return TimeArgumentParser.exact(text)
+        return TimeArgumentParser.parseWithOffset(text)
                 .orElseThrow(() -> CommandFailure.usage("the field due is not a time, such as 2026-01-31T12:00:00Z"));
     }
 
-    private static byte[] decoded(String base64) {
+    private static byte[] decodeBase64(String base64) {
         try {
             return Base64.getDecoder().decode(base64);
         } catch (IllegalArgumentException e) {

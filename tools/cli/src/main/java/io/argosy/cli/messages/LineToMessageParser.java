@@ -113,10 +113,10 @@ interface LineToMessageParser {
         /**
          * One field of the template.
          *
-         * @param end the delimiter after the field; empty for the last field, which takes the rest of the line
+         * @param delimiter the delimiter after the field; empty for the last field, which takes the rest of the line
          */
         @SuppressWarnings("ArrayRecordComponent") // The array is only read, and records are never compared.
-        private record Field(MessageField part, byte[] end) {}
+        private record Field(MessageField part, byte[] delimiter) {}
 
         private static TemplateFormat parse(String text) {
             List<Field> fields = new ArrayList<>();
@@ -165,7 +165,7 @@ interface LineToMessageParser {
                 throw invalidFormat(text, "the format must contain %v exactly once");
             }
             List<String> ends = fields.subList(0, fields.size() - 1).stream()
-                    .map(field -> new String(field.end, UTF_8))
+                    .map(field -> new String(field.delimiter, UTF_8))
                     .distinct()
                     .toList();
             return new TemplateFormat(
@@ -217,7 +217,7 @@ interface LineToMessageParser {
             if (values.size() < fields.size()) {
                 Field last = fields.get(values.size() - 1);
                 throw CommandFailure.usage(
-                        "the line has no '" + new String(last.end, UTF_8) + "' after its " + last.part.label());
+                        "the line has no '" + new String(last.delimiter, UTF_8) + "' after its " + last.part.label());
             }
             byte[] body = {};
             List<String> keys = new ArrayList<>();
@@ -274,12 +274,12 @@ interface LineToMessageParser {
             List<byte[]> values = new ArrayList<>();
             int from = 0;
             for (Field field : fields) {
-                int to = field.end.length == 0 ? -1 : indexOf(line, field.end, from);
+                int to = field.delimiter.length == 0 ? -1 : indexOf(line, field.delimiter, from);
                 values.add(Arrays.copyOfRange(line, from, to < 0 ? line.length : to));
                 if (to < 0) {
                     break;
                 }
-                from = to + field.end.length;
+                from = to + field.delimiter.length;
             }
             return values;
         }

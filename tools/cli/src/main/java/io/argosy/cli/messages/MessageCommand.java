@@ -83,7 +83,7 @@ public final class MessageCommand extends ParentCommand {
         private Result search(String wanted) {
             var request = FindMessagesRequest.newBuilder().setMessageId(wanted).build();
             try (AdminClient admin = connection.admin()) {
-                return new MessageFinder(admin, new BrokerGroupFanOut(connection::note))
+                return new MessageFinder(admin, new BrokerGroupFanOut(connection::printNote))
                         .find(admin.groups(), request, 100);
             }
         }
@@ -100,7 +100,7 @@ public final class MessageCommand extends ParentCommand {
             line(text, "group", content.messageGroup().orElse(""));
             line(text, "trace", content.traceParent().orElse(""));
             content.properties().forEach((name, value) -> line(text, "property", name + " = " + value));
-            return text + System.lineSeparator() + message.bodyInLine() + System.lineSeparator();
+            return text + System.lineSeparator() + message.singleLineBody() + System.lineSeparator();
         }
 
         private static void line(StringBuilder text, String name, String value) {
@@ -139,7 +139,7 @@ public final class MessageCommand extends ParentCommand {
         public Integer call() {
             if (key.isEmpty()) {
                 throw CommandFailure.usage("--key is empty; specify a key, or run 'argosy message list "
-                        + (topic == null ? "TOPIC" : ShellQuoting.quoteLast(topic)) + "' to list all messages");
+                        + (topic == null ? "TOPIC" : ShellQuoting.quoteLastArgument(topic)) + "' to list all messages");
             }
             // Reject an empty topic name instead of searching all topics, because it probably comes from an unset
             // script variable.
@@ -206,23 +206,24 @@ public final class MessageCommand extends ParentCommand {
             var query = new FindMessages(request.setNewestFirst(!oldestFirst).build(), from, to, limit);
             query.request(); // Validates the time range now, before credentials are checked.
 
-            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::note);
+            BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
             FindMessages.Result search = connection.run(query, fanOut);
             connection.output().list(search.listing());
             if (search.unknownStateCount() > 0) {
-                connection.note("argosy: the state of " + search.unknownStateCount()
+                connection.printNote("argosy: the state of " + search.unknownStateCount()
                         + " of these messages could not be determined in time. Use a longer --timeout, or run 'argosy message"
                         + " explain ID' for one message");
             }
-            Result result = search.found();
+            Result result = search.matches();
             connection.warnIfLimitReached(result.messages().size(), "--limit", limit);
             if (result.messages().stream().anyMatch(DisplayMessage::isParked)
                     && connection.output().isTable()) {
-                connection.note("argosy: a parked transaction needs your decision: " + MessageTraceFormat.RESOLVE_HINT);
+                connection.printNote(
+                        "argosy: a parked transaction needs your decision: " + MessageTraceFormat.RESOLVE_HINT);
             }
             if (result.complete()) {
                 if (result.messages().isEmpty() && connection.output().isTable()) {
-                    connection.note("argosy: " + noMatchText(request));
+                    connection.printNote("argosy: " + noMatchText(request));
                 }
                 return fanOut.exitCode();
             }
@@ -231,7 +232,7 @@ public final class MessageCommand extends ParentCommand {
             String read = result.readBytes() == 0
                     ? ""
                     : TextFormatting.format(" after %,d MiB of the log", result.readBytes() >> 20);
-            connection.note(
+            connection.printNote(
                     "argosy: the search timed out" + read
                             + ", so there may be more messages. Use a longer --timeout, or narrow the search with --from and --to");
             return CliExitCodes.PARTIAL;

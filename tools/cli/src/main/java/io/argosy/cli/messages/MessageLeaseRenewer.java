@@ -25,7 +25,7 @@ final class MessageLeaseRenewer implements AutoCloseable {
     static final Duration INVISIBLE_DURATION = Duration.ofSeconds(30);
 
     private final SimpleConsumer consumer;
-    private final ScheduledExecutorService renewal =
+    private final ScheduledExecutorService scheduler =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("renewal"));
     /**
      * The received messages that are not yet acknowledged or handed back. Guarded by {@code this}. Renewals and
@@ -36,10 +36,10 @@ final class MessageLeaseRenewer implements AutoCloseable {
     MessageLeaseRenewer(SimpleConsumer consumer) {
         this.consumer = consumer;
         long periodMillis = INVISIBLE_DURATION.toMillis() / 3;
-        var unused = renewal.scheduleAtFixedRate(this::renew, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
+        var unused = scheduler.scheduleAtFixedRate(this::renew, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
     }
 
-    synchronized void hold(List<ReceivedMessage> messages) {
+    synchronized void startRenewing(List<ReceivedMessage> messages) {
         leasedMessages = messages;
     }
 
@@ -85,6 +85,6 @@ final class MessageLeaseRenewer implements AutoCloseable {
 
     @Override
     public void close() {
-        renewal.shutdownNow();
+        scheduler.shutdownNow();
     }
 }

@@ -22,7 +22,7 @@ final class MessageOutputTemplate {
     private static final Map<Character, Function<DisplayMessage, String>> FIELDS_BY_SPECIFIER = Map.of(
             'k', DisplayMessage::keys,
             'g', message -> message.content().messageGroup().orElse(""),
-            'v', message -> message.content().text().orElseGet(message::bodyInLine),
+            'v', message -> message.content().text().orElseGet(message::singleLineBody),
             't', message -> message.storedAt().toString(),
             'i', DisplayMessage::id,
             'b', DisplayMessage::brokerGroup,

@@ -11,7 +11,7 @@ final class MessagePrinter {
     private final OutputOptions options;
     private final ResultPrinter output;
     private final boolean oneLineEach;
-    private final BinaryBodyWarning binaryBodies = new BinaryBodyWarning();
+    private final BinaryBodyWarning binaryWarning = new BinaryBodyWarning();
     private boolean showsBrokerGroup;
     private String firstBrokerGroup = "";
 
@@ -37,8 +37,8 @@ final class MessagePrinter {
     }
 
     private String line(DisplayMessage message) {
-        binaryBodies.check(message, options);
-        String body = oneLineEach ? message.bodyInLine() : message.body();
+        binaryWarning.check(message, options);
+        String body = oneLineEach ? message.singleLineBody() : message.body();
         if (firstBrokerGroup.isEmpty()) {
             firstBrokerGroup = message.brokerGroup();
         }

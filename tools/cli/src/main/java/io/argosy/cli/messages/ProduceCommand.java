@@ -184,7 +184,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
 
         Optional<Instant> time() {
             return Optional.ofNullable(at)
-                    .map(text -> TimeArgumentParser.exact(text)
+                    .map(text -> TimeArgumentParser.parseWithOffset(text)
                             .orElseThrow(() -> CommandFailure.usage("invalid --at " + text
                                     + ": use a time with a time zone, such as 2026-01-31T12:00:00Z")));
         }
@@ -253,19 +253,19 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             if (titles.isPresent()) {
                 CsvColumnMapping found = CsvColumnMapping.find(lines, titles.get());
                 if (found.headerLine() > 1) {
-                    connection.note(
+                    connection.printNote(
                             "argosy: skipped the lines before the header row, which is line " + found.headerLine());
                 }
                 lineFormat = found;
             }
             int code = send(lineFormat.openSource(lines, skipLines));
             if (lines.emptyLines() > 0) {
-                connection.note("argosy: skipped " + TextFormatting.count(lines.emptyLines(), "empty line"));
+                connection.printNote("argosy: skipped " + TextFormatting.count(lines.emptyLines(), "empty line"));
             }
-            lines.warning().ifPresent(warning -> connection.note("argosy: " + warning));
-            lineFormat.warning().ifPresent(warning -> connection.note("argosy: " + warning));
+            lines.warning().ifPresent(warning -> connection.printNote("argosy: " + warning));
+            lineFormat.warning().ifPresent(warning -> connection.printNote("argosy: " + warning));
             if (linesWithExtraCells > 0) {
-                connection.note(TextFormatting.format(
+                connection.printNote(TextFormatting.format(
                         "argosy: %,d lines have more cells than --format has fields. The extra cells were sent as"
                                 + " part of the last field. To select single columns by header, use --columns",
                         linesWithExtraCells));
@@ -288,7 +288,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
 
     private int sendOne(String text) {
         connection.show(new SendMessage(message(text.getBytes(UTF_8)), compression)
-                .send(connection.config(), connection::note));
+                .send(connection.config(), connection::printNote));
         return CliExitCodes.OK;
     }
 
@@ -317,12 +317,12 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         ProgressLine progress = new ProgressLine("messages acknowledged", connection.progress());
         try (RetryingClusterClient client = connection.client();
                 progress) {
-            created = SendMessage.newTopic(client, topic, connection.config());
+            created = SendMessage.topicToAutoCreate(client, topic, connection.config());
             try (Producer producer = producer(client)) {
                 // On Ctrl-C, report the progress from a shutdown hook, because the sending thread may be blocked
                 // reading its input.
                 RemovableShutdownHook hook =
-                        new RemovableShutdownHook(() -> connection.note("argosy: " + sends.stop(producer)));
+                        new RemovableShutdownHook(() -> connection.printNote("argosy: " + sends.stop(producer)));
                 try {
                     sends.send(producer, bodies, this::message, this::throttle, progress);
                 } finally {
@@ -331,7 +331,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             }
         }
         if (sends.acknowledged() > 0) {
-            created.ifPresent(name -> SendMessage.reportCreation(name, connection.config(), connection::note));
+            created.ifPresent(name -> SendMessage.reportCreation(name, connection.config(), connection::printNote));
         }
         if (sends.isStopped()) {
             return CliExitCodes.PARTIAL;
@@ -340,7 +340,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
             throw SendMessage.toCliFailure(sends.firstFailure().get(), topic, connection.config());
         }
         sends.report(connection.output(), topic, progress);
-        sends.problem().ifPresent(problem -> connection.note("argosy: " + problem));
+        sends.problem().ifPresent(problem -> connection.printNote("argosy: " + problem));
         return sends.exitCode();
     }
 
@@ -387,7 +387,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
         if (rejected == 0) {
             return CliExitCodes.OK;
         }
-        connection.note("argosy: skipped " + TextFormatting.count(rejected, "invalid line") + ". The first is "
+        connection.printNote("argosy: skipped " + TextFormatting.count(rejected, "invalid line") + ". The first is "
                 + firstRejected);
         return sent == 0 ? CliExitCodes.FAILED : CliExitCodes.PARTIAL;
     }

@@ -60,9 +60,9 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
     private final MessageFilterOptions filter = new MessageFilterOptions();
 
     /** Maps each broker group's name to the pagination token from which its next new messages are read. */
-    private final Map<String, String> next = new HashMap<>();
+    private final Map<String, String> pageTokens = new HashMap<>();
 
-    private final BinaryBodyWarning binaryBodies = new BinaryBodyWarning();
+    private final BinaryBodyWarning binaryWarning = new BinaryBodyWarning();
 
     @Override
     public Integer call() throws InterruptedException {
@@ -70,23 +70,23 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
         MessageOutputTemplate template = MessageOutputTemplate.of(format == null ? "%t  %k  %v" : format);
         FindMessagesRequest.Builder request = FindMessagesRequest.newBuilder().setTopic(topic);
         filter.applyTo(request);
-        BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::note);
+        BrokerGroupFanOut fanOut = new BrokerGroupFanOut(connection::printNote);
         try (AdminClient admin = connection.admin()) {
             List<Group> groups = admin.groups();
             List<DisplayMessage> last = new ArrayList<>();
             boolean complete = true;
             for (GroupResult<NewestMessages> part :
-                    fanOut.request(admin, groups, group -> newest(admin, group, request))) {
+                    fanOut.request(admin, groups, group -> fetchNewest(admin, group, request))) {
                 last.addAll(part.response().messages);
                 complete &= part.response().complete;
-                next.put(part.group().name(), part.response().end);
+                pageTokens.put(part.group().name(), part.response().endToken);
             }
             last.sort((one, other) -> other.storedAt().compareTo(one.storedAt()));
             List<DisplayMessage> begin = new ArrayList<>(last.subList(0, Math.min(lines, last.size())));
             Collections.reverse(begin);
             begin.forEach(message -> print(template, message));
             if (!complete) {
-                connection.note(
+                connection.printNote(
                         "argosy: the search timed out before it covered the whole topic, so there may be more messages. Use"
                                 + " a longer --timeout");
             }
@@ -96,7 +96,7 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
             while (!once && !connection.isOutputBroken()) {
                 boolean more = false;
                 for (Group group : groups) {
-                    more |= next.containsKey(group.name()) && follow(admin, group, request, template);
+                    more |= pageTokens.containsKey(group.name()) && printNextPage(admin, group, request, template);
                 }
                 if (!more) {
                     TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
@@ -109,16 +109,16 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
     /**
      * The newest messages of one broker group.
      *
-     * @param end the pagination token from which to follow new messages
+     * @param endToken the pagination token from which to follow new messages
      * @param complete false if the search timed out before it found enough messages
      */
-    private record NewestMessages(List<DisplayMessage> messages, String end, boolean complete) {}
+    private record NewestMessages(List<DisplayMessage> messages, String endToken, boolean complete) {}
 
     /**
      * Fetches the newest messages page by page. A page can be short if messages are large or the filter matches few of
      * them.
      */
-    private NewestMessages newest(AdminClient admin, Group group, FindMessagesRequest.Builder request) {
+    private NewestMessages fetchNewest(AdminClient admin, Group group, FindMessagesRequest.Builder request) {
         long endNanos = System.nanoTime() + connection.timeout().toNanos();
         int wanted = Math.max(1, lines);
         List<DisplayMessage> messages = new ArrayList<>();
@@ -135,14 +135,14 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
     }
 
     /** Prints the next page of new messages, and returns whether another page is available immediately. */
-    private boolean follow(
+    private boolean printNextPage(
             AdminClient admin, Group group, FindMessagesRequest.Builder request, MessageOutputTemplate template) {
         FindMessagesResponse response = fetchPage(
-                admin, group, request.clone().setLimit(PAGE_SIZE).setNext(next.getOrDefault(group.name(), "")));
+                admin, group, request.clone().setLimit(PAGE_SIZE).setNext(pageTokens.getOrDefault(group.name(), "")));
         for (FoundMessage found : response.getMessagesList()) {
             print(template, DisplayMessage.of(found, group.name()));
         }
-        next.put(group.name(), response.getNext().isEmpty() ? response.getEnd() : response.getNext());
+        pageTokens.put(group.name(), response.getNext().isEmpty() ? response.getEnd() : response.getNext());
         return !response.getNext().isEmpty();
     }
 
@@ -153,7 +153,7 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
 
     private void print(MessageOutputTemplate template, DisplayMessage message) {
         if (template.includesBody() && connection.output().isTable()) {
-            binaryBodies.check(message, connection);
+            binaryWarning.check(message, connection);
         }
         Supplier<String> line = () -> template.text(message, connection.isTerminal()) + System.lineSeparator();
         connection.output().item("Message", message, DisplayMessage.FIELDS, line);

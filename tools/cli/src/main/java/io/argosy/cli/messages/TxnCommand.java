@@ -61,11 +61,11 @@ public final class TxnCommand extends ParentCommand {
         @Parameters(paramLabel = "TRANSACTION", description = "Transaction ID, as shown by 'argosy txn list'")
         private String id = "";
 
-        abstract boolean commits();
+        abstract boolean isCommit();
 
         @Override
         protected ClusterChange change() {
-            return new EndTransaction(id, commits());
+            return new EndTransaction(id, isCommit());
         }
     }
 
@@ -76,7 +76,7 @@ public final class TxnCommand extends ParentCommand {
             footer = "argosy txn commit TRANSACTION")
     static final class Commit extends EndTransactionCommand {
         @Override
-        boolean commits() {
+        boolean isCommit() {
             return true;
         }
     }
@@ -88,7 +88,7 @@ public final class TxnCommand extends ParentCommand {
             footer = "argosy txn rollback TRANSACTION")
     static final class Rollback extends EndTransactionCommand {
         @Override
-        boolean commits() {
+        boolean isCommit() {
             return false;
         }
     }

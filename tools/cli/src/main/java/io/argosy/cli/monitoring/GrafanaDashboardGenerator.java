@@ -18,7 +18,7 @@ final class GrafanaDashboardGenerator {
     private static final int WIDTH = 24;
     private static final int PANEL_WIDTH = 8;
     private static final int PANEL_HEIGHT = 7;
-    private static final String WINDOW = "$__rate_interval";
+    private static final String RATE_WINDOW = "$__rate_interval";
 
     /** The metrics whose charts are always visible at the top. */
     private static final List<String> TOP_METRICS = List.of(
@@ -33,11 +33,11 @@ final class GrafanaDashboardGenerator {
             "argosy_disk_free_ratio");
 
     /** The metric name prefixes of each dashboard row, by row title. The last row takes all remaining metrics. */
-    private static final Map<String, List<String>> ROWS = new LinkedHashMap<>();
+    private static final Map<String, List<String>> PREFIXES_BY_ROW = new LinkedHashMap<>();
 
     static {
-        ROWS.put("Consumer groups", List.of("argosy_group_"));
-        ROWS.put(
+        PREFIXES_BY_ROW.put("Consumer groups", List.of("argosy_group_"));
+        PREFIXES_BY_ROW.put(
                 "Messages",
                 List.of(
                         "argosy_publish_",
@@ -49,17 +49,17 @@ final class GrafanaDashboardGenerator {
                         "argosy_topics_",
                         "argosy_waiting_",
                         "argosy_transactions_"));
-        ROWS.put(
+        PREFIXES_BY_ROW.put(
                 "Replicas",
                 List.of("argosy_raft_", "argosy_feature_", "argosy_clock_", "argosy_registration_", "argosy_namesrv_"));
-        ROWS.put("Disks", List.of("argosy_log_", "argosy_scrub_", "argosy_disk_"));
-        ROWS.put("Processes", List.of(""));
+        PREFIXES_BY_ROW.put("Disks", List.of("argosy_log_", "argosy_scrub_", "argosy_disk_"));
+        PREFIXES_BY_ROW.put("Processes", List.of(""));
     }
 
     private final List<Metric> metrics;
     private final String job;
     private int nextId = 1;
-    private int y;
+    private int gridY;
 
     /**
      * Creates a generator.
@@ -96,21 +96,21 @@ final class GrafanaDashboardGenerator {
                 panels);
         Map<String, List<Metric>> rows =
                 metrics.stream().collect(Collectors.groupingBy(GrafanaDashboardGenerator::rowOf));
-        ROWS.keySet().forEach(title -> {
+        PREFIXES_BY_ROW.keySet().forEach(title -> {
             ObjectNode row = panels.addObject()
                     .put("id", nextId++)
                     .put("type", "row")
                     .put("title", title)
                     .put("collapsed", true);
             position(row, 0, WIDTH, 1);
-            y++;
+            gridY++;
             addPanels(rows.getOrDefault(title, List.of()), row.putArray("panels"));
         });
         return dashboard.toPrettyString();
     }
 
     private static String rowOf(Metric metric) {
-        return ROWS.entrySet().stream()
+        return PREFIXES_BY_ROW.entrySet().stream()
                 .filter(row -> row.getValue().stream().anyMatch(metric.name()::startsWith))
                 .map(Map.Entry::getKey)
                 .findFirst()
@@ -131,7 +131,7 @@ final class GrafanaDashboardGenerator {
                     .put("id", nextId++)
                     .put("type", "timeseries")
                     .put("title", title(metric))
-                    .put("description", metric.meaning());
+                    .put("description", metric.description());
             position(panel, x, PANEL_WIDTH, PANEL_HEIGHT);
             source(panel);
             panel.putObject("fieldConfig")
@@ -147,14 +147,14 @@ final class GrafanaDashboardGenerator {
             x += PANEL_WIDTH;
             if (x >= WIDTH) {
                 x = 0;
-                y += PANEL_HEIGHT;
+                gridY += PANEL_HEIGHT;
             }
         }
-        y += x > 0 ? PANEL_HEIGHT : 0;
+        gridY += x > 0 ? PANEL_HEIGHT : 0;
     }
 
     private void position(ObjectNode panel, int x, int width, int height) {
-        panel.putObject("gridPos").put("x", x).put("y", y).put("w", width).put("h", height);
+        panel.putObject("gridPos").put("x", x).put("y", gridY).put("w", width).put("h", height);
     }
 
     private static void source(ObjectNode node) {
@@ -163,13 +163,13 @@ final class GrafanaDashboardGenerator {
 
     private void target(ArrayNode targets, Metric metric) {
         List<String> labels = new ArrayList<>(metric.labels());
-        if (!metric.isOfGroups()) {
+        if (!metric.isPerConsumerGroup()) {
             labels.add(0, "instance");
         }
         String legend = labels.stream().map(label -> "{{" + label + "}}").collect(Collectors.joining(" "));
         ObjectNode target = targets.addObject()
                 .put("refId", String.valueOf((char) ('A' + targets.size() - 1)))
-                .put("expr", metric.query("job=~\"" + job + "\"", WINDOW))
+                .put("expr", metric.query("job=~\"" + job + "\"", RATE_WINDOW))
                 .put("legendFormat", legend + (metric.name().endsWith("_max") ? " limit" : ""));
         source(target);
     }

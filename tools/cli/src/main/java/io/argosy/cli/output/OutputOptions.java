@@ -90,7 +90,7 @@ public class OutputOptions {
     }
 
     /** Prints a note or warning to standard error. */
-    public final void note(String text) {
+    public final void printNote(String text) {
         command.commandLine().getErr().println(text);
         command.commandLine().getErr().flush();
     }
@@ -98,14 +98,14 @@ public class OutputOptions {
     /** Warns if a list has as many items as the given option allows, so that it is not mistaken for complete. */
     public final void warnIfLimitReached(int items, String option, int limit) {
         if (items >= limit) {
-            note("argosy: the output is limited to " + limit + ", so there may be more. Use a higher " + option);
+            printNote("argosy: the output is limited to " + limit + ", so there may be more. Use a higher " + option);
         }
     }
 
     /** Prints the result of a change, and then its notes. */
     public final void show(ChangeResult result) {
         show(result, () -> result.text(TerminalTable.width()));
-        result.notes().forEach(this::note);
+        result.notes().forEach(this::printNote);
     }
 
     public final void show(QueryResult report, Supplier<String> text) {

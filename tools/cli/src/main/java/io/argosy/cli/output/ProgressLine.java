@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class ProgressLine implements AutoCloseable {
 
     private final String label;
-    private final LongAdder done = new LongAdder();
+    private final LongAdder completedCount = new LongAdder();
     private final long startNanos = System.nanoTime();
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Optional<Thread> reporter;
@@ -34,11 +34,11 @@ public final class ProgressLine implements AutoCloseable {
     }
 
     public void add(long count) {
-        done.add(count);
+        completedCount.add(count);
     }
 
     public long count() {
-        return done.sum();
+        return completedCount.sum();
     }
 
     public Duration elapsed() {

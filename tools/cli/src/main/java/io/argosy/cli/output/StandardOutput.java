@@ -104,7 +104,7 @@ public final class StandardOutput extends PrintWriter {
     /** Escapes control characters if the writer is a terminal. */
     public static PrintWriter escapedOnTerminal(PrintWriter out) {
         return out instanceof StandardOutput standard && standard.kind() == Destination.TERMINAL
-                ? ControlCharEscaper.escaping(out)
+                ? ControlCharEscaper.escapingWriter(out)
                 : out;
     }
 }

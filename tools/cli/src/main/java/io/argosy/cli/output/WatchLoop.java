@@ -37,7 +37,7 @@ public final class WatchLoop {
                     if (!seen) {
                         throw e;
                     }
-                    options.note("argosy: " + e.getMessage());
+                    options.printNote("argosy: " + e.getMessage());
                 }
                 TimeUnit.SECONDS.sleep(PAUSE_SECONDS);
             }

@@ -22,7 +22,7 @@ public record LocalClusterProfile(String name, boolean isCurrent) {
     /** Returns whether starting a local cluster should write a profile. */
     public static boolean isEnabled(CliEnvironment environment) {
         return environment.profiles().isPresent()
-                && !environment.profileOfShell().equals(Optional.of(ProfileStore.NONE));
+                && !environment.profileFromEnv().equals(Optional.of(ProfileStore.NO_PROFILE));
     }
 
     /**
@@ -39,10 +39,10 @@ public record LocalClusterProfile(String name, boolean isCurrent) {
                 secretFile.toAbsolutePath().toString());
         String taken = environment
                 .requireProfiles()
-                .saveStarted(
+                .saveLocalCluster(
                         new ConnectionProfile(name, options, Optional.of(directory.toAbsolutePath())),
-                        LocalClusterProfile::defaultIsTaken);
-        ConnectionOptionDefaults variables = ConnectionOptionDefaults.in(environment.environment());
+                        LocalClusterProfile::isDefaultAddressInUse);
+        ConnectionOptionDefaults variables = ConnectionOptionDefaults.fromEnvironment(environment.environment());
         boolean isOverruled = options.keySet().stream()
                 .anyMatch(option -> variables.of(option).isPresent());
         return new LocalClusterProfile(
@@ -54,7 +54,7 @@ public record LocalClusterProfile(String name, boolean isCurrent) {
      * programs use the same port, so this sends a request. Even a rejection of the request proves that the server is
      * Argosy.
      */
-    private static boolean defaultIsTaken() {
+    private static boolean isDefaultAddressInUse() {
         if (ConnectionFailureProbe.problem(ClusterConnectionOptions.ENDPOINTS_DEFAULT)
                 .isPresent()) {
             return false;

@@ -60,8 +60,8 @@ public final class ProfileCommand extends ParentCommand {
         CommandFailure.usageIf(
                 options.containsKey("user") != options.containsKey("user-secret-file"),
                 "--user and --user-secret-file must be used together");
-        options.replaceAll(
-                (option, value) -> ConnectionProfile.FILE_OPTIONS.contains(option) ? absolute(option, value) : value);
+        options.replaceAll((option, value) ->
+                ConnectionProfile.FILE_OPTIONS.contains(option) ? absolutePath(option, value) : value);
         Optional.ofNullable(options.get("tls-ca")).map(Path::of).ifPresent(ProfileCommand::requireCertificates);
         try {
             environment(connection).requireProfiles().save(new ConnectionProfile(name, options, clusterDirectory));
@@ -74,7 +74,7 @@ public final class ProfileCommand extends ParentCommand {
      * Returns the absolute path of the file that an option names, and fails if there is no such file. The error
      * omits the value, because the user may have passed a secret instead of a path.
      */
-    private static String absolute(String option, String value) {
+    private static String absolutePath(String option, String value) {
         Path file = Path.of(value);
         CommandFailure.usageIf(!Files.isRegularFile(file), "--" + option + " must name a file that exists");
         return file.toAbsolutePath().toString();
@@ -102,7 +102,7 @@ public final class ProfileCommand extends ParentCommand {
                         .environment()
                         .getOrDefault(variable, "")
                         .isBlank()) {
-                    outputOptions.note("argosy: " + variable
+                    outputOptions.printNote("argosy: " + variable
                             + " is set in this shell and takes precedence over the profile; to use the profile, run: unset "
                             + variable);
                 }
@@ -166,7 +166,7 @@ public final class ProfileCommand extends ParentCommand {
             connection.output().list("ProfileOption", Show.rows(after, connection.defaults()::origin), Show.FIELDS);
             ConnectionProfile.OPTIONS.stream()
                     .filter(option -> before.options().containsKey(option) && !after.containsKey(option))
-                    .forEach(option -> connection.note("argosy: removed --" + option + " from the profile"));
+                    .forEach(option -> connection.printNote("argosy: removed --" + option + " from the profile"));
         }
     }
 
@@ -216,7 +216,7 @@ public final class ProfileCommand extends ParentCommand {
             try {
                 return Optional.of(profiles().read(name));
             } catch (CommandFailure e) {
-                outputOptions.note("argosy: " + e.getMessage());
+                outputOptions.printNote("argosy: " + e.getMessage());
                 return Optional.empty();
             }
         }
@@ -237,7 +237,7 @@ public final class ProfileCommand extends ParentCommand {
             outputOptions.showText(
                     "ProfileChosen",
                     JsonDocuments.object().put("name", name),
-                    name.equals(ProfileStore.NONE)
+                    name.equals(ProfileStore.NO_PROFILE)
                             ? "commands use no profile"
                             : "commands use profile " + name + ", at "
                                     + profiles().read(name).endpoints());

@@ -69,7 +69,7 @@ public final class GenerateCertsCommand extends ParentCommand {
             return Duration.ofDays(days);
         }
 
-        Path certificate(String name) {
+        Path certificateFile(String name) {
             return directory.resolve(name + ".pem");
         }
 
@@ -79,12 +79,12 @@ public final class GenerateCertsCommand extends ParentCommand {
 
         CertificateAuthority loadOrCreateCa(boolean mayBeNew) {
             try {
-                if (Files.exists(certificate(CA_NAME))) {
-                    return CertificateAuthority.read(new PemFiles(certificate(CA_NAME), key(CA_NAME)));
+                if (Files.exists(certificateFile(CA_NAME))) {
+                    return CertificateAuthority.read(new PemFiles(certificateFile(CA_NAME), key(CA_NAME)));
                 }
                 CommandFailure.usageIf(
                         !mayBeNew,
-                        "the CA certificate " + certificate(CA_NAME)
+                        "the CA certificate " + certificateFile(CA_NAME)
                                 + " does not exist: create the CA with 'argosy tls init', or pass its directory with --out");
                 CertificateAuthority created = CertificateAuthority.create(Instant.now(), CA_VALIDITY, RANDOM);
                 write(CA_NAME, created.key(), created.certificate());
@@ -98,9 +98,9 @@ public final class GenerateCertsCommand extends ParentCommand {
 
         ObjectNode json(String name) {
             return JsonDocuments.object()
-                    .put("certificate", certificate(name).toAbsolutePath().toString())
+                    .put("certificate", certificateFile(name).toAbsolutePath().toString())
                     .put("key", key(name).toAbsolutePath().toString())
-                    .put("authority", certificate(CA_NAME).toAbsolutePath().toString());
+                    .put("authority", certificateFile(CA_NAME).toAbsolutePath().toString());
         }
 
         /**
@@ -110,15 +110,15 @@ public final class GenerateCertsCommand extends ParentCommand {
         void write(String name, PrivateKey key, X509Certificate certificate) {
             try {
                 Files.createDirectories(directory);
-                replace(key(name), PemCodec.of(key));
-                replace(certificate(name), PemCodec.of(certificate));
+                replaceFile(key(name), PemCodec.of(key));
+                replaceFile(certificateFile(name), PemCodec.of(certificate));
             } catch (IOException | GeneralSecurityException e) {
                 throw CommandFailure.failed("cannot write to " + directory + ": "
                         + (e instanceof IOException io ? FileErrorText.of(io) : e.getMessage()));
             }
         }
 
-        private static void replace(Path file, String text) throws IOException {
+        private static void replaceFile(Path file, String text) throws IOException {
             Path fresh = Files.createTempFile(file.toAbsolutePath().getParent(), "new", null);
             try {
                 Files.writeString(fresh, text);
@@ -212,19 +212,19 @@ public final class GenerateCertsCommand extends ParentCommand {
             List<String> lines = new ArrayList<>();
             lines.add("# Copy these files. Only the servers' user may read a key.");
             for (String host : servers) {
-                lines.add("#   " + directory.certificate("server-" + host) + " to " + certificate + " on " + host);
+                lines.add("#   " + directory.certificateFile("server-" + host) + " to " + certificate + " on " + host);
                 lines.add("#   " + directory.key("server-" + host) + " to " + key + " on " + host);
             }
             Collections.addAll(
                     lines,
-                    "#   " + directory.certificate(CA_NAME) + " to " + authority + " on every host",
+                    "#   " + directory.certificateFile(CA_NAME) + " to " + authority + " on every host",
                     "# Append these settings to the configuration of every broker and name server.",
                     "client.tls: preferred    # change to required once all clients use TLS",
                     "client.tlsCertificate: " + certificate,
                     "client.tlsKey: " + key,
                     "client.tlsUsers: " + authority,
                     "# Clients must trust the CA. For the CLI: argosy profile alter NAME --tls-ca "
-                            + directory.certificate(CA_NAME),
+                            + directory.certificateFile(CA_NAME),
                     "# Keep " + directory.key(CA_NAME) + " in a safe place: it is the CA's private key.",
                     "");
             return String.join(System.lineSeparator(), lines);
@@ -265,8 +265,8 @@ public final class GenerateCertsCommand extends ParentCommand {
                     directory.json("user-" + user).put("user", user),
                     () -> TextFormatting.format(
                             "argosy: --tls-ca %s --tls-certificate %s --tls-key %s%n",
-                            directory.certificate(CA_NAME),
-                            directory.certificate("user-" + user),
+                            directory.certificateFile(CA_NAME),
+                            directory.certificateFile("user-" + user),
                             directory.key("user-" + user)));
         }
     }

@@ -32,7 +32,7 @@ public final class GenerateSecretCommand extends OfflineCommand implements Runna
     @Override
     public void run() {
         try {
-            ClusterSecret.writeNew(file, new SecureRandom());
+            ClusterSecret.generateFile(file, new SecureRandom());
         } catch (FileAlreadyExistsException e) {
             throw CommandFailure.usage(
                     file + " already exists and may hold the secret of a running cluster: choose another file");

@@ -53,7 +53,7 @@ public final class ConsoleCommand extends ClusterClientCommand implements Runnab
             console.close();
             stopped.countDown();
         });
-        connection.note("The console is at " + console.address(host.equals("0.0.0.0") ? LOOPBACK : host));
+        connection.printNote("The console is at " + console.address(host.equals("0.0.0.0") ? LOOPBACK : host));
         try {
             stopped.await();
         } catch (InterruptedException e) {

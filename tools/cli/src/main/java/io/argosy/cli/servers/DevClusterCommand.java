@@ -144,7 +144,7 @@ public final class DevClusterCommand implements Runnable {
                     + (groups == 1 ? "" : " in " + groups + " broker groups") + ", data in " + where + " ...");
             cluster = DevCluster.start(where, ports, DevCluster.Hosts.of(host, advertised));
         } catch (ServerStartException e) {
-            throw CommandFailure.failed(explain(e, where));
+            throw CommandFailure.failed(failureMessage(e, where));
         }
         CountDownLatch stopped = new CountDownLatch(1);
         Runtime.getRuntime()
@@ -158,9 +158,9 @@ public final class DevClusterCommand implements Runnable {
         try {
             if (awaitReady(cluster, stopped)) {
                 Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
-                reportRemoved(cluster, where);
-                Optional<LocalClusterProfile> profile = profile(cluster, where);
-                try (WebConsoleServer console = console(cluster, ports)) {
+                reportRemovedGroups(cluster, where);
+                Optional<LocalClusterProfile> profile = saveProfile(cluster, where);
+                try (WebConsoleServer console = startConsole(cluster, ports)) {
                     printInstructions(cluster, took, console, profile);
                     DevBackup backup = cluster.manageBackup(backupLimitBytes, this::print);
                     try (backup) {
@@ -205,7 +205,7 @@ public final class DevClusterCommand implements Runnable {
         print("restored; the previous data is kept in " + replaced);
     }
 
-    private static String explain(ServerStartException failure, Path directory) {
+    private static String failureMessage(ServerStartException failure, Path directory) {
         if (failure.exitCode() == ExitCode.DATA_FOLDER_IN_USE) {
             return "'argosy dev' is already running on " + directory
                     + "; stop it, or choose another directory with --dir";
@@ -308,7 +308,7 @@ public final class DevClusterCommand implements Runnable {
         }
     }
 
-    private void reportRemoved(DevCluster cluster, Path where) {
+    private void reportRemovedGroups(DevCluster cluster, Path where) {
         for (String name : cluster.removedGroups()) {
             print("broker group " + name
                     + " was removed from the cluster and is not used. To create a new one with that name, delete "
@@ -321,7 +321,7 @@ public final class DevClusterCommand implements Runnable {
      * Saves a connection profile through which other CLI commands find this cluster. A failure to save is printed but
      * not fatal, because the cluster also works without a profile.
      */
-    private Optional<LocalClusterProfile> profile(DevCluster cluster, Path where) {
+    private Optional<LocalClusterProfile> saveProfile(DevCluster cluster, Path where) {
         CliEnvironment environment = RootCommandOptions.environmentOf(spec);
         if (!LocalClusterProfile.isEnabled(environment)) {
             return Optional.empty();
@@ -341,7 +341,7 @@ public final class DevClusterCommand implements Runnable {
     }
 
     /** Starts the web console on its usual port, or on a free port if that port is in use. */
-    private WebConsoleServer console(DevCluster cluster, DevPorts ports) {
+    private WebConsoleServer startConsole(DevCluster cluster, DevPorts ports) {
 
         int port = basePort == null ? ConsoleCommand.PORT_DEFAULT : ports.console();
         ClusterConnectionConfig config = ClusterConnectionConfig.local(cluster.endpoints(), cluster.secretFile());

@@ -61,7 +61,7 @@ public final class DoctorCommand extends OfflineCommand implements Callable<Inte
                         root,
                         RootCommandOptions.environmentOf(outputOptions.command())
                                 .environment())
-                .examine(Optional.ofNullable(config));
+                .runAllChecks(Optional.ofNullable(config));
         boolean healthy = findings.stream().noneMatch(SystemCheckResult::isProblem);
         ObjectNode body = JsonDocuments.object().put("healthy", healthy);
         body.set("checks", CHECKS.array(findings));

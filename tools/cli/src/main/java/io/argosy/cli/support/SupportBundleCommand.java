@@ -57,7 +57,7 @@ public final class SupportBundleCommand extends ClusterClientCommand implements 
         try (AdminClient admin = connection.admin()) {
             List<Group> groups = admin.groups();
             List<String> missing = toFile ? writeFile(admin, groups) : writeStandardOutput(admin, groups);
-            missing.forEach(part -> connection.note("warning: missing from the bundle: " + part));
+            missing.forEach(part -> connection.printNote("warning: missing from the bundle: " + part));
             if (toFile) {
                 ObjectNode body = JsonDocuments.object().put("file", out.toString());
                 missing.forEach(body.putArray("missing")::add);

@@ -50,7 +50,7 @@ final class SupportBundleWriter {
     private final ZipOutputStream zip;
     private final AdminClient admin;
     private final SecretRedactor redactor = new SecretRedactor(List.of());
-    private final List<String> missing = new ArrayList<>();
+    private final List<String> missingParts = new ArrayList<>();
 
     SupportBundleWriter(OutputStream target, AdminClient admin) {
         this.zip = new ZipOutputStream(target, UTF_8);
@@ -91,7 +91,7 @@ final class SupportBundleWriter {
         add("README.txt", redactor.redact(readme()));
         zip.finish();
         zip.flush();
-        return List.copyOf(missing);
+        return List.copyOf(missingParts);
     }
 
     private static DiagnosticsResponse diagnostics(AdminBlockingStub stub) {
@@ -108,7 +108,8 @@ final class SupportBundleWriter {
     private void addReplica(Group group, ReplicaResult<DiagnosticsResponse> result) throws IOException {
         int id = result.replica().replicaId();
         result.failure()
-                .ifPresent(reason -> missing.add("replica " + group.name() + "/" + id + ": " + reason.getMessage()));
+                .ifPresent(
+                        reason -> missingParts.add("replica " + group.name() + "/" + id + ": " + reason.getMessage()));
         for (DiagnosticFile file :
                 result.response().map(DiagnosticsResponse::getFilesList).orElse(List.of())) {
             add(group.name() + "/replica-" + id + "/" + file.getName(), file.getText());
@@ -121,23 +122,23 @@ final class SupportBundleWriter {
      */
     private void addPart(String name, Function<BrokerGroupFanOut, String> query) throws IOException {
         try {
-            String text = query.apply(new BrokerGroupFanOut(warning -> missing.add(name + ": " + warning)));
+            String text = query.apply(new BrokerGroupFanOut(warning -> missingParts.add(name + ": " + warning)));
             add(name, redactor.redact(text, FILE_CHARS_MAX));
         } catch (CommandFailure | ArgosyException e) {
-            missing.add(name + ": " + e.getMessage());
+            missingParts.add(name + ": " + e.getMessage());
         }
     }
 
     private String readme() {
         StringBuilder text = new StringBuilder("Argosy support bundle\ncreated: " + Instant.now() + "\nCLI version: "
-                + ServerVersion.current() + "\nmissing parts: " + missing.size() + "\n");
-        missing.forEach(part -> text.append("- " + part + "\n"));
+                + ServerVersion.current() + "\nmissing parts: " + missingParts.size() + "\n");
+        missingParts.forEach(part -> text.append("- " + part + "\n"));
         return text.toString();
     }
 
     private void add(String path, String text) throws IOException {
         if (!SAFE_PATH.matcher(path).matches()) {
-            missing.add("a file with the unsafe name " + path);
+            missingParts.add("a file with the unsafe name " + path);
             return;
         }
         zip.putNextEntry(new ZipEntry(path));

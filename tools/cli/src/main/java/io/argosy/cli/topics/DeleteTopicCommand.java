@@ -66,7 +66,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     protected void validateArgs() {
         CommandFailure.usageIf(
                 purgeDeleted && name.isEmpty(), "the name is empty; specify the name of the deleted topic to purge");
-        confirmation.require(
+        confirmation.requireConfirmed(
                 connection.cluster(),
                 () -> purgeDeleted
                         ? "this permanently purges every deleted topic named " + name + ", so that none can be restored"
@@ -110,16 +110,16 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
         connection.showText(
                 "TopicDeleted",
                 body,
-                "deleted topic " + name + " and its " + contents(before)
+                "deleted topic " + name + " and its " + contentSummary(before)
                         + DeletedResource.Kind.TOPIC.restoreHint(name, untilMillis));
         if (untilMillis != 0 && isFifo(before)) {
-            connection.note("warning: " + FIFO_WARNING);
+            connection.printNote("warning: " + FIFO_WARNING);
         }
     }
 
     private void purge(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<DeletedResource> all = DeletedResource.Kind.TOPIC.find(admin, fanOut, name);
-        fanOut.requireAll("so nothing was deleted");
+        fanOut.requireAllAvailable("so nothing was deleted");
         CommandFailure.rejectIf(
                 all.isEmpty(),
                 "there is no deleted topic " + name + "; 'argosy topic list --deleted' lists the deleted topics");
@@ -147,7 +147,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
         List<Group> groups = fanOut.groups(admin);
         List<GroupResult<DescribeTopicResponse>> descriptions =
                 groups.size() == 1 ? fanOut.query(admin, groups, describe) : fanOut.request(admin, groups, describe);
-        fanOut.requireAll("so nothing was deleted");
+        fanOut.requireAllAvailable("so nothing was deleted");
         return descriptions;
     }
 
@@ -181,7 +181,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
      * command then still sends the delete request, so that the audit log records the rejected deletion.
      */
     private DescribeTopicResponse describe(AdminClient admin, Group brokerGroup) {
-        return CommandFailure.tolerating(
+        return CommandFailure.emptyOnFailure(
                         e -> e.isRejected() && e.code().isEmpty(),
                         () -> admin.forGroup(brokerGroup).describeTopic(name, true))
                 .orElse(DescribeTopicResponse.getDefaultInstance());
@@ -193,7 +193,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
      */
     private String describeLoss() {
         try (AdminClient admin = connection.admin()) {
-            BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::note);
+            BrokerGroupFanOut fanOut = brokerGroup.fanOut(connection::printNote);
             return describeLoss(
                     merge(describeAll(
                             admin,
@@ -204,8 +204,8 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     }
 
     static String describeLoss(DescribeTopicResponse topic, boolean permanently) {
-        StringBuilder text =
-                new StringBuilder("this deletes topic " + topic.getTopic().getName() + " and its " + contents(topic));
+        StringBuilder text = new StringBuilder(
+                "this deletes topic " + topic.getTopic().getName() + " and its " + contentSummary(topic));
         String undo = topic.getCanComeBack()
                 ? "; it can be restored for 24 hours"
                 : " permanently, because the feature level is below 9";
@@ -234,7 +234,7 @@ final class DeleteTopicCommand extends MultiBrokerGroupCommand {
     }
 
     /** Summarizes the topic's contents, such as "3 messages, 20 delayed messages and 1 open transaction". */
-    private static String contents(DescribeTopicResponse topic) {
+    private static String contentSummary(DescribeTopicResponse topic) {
         List<String> parts = new ArrayList<>();
         parts.add(TextFormatting.count(BrokerGroupAdmin.messages(topic), "message"));
         if (topic.getWaitingMessages() > 0) {

@@ -72,8 +72,8 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
                 .forEach(topic -> topics.computeIfAbsent(topic.getName(), first -> new ArrayList<>())
                         .add(new GroupResult<>(list.group(), topic))));
         if (!all && topics.isEmpty()) {
-            fanOut.requireAll("no other broker group has topic " + name);
-            throw CommandFailure.missing("there is no topic " + name + "; 'argosy topic list' lists the topics");
+            fanOut.requireAllAvailable("no other broker group has topic " + name);
+            throw CommandFailure.notFound("there is no topic " + name + "; 'argosy topic list' lists the topics");
         }
         List<Group> targets = BrokerGroupChooser.notDraining(lists.stream()
                 .map(GroupResult::group)
@@ -101,10 +101,11 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
         if (without.isEmpty()) {
             return List.of();
         }
-        TopicInfo settings = topic.newest();
+        TopicInfo settings = topic.newestSettings();
         if (all && TopicBrokerGroupSpreader.problem(settings).isPresent()) {
             if (settings.getType() == TopicType.TOPIC_TYPE_FIFO) {
-                connection.note("note: topic " + settings.getName() + " was not spread, because it is a FIFO topic");
+                connection.printNote(
+                        "note: topic " + settings.getName() + " was not spread, because it is a FIFO topic");
             }
             return List.of();
         }
@@ -115,7 +116,7 @@ final class SpreadTopicCommand extends MultiBrokerGroupCommand {
             if (!all || !e.isRejected()) {
                 throw e;
             }
-            fanOut.skip("topic " + settings.getName(), e);
+            fanOut.reportSkipped("topic " + settings.getName(), e);
             return List.of();
         }
     }

@@ -70,7 +70,7 @@ public final class TopicBrokerGroupSpreader {
                 .build();
         List<GroupResult<DescribeTopicResponse>> described = fanOut.query(
                 admin, hosts, brokerGroup -> admin.request(brokerGroup, stub -> stub.describeTopic(describeRequest)));
-        fanOut.requireAll(
+        fanOut.requireAllAvailable(
                 "consumer groups that read topic " + topic
                         + " only in that broker group would miss messages in the new queues",
                 "or restart the name servers if the broker group is permanently gone");
@@ -85,7 +85,7 @@ public final class TopicBrokerGroupSpreader {
         }
         TopicSettingsByBrokerGroup known = TopicSettingsByBrokerGroup.of(described, DescribeTopicResponse::getTopic);
         TopicInfo.Builder template =
-                known.newest().toBuilder().setQueueCount(queues.orElse(Collections.max(known.queueCounts())));
+                known.newestSettings().toBuilder().setQueueCount(queues.orElse(Collections.max(known.queueCounts())));
         if (known.results().stream().anyMatch(part -> part.response().getType() == TopicType.TOPIC_TYPE_FIFO)) {
             template.setType(TopicType.TOPIC_TYPE_FIFO); // The type is not synchronized between broker groups.
         }
@@ -109,9 +109,9 @@ public final class TopicBrokerGroupSpreader {
                                         : response.getStatus())
                         .getTopic());
         for (GroupResult<TopicInfo> part : created) {
-            TopicChangePlanner.ignoredReserve(
+            TopicChangePlanner.ignoredReserveError(
                             request.getLike().getReserveBytes(), part.group().name(), part.response())
-                    .ifPresent(problem -> fanOut.note("warning: the new queues have no reserve: " + problem));
+                    .ifPresent(problem -> fanOut.printNote("warning: the new queues have no reserve: " + problem));
         }
         return created;
     }

@@ -122,7 +122,7 @@ public final class TopicCommand extends ParentCommand {
                     found,
                     () -> TerminalTable.of(ListTopics.FIELDS, found.topic().rows())
                             + System.lineSeparator()
-                            + TerminalTable.of(DescribeTopic.SPACE, found.spaceRows())
+                            + TerminalTable.of(DescribeTopic.USAGE_FIELDS, found.usageRows())
                             + ListTopicsCommand.logTable(found.logs())
                             + System.lineSeparator()
                             + TerminalTable.of(DescribeTopic.QUEUES, found.queues()));

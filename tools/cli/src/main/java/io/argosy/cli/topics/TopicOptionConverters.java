@@ -12,8 +12,8 @@ import picocli.CommandLine.TypeConversionException;
 /** Parses the {@code --type} and {@code --permission} options of topic commands. */
 final class TopicOptionConverters {
 
-    private static final String TYPE = "TOPIC_TYPE_";
-    private static final String PERMISSION = "TOPIC_PERMISSION_";
+    private static final String TYPE_PREFIX = "TOPIC_TYPE_";
+    private static final String PERMISSION_PREFIX = "TOPIC_PERMISSION_";
 
     private TopicOptionConverters() {}
 
@@ -43,7 +43,7 @@ final class TopicOptionConverters {
         private static final long serialVersionUID = 1L;
 
         TypeCompletions() {
-            super(labels(TopicType.values(), TYPE));
+            super(labels(TopicType.values(), TYPE_PREFIX));
         }
     }
 
@@ -51,7 +51,7 @@ final class TopicOptionConverters {
         private static final long serialVersionUID = 1L;
 
         PermissionCompletions() {
-            super(labels(TopicPermission.values(), PERMISSION));
+            super(labels(TopicPermission.values(), PERMISSION_PREFIX));
         }
     }
 
@@ -63,14 +63,14 @@ final class TopicOptionConverters {
                         "'" + text
                                 + "' is not a topic type in Argosy; use type normal, which accepts delayed and transactional messages");
             }
-            return parse(TopicType.values(), TYPE, text);
+            return parse(TopicType.values(), TYPE_PREFIX, text);
         }
     }
 
     static final class PermissionConverter implements ITypeConverter<TopicPermission> {
         @Override
         public TopicPermission convert(String text) {
-            return parse(TopicPermission.values(), PERMISSION, text);
+            return parse(TopicPermission.values(), PERMISSION_PREFIX, text);
         }
     }
 }

@@ -23,13 +23,13 @@ public final class TopicUsageProbe {
 
     private final LongSupplier nanoClock;
     private final Consumer<Duration> sleeper;
-    private final Consumer<String> notes;
+    private final Consumer<String> notePrinter;
     private final long startNanos;
 
-    public TopicUsageProbe(LongSupplier nanoClock, Consumer<Duration> sleeper, Consumer<String> notes) {
+    public TopicUsageProbe(LongSupplier nanoClock, Consumer<Duration> sleeper, Consumer<String> notePrinter) {
         this.nanoClock = nanoClock;
         this.sleeper = sleeper;
-        this.notes = notes;
+        this.notePrinter = notePrinter;
         this.startNanos = nanoClock.getAsLong();
     }
 
@@ -55,7 +55,7 @@ public final class TopicUsageProbe {
                 return Optional.of("a producer has sent to it within the last " + Durations.format(RECENT_SEND_WINDOW));
             }
             if (first) {
-                notes.accept("note: topic " + name + " has a recent message; waiting up to "
+                notePrinter.accept("note: topic " + name + " has a recent message; waiting up to "
                         + Durations.format(RECENT_SEND_WINDOW) + " to see whether producers are still sending");
             }
             sleeper.accept(POLL_INTERVAL);

@@ -62,13 +62,13 @@ public final class AccessControlCommands {
         public void run() {
             ClusterSettings settings;
             try (AdminClient admin = connection.admin()) {
-                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::note);
+                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 AccessControlMode wanted = mode;
                 if (wanted == null) {
                     settings = editor.read();
                 } else {
                     if (wanted == AccessControlMode.ON) {
-                        editor.requireAll();
+                        editor.requireAllGroups();
                         if (!yes) {
                             requireNoMissingPermissions(
                                     admin, connection, AccessControlMode.of(editor.read()), "--yes");
@@ -83,7 +83,7 @@ public final class AccessControlCommands {
             connection.show(
                     "Access",
                     JsonDocuments.object().put("access", now.label()),
-                    () -> now.label() + ": " + now.meaning + System.lineSeparator()
+                    () -> now.label() + ": " + now.description + System.lineSeparator()
                             + (now == AccessControlMode.ON && !settings.getSignaturesEnd()
                                     ? "client signatures do not expire yet: run 'argosy cluster access on' to make them expire"
                                             + System.lineSeparator()
@@ -128,8 +128,9 @@ public final class AccessControlCommands {
         // Clients with unknown access keys cause only a warning. Anyone can send a made-up key, and that must not
         // keep an operator from enabling access control.
         if (missing.size() < counted.rights().size()) {
-            connection.note("warning: some clients use access keys that belong to no user. These clients are rejected"
-                    + " from now on; 'argosy acl missing' lists their addresses");
+            connection.printNote(
+                    "warning: some clients use access keys that belong to no user. These clients are rejected"
+                            + " from now on; 'argosy acl missing' lists their addresses");
         }
     }
 
@@ -156,7 +157,7 @@ public final class AccessControlCommands {
         @Override
         public void run() {
             try (AdminClient admin = connection.admin()) {
-                new ClusterSettingsEditor(admin, connection::note).moveHomeTo(admin.group(name), replace);
+                new ClusterSettingsEditor(admin, connection::printNote).moveHomeTo(admin.group(name), replace);
             }
             connection.showText(
                     "SettingsHome",
@@ -215,7 +216,7 @@ public final class AccessControlCommands {
             }
             ClusterSecret given = other.next != null ? load(other.next) : load(other.old);
             try (AdminClient admin = connection.admin()) {
-                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::note);
+                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 if (editor.read().getLockedKeysCount() > 0) {
                     ClusterSecret now = admin.secret();
                     editor.change(draft ->
@@ -237,7 +238,7 @@ public final class AccessControlCommands {
                         "the --secret-file has only one secret. Add a line with --- and a line with the new"
                                 + " secret, copy the file to all servers, and run this command again");
                 requireSecretDeployed(admin, both.newest());
-                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::note);
+                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 if (editor.read().getLockedKeysCount() > 0) {
                     editor.change(draft -> draft.reencryptFor(both));
                 }
@@ -287,7 +288,7 @@ public final class AccessControlCommands {
                                 + ". Copy your secret file to these servers. They reload the file within seconds");
             }
             if (!unresponsive.isEmpty()) {
-                connection.note(
+                connection.printNote(
                         "note: these servers do not respond. Give them the new secret file before you start them again: "
                                 + String.join(", ", unresponsive));
             }

@@ -138,7 +138,7 @@ public final class AclCommand extends ParentCommand {
                 }
             });
             if (!yes && arguments.user.equals(AccessTable.EVERYONE) && arguments.action == Action.MANAGE) {
-                connection.note("warning: every user can now " + arguments.permission()
+                connection.printNote("warning: every user can now " + arguments.permission()
                         + ", so any user can change or delete resources that others need. Undo this with 'argosy acl"
                         + " revoke', and grant the permission to specific users instead");
             }
@@ -261,37 +261,40 @@ public final class AclCommand extends ParentCommand {
             ClusterSettings settings;
             try (AdminClient admin = connection.admin()) {
                 counted = fetchMissing(admin, connection, forget);
-                settings = new ClusterSettingsEditor(admin, connection::note).read();
+                settings = new ClusterSettingsEditor(admin, connection::printNote).read();
             }
             if (counted.incomplete) {
-                connection.note("warning: the list is incomplete, because clients lacked more permissions than the"
+                connection.printNote("warning: the list is incomplete, because clients lacked more permissions than the"
                         + " replicas can track. Grant the listed permissions, then "
                         + (forget ? "run this command again" : "reset the list with 'argosy acl missing --clear'"));
             }
             if (forget) {
-                connection.note("the list has been reset");
+                connection.printNote("the list has been reset");
             }
             List<MissingRight> missing = counted.rights;
             if (connection.output().isTable()) {
-                connection.note("counted since "
+                connection.printNote("counted since "
                         + Instant.ofEpochMilli(counted.sinceMillis).truncatedTo(ChronoUnit.SECONDS));
             }
             UserNamespaceIndex own = new UserNamespaceIndex(settings);
             Set<String> commands = new LinkedHashSet<>();
             Set<String> crossing = new LinkedHashSet<>();
-            missing.forEach(right -> command(right).ifPresent((own.has(right) ? commands : crossing)::add));
+            missing.forEach(
+                    right -> command(right).ifPresent((own.isInUserNamespace(right) ? commands : crossing)::add));
             var items = missing.stream()
-                    .map(right -> FIELDS.json(right).put("otherNamespace", !own.has(right)))
+                    .map(right -> FIELDS.json(right).put("otherNamespace", !own.isInUserNamespace(right)))
                     .toList();
             connection
                     .output()
                     .list(
                             "MissingRight",
                             items,
-                            () -> TerminalTable.of(FIELDS, missing) + block(commands) + asShellComments(crossing));
+                            () -> TerminalTable.of(FIELDS, missing)
+                                    + formatBlock(commands)
+                                    + asShellComments(crossing));
         }
 
-        private static String block(Collection<String> lines) {
+        private static String formatBlock(Collection<String> lines) {
             String newline = System.lineSeparator();
             return lines.isEmpty() ? "" : newline + String.join(newline, lines) + newline;
         }
@@ -306,7 +309,7 @@ public final class AclCommand extends ParentCommand {
             Stream<String> lines = Stream.concat(Stream.of(warning), commands.stream());
             return commands.isEmpty()
                     ? ""
-                    : block(lines.map(line -> "# " + line).toList());
+                    : formatBlock(lines.map(line -> "# " + line).toList());
         }
 
         private static final OutputFields<MissingRight> FIELDS = new OutputFields<MissingRight>()
@@ -363,7 +366,7 @@ public final class AclCommand extends ParentCommand {
     static MissingPermissions fetchMissing(AdminClient admin, ClusterConnectionOptions connection, boolean forget) {
         ListMissingRightsRequest request =
                 ListMissingRightsRequest.newBuilder().setForget(forget).build();
-        List<ReplicaResult<ListMissingRightsResponse>> results = new ClusterSettingsEditor(admin, connection::note)
+        List<ReplicaResult<ListMissingRightsResponse>> results = new ClusterSettingsEditor(admin, connection::printNote)
                 .queryAll(group -> admin.requestEach(group.replicas(), stub -> stub.listMissingRights(request)));
         List<ListMissingRightsResponse> responses =
                 results.stream().flatMap(result -> result.response().stream()).toList();
@@ -377,7 +380,7 @@ public final class AclCommand extends ParentCommand {
                     .orElseThrow();
         }
         results.forEach(result -> result.failure()
-                .ifPresent(reason -> connection.note("warning: the clients of replica "
+                .ifPresent(reason -> connection.printNote("warning: the clients of replica "
                         + result.replica().clientAddress() + " are not included: " + reason.getMessage())));
         return new MissingPermissions(
                 responses.stream()

@@ -108,9 +108,7 @@ public final class ClusterSettingsEditor {
             List<ByteString> own = settings.getLockedKeysList().stream()
                     .filter(key -> canDecrypt(known, key))
                     .toList();
-            settings.clearLockedKeys()
-                    .addAllLockedKeys(own)
-                    .addAllLockedKeys(cipher.wrappedWith(next, new SecureRandom()));
+            settings.clearLockedKeys().addAllLockedKeys(own).addAllLockedKeys(cipher.wrapKey(next, new SecureRandom()));
         }
 
         /**
@@ -132,7 +130,7 @@ public final class ClusterSettingsEditor {
                     user.setSecrets(i, next.encrypt(secret, random));
                 }
             }
-            settings.clearLockedKeys().addAllLockedKeys(next.wrappedWith(cluster.newest(), random));
+            settings.clearLockedKeys().addAllLockedKeys(next.wrapKey(cluster.newest(), random));
         }
 
         private static boolean canDecrypt(ClusterSecret secret, ByteString key) {
@@ -155,47 +153,47 @@ public final class ClusterSettingsEditor {
             boolean enforcesQueueQuotas) {}
 
     private final AdminClient admin;
-    private final Consumer<String> notes;
+    private final Consumer<String> notePrinter;
     private final SecureRandom random = new SecureRandom();
     private final List<Group> groups;
-    private final List<CommandFailure> unavailable = new ArrayList<>();
+    private final List<CommandFailure> groupFailures = new ArrayList<>();
 
-    /** Creates an editor that passes its notes and warnings for the user to {@code notes}. */
-    public ClusterSettingsEditor(AdminClient admin, Consumer<String> notes) {
+    /** Creates an editor that passes its notes and warnings for the user to {@code notePrinter}. */
+    public ClusterSettingsEditor(AdminClient admin, Consumer<String> notePrinter) {
         this.admin = admin;
-        this.notes = notes;
+        this.notePrinter = notePrinter;
         this.groups = admin.groups();
     }
 
     /** Reads the cluster-wide settings, using an admin client that is opened for this call. */
     static ClusterSettings read(ClusterConnectionOptions connection) {
         try (AdminClient admin = connection.admin()) {
-            return new ClusterSettingsEditor(admin, connection::note).read();
+            return new ClusterSettingsEditor(admin, connection::printNote).read();
         }
     }
 
     /** Changes the cluster-wide settings, using an admin client that is opened for this call. */
     static ClusterSettings change(ClusterConnectionOptions connection, SettingsEdit edit) {
         try (AdminClient admin = connection.admin()) {
-            return new ClusterSettingsEditor(admin, connection::note).change(edit);
+            return new ClusterSettingsEditor(admin, connection::printNote).change(edit);
         }
     }
 
     /** Reads each broker group's copy of the cluster-wide settings, and returns the newest. */
     public ClusterSettings read() {
-        return content(newest(readCopies()));
+        return content(newestSettings(readCopies()));
     }
 
     /** Fails if a broker group is unreachable or does not support cluster-wide settings yet. */
-    public void requireAll() {
+    public void requireAllGroups() {
         readCopies();
-        if (!unavailable.isEmpty()) {
-            throw unavailable.get(0);
+        if (!groupFailures.isEmpty()) {
+            throw groupFailures.get(0);
         }
     }
 
     private List<BrokerGroupCopy> readCopies() {
-        unavailable.clear();
+        groupFailures.clear();
         List<BrokerGroupCopy> copies = new ArrayList<>();
         List<Supplier<DescribeSettingsResponse>> responses = admin.inParallel(groups, this::describe);
         for (int i = 0; i < groups.size(); i++) {
@@ -209,22 +207,22 @@ public final class ClusterSettingsEditor {
                         response.getEnforcesReserves(),
                         response.getEnforcesQueueQuotas()));
                 if (!response.getReady()) {
-                    unavailable.add(CommandFailure.rejected("broker group " + group.name()
+                    groupFailures.add(CommandFailure.rejected("broker group " + group.name()
                             + " cannot store users and permissions yet: upgrade all its replicas to this version, then run 'argosy"
                             + " raft features --raise'"));
                 }
             } catch (CommandFailure e) {
-                if (!admin.hasSecret() && e.isRejected()) {
+                if (!admin.hasClusterSecret() && e.isRejected()) {
                     throw e; // The user lacks the permission, so every broker group would reject the request.
                 }
-                unavailable.add(new CommandFailure(
+                groupFailures.add(new CommandFailure(
                         e.exitCode(),
                         "this command needs broker group " + group.name() + ", which is unavailable: "
                                 + e.getMessage()));
             }
         }
-        if (copies.isEmpty() && !unavailable.isEmpty()) {
-            throw unavailable.get(0);
+        if (copies.isEmpty() && !groupFailures.isEmpty()) {
+            throw groupFailures.get(0);
         }
         return copies;
     }
@@ -233,7 +231,7 @@ public final class ClusterSettingsEditor {
         return admin.requestOnce(group, stub -> stub.describeSettings(DescribeSettingsRequest.getDefaultInstance()));
     }
 
-    private static Optional<SettingsTable> newest(List<BrokerGroupCopy> copies) {
+    private static Optional<SettingsTable> newestSettings(List<BrokerGroupCopy> copies) {
         Map<ByteString, String> clusters = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
         for (BrokerGroupCopy part : copies) {
             part.table.ifPresent(table -> clusters.merge(
@@ -270,27 +268,27 @@ public final class ClusterSettingsEditor {
         Optional<CommandFailure> failure = Optional.empty();
         while (true) {
             List<BrokerGroupCopy> copies = readCopies();
-            Optional<SettingsTable> table = newest(copies);
-            if (table.isEmpty() && !unavailable.isEmpty()) {
-                throw unavailable.get(0); // No settings were found, but an unreachable broker group may have them.
+            Optional<SettingsTable> table = newestSettings(copies);
+            if (table.isEmpty() && !groupFailures.isEmpty()) {
+                throw groupFailures.get(0); // No settings were found, but an unreachable broker group may have them.
             }
             ClusterSettings before = content(table);
             boolean again = !sent.isEmpty();
             ClusterSettings next = sent.containsValue(before)
                     ? before
-                    : sent.computeIfAbsent(before, state -> edited(state, edit, sealed));
+                    : sent.computeIfAbsent(before, state -> applyEdit(state, edit, sealed));
             if (next.equals(before)) {
                 if (again) { // This is a retry, so an earlier attempt has applied the change.
-                    table.map(SettingsTable::getStamp).ifPresent(this::awaitCopies);
+                    table.map(SettingsTable::getStamp).ifPresent(this::awaitPropagation);
                 }
                 return before;
             }
             CommandFailure.rejectIf(ClusterSettingsValidator.problem(next));
-            requireEnforced(before, next, copies);
-            SettingsStamp stamp = stamp(table.map(SettingsTable::getStamp));
+            requireLimitsEnforced(before, next, copies);
+            SettingsStamp stamp = nextStamp(table.map(SettingsTable::getStamp));
             try {
-                if (replace(home(stamp.getHome()), stamp, next.toByteString(), changeTime(table))) {
-                    awaitCopies(stamp);
+                if (compareAndSet(homeGroup(stamp.getHome()), stamp, next.toByteString(), changeTime(table))) {
+                    awaitPropagation(stamp);
                     return next;
                 }
             } catch (CommandFailure e) {
@@ -321,27 +319,29 @@ public final class ClusterSettingsEditor {
      * to enforce. The check must be in the CLI, because the broker group that commits the change does not know the
      * versions of the others.
      */
-    private static void requireEnforced(ClusterSettings before, ClusterSettings next, List<BrokerGroupCopy> copies) {
+    private static void requireLimitsEnforced(
+            ClusterSettings before, ClusterSettings next, List<BrokerGroupCopy> copies) {
         for (BrokerGroupCopy part : copies) {
             if (!part.enforcesTenantLimits && ClusterSettingsValidator.addsTenantLimits(before, next)) {
-                throw levelTooLow("--topics, --groups and --remoting-admin false need", Feature.TENANT_LIMITS, part);
+                throw featureLevelFailure(
+                        "--topics, --groups and --remoting-admin false need", Feature.TENANT_LIMITS, part);
             }
             if (!part.enforcesQueueQuotas && ClusterSettingsValidator.addsQueueQuotas(before, next)) {
-                throw levelTooLow("--queues needs", Feature.QUEUE_QUOTAS, part);
+                throw featureLevelFailure("--queues needs", Feature.QUEUE_QUOTAS, part);
             }
-            if (!part.enforcesReserves && ClusterSettingsValidator.addsReserves(before, next)) {
-                throw levelTooLow("the reserve of a namespace needs", Feature.RESERVES, part);
+            if (!part.enforcesReserves && ClusterSettingsValidator.addsReservedSpace(before, next)) {
+                throw featureLevelFailure("the reserve of a namespace needs", Feature.RESERVES, part);
             }
         }
     }
 
-    private static CommandFailure levelTooLow(String subject, Feature feature, BrokerGroupCopy part) {
+    private static CommandFailure featureLevelFailure(String subject, Feature feature, BrokerGroupCopy part) {
         return CommandFailure.rejected("nothing was changed: " + subject + " feature level " + feature.level()
                 + ", which broker group " + part.group.name()
                 + " has not reached. Upgrade all its replicas, then run 'argosy raft features --raise'");
     }
 
-    private ClusterSettings edited(ClusterSettings before, SettingsEdit edit, Set<ByteString> sealed) {
+    private ClusterSettings applyEdit(ClusterSettings before, SettingsEdit edit, Set<ByteString> sealed) {
         SettingsDraft draft = new SettingsDraft(before, admin.secretSealer(), sealed);
         edit.apply(draft);
         return draft.settings.build();
@@ -370,11 +370,11 @@ public final class ClusterSettingsEditor {
                 .filter(part -> part.group.name().equals(next.name()))
                 .flatMap(part -> part.table.stream())
                 .findFirst();
-        SettingsTable table = (replace ? own : newest(copies))
-                .orElseThrow(() -> unavailable.isEmpty()
+        SettingsTable table = (replace ? own : newestSettings(copies))
+                .orElseThrow(() -> groupFailures.isEmpty()
                         ? CommandFailure.rejected(
                                 "there are no users and permissions yet; create a user first with 'argosy user create'")
-                        : unavailable.get(0));
+                        : groupFailures.get(0));
         int era = copies.stream()
                 .flatMap(part -> part.table.stream())
                 .mapToInt(settingsTable -> settingsTable.getStamp().getEra())
@@ -406,9 +406,9 @@ public final class ClusterSettingsEditor {
             // Write to the other broker groups in parallel, so that the timeouts of those without a leader do not add
             // up.
             admin.inParallel(others, group -> problem(group, moved))
-                    .forEach(response -> response.get().ifPresent(notes));
+                    .forEach(response -> response.get().ifPresent(notePrinter));
         }
-        awaitCopies(stamp);
+        awaitPropagation(stamp);
     }
 
     /**
@@ -451,13 +451,13 @@ public final class ClusterSettingsEditor {
      */
     private boolean write(Group brokerGroup, SettingsTable table, OptionalLong changed) {
         return admin.withRetries(
-                        () -> replace(brokerGroup, table.getStamp(), table.getContent(), changed),
+                        () -> compareAndSet(brokerGroup, table.getStamp(), table.getContent(), changed),
                         ClusterSettingsEditor::isRetryable)
                 // A version conflict can also mean that an earlier attempt of this write succeeded.
                 || describe(brokerGroup).getTable().getStamp().equals(table.getStamp());
     }
 
-    private SettingsStamp stamp(Optional<SettingsStamp> before) {
+    private SettingsStamp nextStamp(Optional<SettingsStamp> before) {
         if (before.isPresent()) {
             return before.get().toBuilder()
                     .setVersion(before.get().getVersion() + 1)
@@ -473,7 +473,7 @@ public final class ClusterSettingsEditor {
                 .build();
     }
 
-    private Group home(String name) {
+    private Group homeGroup(String name) {
         return groups.stream()
                 .filter(group -> group.name().equals(name))
                 .findFirst()
@@ -487,7 +487,7 @@ public final class ClusterSettingsEditor {
      * Replaces a broker group's copy of the cluster-wide settings, provided that its version is still the expected one.
      * Returns false if another client changed the settings first.
      */
-    private boolean replace(Group brokerGroup, SettingsStamp stamp, ByteString content, OptionalLong changed) {
+    private boolean compareAndSet(Group brokerGroup, SettingsStamp stamp, ByteString content, OptionalLong changed) {
         ReplaceSettingsRequest.Builder request = ReplaceSettingsRequest.newBuilder()
                 .setTable(SettingsTable.newBuilder().setStamp(stamp).setContent(content));
         changed.ifPresent(request::setChanged);
@@ -499,7 +499,7 @@ public final class ClusterSettingsEditor {
      * Waits up to five seconds until every replica has the given version of the cluster-wide settings. Prints a note
      * about the replicas that do not, because they still authorize clients with the old settings.
      */
-    private void awaitCopies(SettingsStamp stamp) {
+    private void awaitPropagation(SettingsStamp stamp) {
         long endNanos = System.nanoTime() + SYNC_TIMEOUT_NANOS;
         List<ReplicaResult<DescribeSettingsResponse>> lagging;
         do {
@@ -523,7 +523,7 @@ public final class ClusterSettingsEditor {
                                 || result.response().isPresent()));
         List<String> addresses =
                 lagging.stream().map(result -> result.replica().clientAddress()).toList();
-        notes.accept("note: the change was applied, but these replicas have not confirmed it yet: "
+        notePrinter.accept("note: the change was applied, but these replicas have not confirmed it yet: "
                 + String.join(", ", addresses));
     }
 

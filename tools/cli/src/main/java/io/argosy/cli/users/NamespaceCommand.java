@@ -78,9 +78,9 @@ public final class NamespaceCommand extends ParentCommand {
             if (yes) {
                 return;
             }
-            editor.requireAll();
+            editor.requireAllGroups();
             List<String> connected =
-                    ClientCommand.connectedClients(admin, new BrokerGroupFanOut(connection::note)).stream()
+                    ClientCommand.connectedClients(admin, new BrokerGroupFanOut(connection::printNote)).stream()
                             .filter(client -> client.getNamespace().equals(name) && renamed.test(client))
                             .map(NamespaceArguments::describe)
                             .sorted()
@@ -129,13 +129,13 @@ public final class NamespaceCommand extends ParentCommand {
         public void run() {
             CommandFailure.usageIf(Namespaces.nameProblem(arguments.name));
             try (AdminClient admin = connection.admin()) {
-                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::note);
+                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 if (!editor.read().getNamespacesList().contains(arguments.name)) {
-                    arguments.requireNoClients(admin, connection, editor, client -> !hasFullNames(client));
+                    arguments.requireNoClients(admin, connection, editor, client -> !usesQualifiedNames(client));
                 }
                 Long bytes = reserve;
                 if (bytes != null) {
-                    requireTopicsFit(admin, connection, arguments.name, bytes);
+                    requireReservesFit(admin, connection, arguments.name, bytes);
                 }
                 editor.change(draft -> {
                     if (!draft.settings.getNamespacesList().contains(arguments.name)) {
@@ -176,8 +176,8 @@ public final class NamespaceCommand extends ParentCommand {
         @Override
         public void run() {
             try (AdminClient admin = connection.admin()) {
-                requireTopicsFit(admin, connection, name, reserve);
-                new ClusterSettingsEditor(admin, connection::note).change(draft -> {
+                requireReservesFit(admin, connection, name, reserve);
+                new ClusterSettingsEditor(admin, connection::printNote).change(draft -> {
                     CommandFailure.rejectIf(
                             !draft.settings.getNamespacesList().contains(name),
                             "there is no isolated namespace named '" + name
@@ -205,12 +205,12 @@ public final class NamespaceCommand extends ParentCommand {
     }
 
     /** Fails if the namespace's topics have already reserved more than the limit in some broker group. */
-    private static void requireTopicsFit(
+    private static void requireReservesFit(
             AdminClient admin, ClusterConnectionOptions connection, String namespace, long limitBytes) {
         if (limitBytes == 0) {
             return;
         }
-        var topics = new BrokerGroupFanOut(connection::note)
+        var topics = new BrokerGroupFanOut(connection::printNote)
                 .request(
                         admin,
                         admin.groups(),
@@ -234,7 +234,7 @@ public final class NamespaceCommand extends ParentCommand {
      * Returns whether the client puts the namespace prefix into its topic and consumer group names itself, as
      * clients of RocketMQ's remoting protocol do. Isolating the namespace changes nothing for such a client.
      */
-    public static boolean hasFullNames(ClientInfo client) {
+    public static boolean usesQualifiedNames(ClientInfo client) {
         List<String> names = new ArrayList<>(client.getTopicsList());
         if (!client.getGroup().isEmpty()) {
             names.add(client.getGroup());
@@ -272,8 +272,8 @@ public final class NamespaceCommand extends ParentCommand {
             ClusterSettings settings;
             Map<String, Long> clients;
             try (AdminClient admin = connection.admin()) {
-                settings = new ClusterSettingsEditor(admin, connection::note).read();
-                clients = ClientCommand.connectedClients(admin, new BrokerGroupFanOut(connection::note)).stream()
+                settings = new ClusterSettingsEditor(admin, connection::printNote).read();
+                clients = ClientCommand.connectedClients(admin, new BrokerGroupFanOut(connection::printNote)).stream()
                         .map(ClientInfo::getNamespace)
                         .filter(name -> !name.isEmpty())
                         .collect(Collectors.groupingBy(name -> name, Collectors.counting()));
@@ -309,7 +309,7 @@ public final class NamespaceCommand extends ParentCommand {
         @Override
         public void run() {
             try (AdminClient admin = connection.admin()) {
-                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::note);
+                ClusterSettingsEditor editor = new ClusterSettingsEditor(admin, connection::printNote);
                 if (!editor.read().getNamespacesList().contains(arguments.name)) {
                     throw CommandFailure.rejected("nothing to delete: there is no isolated namespace named '"
                             + arguments.name + "'. Run 'argosy namespace list' to see the isolated namespaces");

@@ -120,15 +120,15 @@ final class QuotaOptions {
     }
 
     void applyTo(User.Builder user) {
-        limits.forEach((quota, limit) -> quota.set(user, limit));
+        limits.forEach((quota, limit) -> quota.setLimit(user, limit));
     }
 
     /** Returns the quotas that are set for the user, by JSON field name. */
     static Map<String, Long> json(User user) {
         Map<String, Long> quotas = new LinkedHashMap<>();
         for (Quota quota : Quota.values()) {
-            if (quota.of(user) != 0) {
-                quotas.put(jsonName(quota), quota.of(user));
+            if (quota.limitOf(user) != 0) {
+                quotas.put(jsonName(quota), quota.limitOf(user));
             }
         }
         return quotas;
@@ -144,8 +144,8 @@ final class QuotaOptions {
 
     static String text(User user) {
         return Arrays.stream(Quota.values())
-                .filter(quota -> quota.of(user) != 0)
-                .map(quota -> quota.label() + " " + quota.of(user))
+                .filter(quota -> quota.limitOf(user) != 0)
+                .map(quota -> quota.label() + " " + quota.limitOf(user))
                 .collect(Collectors.joining(", "));
     }
 }

@@ -93,7 +93,7 @@ public final class UserCommand extends ParentCommand {
             try {
                 String secret = UserSecretFile.read(file);
                 CommandFailure.usageIf(secret.isEmpty(), "--secret-from: " + file + " is empty");
-                weakSecretWarning(secret).ifPresent(connection::note);
+                weakSecretWarning(secret).ifPresent(connection::printNote);
                 return secret;
             } catch (IOException e) {
                 throw CommandFailure.usage("--secret-from: cannot read " + file + ": " + FileErrorText.of(e));
@@ -141,7 +141,7 @@ public final class UserCommand extends ParentCommand {
         public void run() {
             CommandFailure.usageIf(ClusterSettingsValidator.nameProblem(name));
             storeSecret(connection, name, secretOption, (draft, secret) -> {
-                int at = find(draft.settings.build(), name);
+                int at = indexOfUser(draft.settings.build(), name);
                 if (at >= 0 && draft.hasEncryptedSecret(draft.settings.getUsers(at))) {
                     return;
                 }
@@ -212,10 +212,10 @@ public final class UserCommand extends ParentCommand {
             Map<String, Set<String>> addresses = new HashMap<>();
             Map<String, Long> olderSecrets = new HashMap<>();
             try (AdminClient admin = connection.admin()) {
-                settings = new ClusterSettingsEditor(admin, connection::note).read();
+                settings = new ClusterSettingsEditor(admin, connection::printNote).read();
                 // Tolerate unreachable broker groups here. They only make the counts of client addresses too low, and
                 // the list of users is still complete.
-                ClientCommand.connectedClients(admin, new BrokerGroupFanOut(connection::note))
+                ClientCommand.connectedClients(admin, new BrokerGroupFanOut(connection::printNote))
                         .forEach(client -> addresses
                                 .computeIfAbsent(client.getUser(), user -> new HashSet<>())
                                 .add(HostPortFormat.host(client.getAddress())));
@@ -245,7 +245,7 @@ public final class UserCommand extends ParentCommand {
          */
         private record Row(User user, long permissionCount, int addresses, Optional<Long> oldSecretUsedMillis) {
 
-            String secrets() {
+            String secretsText() {
                 return user.getSecretsCount()
                         + oldSecretUsedMillis
                                 .map(millis ->
@@ -260,7 +260,7 @@ public final class UserCommand extends ParentCommand {
                 .json("rights", Row::permissionCount)
                 .column("PERMISSIONS", row -> row.user.getSuperuser() ? "all" : row.permissionCount)
                 .json("oldSecretUsedMillisAgo", Row::oldSecretUsedMillis)
-                .column("SECRETS", Row::secrets, ColumnLayout.PLAIN.dropOrder(1))
+                .column("SECRETS", Row::secretsText, ColumnLayout.PLAIN.dropOrder(1))
                 .column("QUOTAS", row -> QuotaOptions.text(row.user), ColumnLayout.SPARSE.dropOrder(2))
                 .columnAndJson("ADDRESSES", "addresses", Row::addresses)
                 .json(Row::user, LIMITS)
@@ -425,7 +425,8 @@ public final class UserCommand extends ParentCommand {
 
         @Override
         public void run() {
-            confirmation.require(connection.cluster(), () -> "this deletes user '" + name + "' and its permissions");
+            confirmation.requireConfirmed(
+                    connection.cluster(), () -> "this deletes user '" + name + "' and its permissions");
             ClusterSettingsEditor.change(connection, draft -> {
                 ClusterSettings before = draft.settings.build();
                 draft.settings.removeUsers(requireUserIndex(before, name)).clearGrants();
@@ -448,10 +449,10 @@ public final class UserCommand extends ParentCommand {
         connection.show(
                 "User",
                 LIMITS.addTo(STATE.addTo(JsonDocuments.object().put("name", name), user), user),
-                () -> "user " + name + " is changed" + System.lineSeparator() + hint(user, after.getAccess()));
+                () -> "user " + name + " is changed" + System.lineSeparator() + quotaHint(user, after.getAccess()));
     }
 
-    private static String hint(User user, AccessMode access) {
+    private static String quotaHint(User user, AccessMode access) {
         return QuotaOptions.text(user).isEmpty() || access == AccessMode.ACCESS_MODE_ON
                 ? ""
                 : "its quotas apply once access control is on: 'argosy cluster access on'" + System.lineSeparator();
@@ -459,7 +460,7 @@ public final class UserCommand extends ParentCommand {
 
     /** Returns the user's index in the settings, or fails if the user does not exist. */
     private static int requireUserIndex(ClusterSettings settings, String name) {
-        int at = find(settings, name);
+        int at = indexOfUser(settings, name);
         if (at < 0) {
             throw unknownUser(name);
         }
@@ -470,7 +471,7 @@ public final class UserCommand extends ParentCommand {
         return CommandFailure.rejected("there is no user '" + name + "'; 'argosy user list' lists the users");
     }
 
-    private static int find(ClusterSettings settings, String name) {
+    private static int indexOfUser(ClusterSettings settings, String name) {
         for (int i = 0; i < settings.getUsersCount(); i++) {
             if (settings.getUsers(i).getName().equals(name)) {
                 return i;

@@ -14,15 +14,16 @@ import java.util.Set;
  */
 final class UserNamespaceIndex {
 
-    private final List<String> isolated;
+    private final List<String> isolatedNamespaces;
 
     /** The namespaces of each user. The empty string stands for resources outside any namespace. */
-    private final Map<String, Set<String>> byUser = new HashMap<>();
+    private final Map<String, Set<String>> namespacesByUser = new HashMap<>();
 
     UserNamespaceIndex(ClusterSettings settings) {
-        this.isolated = settings.getNamespacesList();
+        this.isolatedNamespaces = settings.getNamespacesList();
         settings.getGrantsList()
-                .forEach(grant -> byUser.computeIfAbsent(grant.getUser(), user -> new HashSet<>())
+                .forEach(grant -> namespacesByUser
+                        .computeIfAbsent(grant.getUser(), user -> new HashSet<>())
                         .add(namespace(grant.getResource())));
     }
 
@@ -30,8 +31,8 @@ final class UserNamespaceIndex {
      * Returns whether a missing permission belongs to a namespace where the user already has other permissions. Also
      * returns true for a user without any permissions. False suggests an attempt to access another tenant.
      */
-    boolean has(MissingRight right) {
-        Set<String> own = byUser.getOrDefault(right.getUser(), Set.of());
+    boolean isInUserNamespace(MissingRight right) {
+        Set<String> own = namespacesByUser.getOrDefault(right.getUser(), Set.of());
         return own.isEmpty() || own.contains(namespace(right.getResource()));
     }
 
@@ -41,8 +42,8 @@ final class UserNamespaceIndex {
      */
     private String namespace(String resource) {
         String name = resource.substring(resource.indexOf(':') + 1);
-        return isolated.stream()
-                .filter(each -> !Namespaces.strip(each, name).equals(name))
+        return isolatedNamespaces.stream()
+                .filter(each -> !Namespaces.stripPrefix(each, name).equals(name))
                 .findFirst()
                 .orElse("");
     }

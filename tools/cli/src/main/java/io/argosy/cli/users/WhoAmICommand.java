@@ -17,7 +17,7 @@ final class WhoAmICommand extends ClusterClientCommand implements Runnable {
     @Override
     public void run() {
         DescribeCurrentUser.Result found =
-                connection.run(new DescribeCurrentUser(), new BrokerGroupFanOut(connection::note));
+                connection.run(new DescribeCurrentUser(), new BrokerGroupFanOut(connection::printNote));
         ObjectNode body = found.json()
                 .set("rights", AclCommand.FIELDS.array(found.caller().getGrantsList()));
         connection.show(found.kind(), body, () -> text(found.caller()));

@@ -47,7 +47,7 @@ final class BackupCommandsTest {
         return Run.asOperator(cluster, words);
     }
 
-    private Run succeed(String... words) {
+    private Run runOk(String... words) {
         return run(words).assertSucceeded();
     }
 
@@ -105,26 +105,26 @@ final class BackupCommandsTest {
     }
 
     @Test
-    void backupIsEnabledHandedOverTakenOverAndReset() throws IOException {
-        succeed("topic", "create", "orders", "--queues", "1", "--broker-group", "g1");
+    void backupSupportsEnableHandOverTakeOverAndReset() throws IOException {
+        runOk("topic", "create", "orders", "--queues", "1", "--broker-group", "g1");
         assertThat(run("backup", "alter", "--window", "1d").err()).contains("run 'argosy backup enable' first");
         assertThat(run("backup", "enable", "--window", "5s").err()).contains("from 1m to 3650d");
         assertThat(run("backup", "hand-over", "--yes").err()).contains("is off instead of archiving");
 
-        assertThat(succeed("backup", "enable", "--window", "3d").out()).contains("g1, g2", "window of 3d");
+        assertThat(runOk("backup", "enable", "--window", "3d").out()).contains("g1, g2", "window of 3d");
         awaitStates("archiving", "archiving");
-        assertThat(succeed("backup", "status").out()).containsPattern("g1 +archiving +\\d+s +\\d{4}-.*Z +0 ");
+        assertThat(runOk("backup", "status").out()).containsPattern("g1 +archiving +\\d+s +\\d{4}-.*Z +0 ");
         assertThat(leaderMetrics())
                 .containsPattern("argosy_backup_state\\S* 2")
                 .containsPattern("argosy_backup_size_bytes\\S* [1-9]")
                 .containsPattern("argosy_backup_broken\\S* 0")
                 .containsPattern("argosy_backup_fenced\\S* 0");
 
-        assertThat(succeed("backup", "alter", "--window", "1m").out())
+        assertThat(runOk("backup", "alter", "--window", "1m").out())
                 .contains("g2: history older than 1m is deleted after a grace period of one hour");
 
         cluster.replicas().killLeader();
-        succeed("produce", "orders", "-m", "first");
+        runOk("produce", "orders", "-m", "first");
         long acknowledgedIndex = cluster.replicas()
                 .broker(cluster.replicas().leader())
                 .node()
@@ -132,7 +132,7 @@ final class BackupCommandsTest {
                 .commitIndex();
         awaitStates("archiving", "archiving");
         assertThat(run("backup", "hand-over").code()).isEqualTo(CliExitCodes.USAGE);
-        Run handedOver = succeed("backup", "hand-over", "--yes");
+        Run handedOver = runOk("backup", "hand-over", "--yes");
         assertThat(handedOver.err()).contains("with restore.to, omit --expect-mark");
         JournalHead head = archive().currentTimeline().orElseThrow().head();
         assertThat(head.isRestorable(acknowledgedIndex)).isTrue();
@@ -141,9 +141,9 @@ final class BackupCommandsTest {
                         + head.handOverIndex().orElseThrow() + " --expect-mark g2:");
         expectFenced("handed over to another cluster");
 
-        succeed("backup", "hand-over", "--cancel");
+        runOk("backup", "hand-over", "--cancel");
         assertThat(leaderReadiness("")).isEqualTo(200);
-        succeed("produce", "orders", "-m", "second");
+        runOk("produce", "orders", "-m", "second");
         archive().seal(head.timeline(), new Seal(Seal.Reason.TAKE_OVER, new UUID(7, 7), head.writtenMillis()));
         awaitStates("taken-over", "archiving");
         expectFenced("has taken over its backup");
@@ -162,13 +162,13 @@ final class BackupCommandsTest {
         cluster.replicas().start(cluster.replicas().dead().get(0));
         expectResetRejected("add --accept-two-primaries");
         await().untilAsserted(
-                        () -> succeed("backup", "reset", "--broker-group", "g1", "--yes", "--accept-two-primaries"));
+                        () -> runOk("backup", "reset", "--broker-group", "g1", "--yes", "--accept-two-primaries"));
         awaitStates("archiving", "archiving");
-        assertThat(succeed("consume", "orders", "--group", "billing", "--count", "2")
+        assertThat(runOk("consume", "orders", "--group", "billing", "--count", "2")
                         .out())
                 .contains("first", "second");
 
-        succeed("backup", "disable", "--yes");
+        runOk("backup", "disable", "--yes");
         awaitStates("off", "off");
     }
 }

@@ -27,14 +27,15 @@ class BackupVerifyCommandTest {
 
     @Test
     void intactBackupListsItsPeriodsAndGaps() throws IOException {
-        sample("g1", ArchiveKeys.NONE).fill();
-        sample("g2", ArchiveKeys.NONE).append(3);
+        sampleArchive("g1", ArchiveKeys.NONE).populate();
+        sampleArchive("g2", ArchiveKeys.NONE).append(3);
 
         Run run = verify();
 
         assertThat(run.code()).as(run.err()).isZero();
         assertThat(run.out())
-                .containsPattern("g1 +2026-12-25T14:00:45Z +2026-12-25T14:01:10Z +open +" + SampleArchive.CHILD)
+                .containsPattern(
+                        "g1 +2026-12-25T14:00:45Z +2026-12-25T14:01:10Z +open +" + SampleArchive.CHILD_TIMELINE)
                 .containsPattern("g2 +- +- +open")
                 .containsOnlyOnce("g1: the backup has a gap from 2026-12-25T14:00:30Z to 2026-12-25T14:00:40Z")
                 .contains("g2: no damage found in 4 objects; add --read");
@@ -42,8 +43,8 @@ class BackupVerifyCommandTest {
     }
 
     @Test
-    void verificationPrintsEveryTenthOfItsProgressAfterFiveSeconds() throws IOException {
-        SampleArchive sample = sample("g1", ArchiveKeys.NONE);
+    void verificationPrintsProgressEveryTenPercentAfterFiveSeconds() throws IOException {
+        SampleArchive sample = sampleArchive("g1", ArchiveKeys.NONE);
         for (int record = 2; record <= 20; record++) {
             sample.append(record);
         }
@@ -54,7 +55,7 @@ class BackupVerifyCommandTest {
         new Archive(new DirectoryStore(store()), ArchiveKeys.NONE, "g1")
                 .verify(
                         false,
-                        BackupVerifyCommand.progressNotes(
+                        BackupVerifyCommand.progressReporter(
                                 "g1", () -> Duration.ofSeconds(seconds.incrementAndGet()), notes::add));
 
         assertThat(notes)
@@ -64,8 +65,8 @@ class BackupVerifyCommandTest {
     }
 
     @Test
-    void alteredChunkIsReportedWithItsPeriodAndExitsWithFive() throws IOException {
-        sample("g1", ArchiveKeys.NONE).append(10).checkpoint(5, 1).append(20);
+    void corruptChunkIsReportedWithItsTimeRangeAndExitCodeFive() throws IOException {
+        sampleArchive("g1", ArchiveKeys.NONE).append(10).commitCheckpoint(5, 1).append(20);
         String key = new DirectoryStore(store())
                 .list("g1/" + SampleArchive.TIMELINE + "/log/", "", 2)
                 .get(1)
@@ -88,7 +89,11 @@ class BackupVerifyCommandTest {
 
     @Test
     void failedReplayIsReportedAndExitsWithFive() throws IOException {
-        sample("g1", ArchiveKeys.NONE).append(10).checkpoint(5, 1).append(20).checkpoint(15, 1);
+        sampleArchive("g1", ArchiveKeys.NONE)
+                .append(10)
+                .commitCheckpoint(5, 1)
+                .append(20)
+                .commitCheckpoint(15, 1);
         // The sizes stay the same, so only the replay reads the damage.
         for (var piece : new DirectoryStore(store()).list("g1/" + SampleArchive.TIMELINE + "/state/", "", 100)) {
             byte[] bytes = Files.readAllBytes(store().resolve(piece.key()));
@@ -107,7 +112,7 @@ class BackupVerifyCommandTest {
     void generatedKeyIsPrivateIsNeverOverwrittenAndIsNeededToVerify() throws IOException {
         Path file = directory.resolve("backup.key");
         Run.of("backup", "keygen", file.toString()).assertSucceeded();
-        sample("g1", ArchiveKeys.load(file)).append(3);
+        sampleArchive("g1", ArchiveKeys.load(file)).append(3);
 
         assertThat(Run.of("backup", "keygen", file.toString()).err()).contains("already exists");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
@@ -119,7 +124,7 @@ class BackupVerifyCommandTest {
     @Test
     void wrongLocationIsAnErrorAndNotAnIntactBackup() throws IOException {
         Run empty = verify();
-        sample("g1", ArchiveKeys.NONE);
+        sampleArchive("g1", ArchiveKeys.NONE);
 
         empty.assertFailed(1, "holds no backup");
         assertThat(verify("--broker-group", "g9").err()).contains("'g9', only of: g1");
@@ -130,7 +135,7 @@ class BackupVerifyCommandTest {
         return directory.resolve("store");
     }
 
-    private SampleArchive sample(String group, ArchiveKeys keys) throws IOException {
+    private SampleArchive sampleArchive(String group, ArchiveKeys keys) throws IOException {
         return new SampleArchive(new DirectoryStore(store()), keys, group, directory);
     }
 

@@ -50,7 +50,7 @@ class DevRestoreTest {
                 ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().build();
                 DevBackup unused = cluster.manageBackup(1L << 30, notes::add)) {
-            await().until(() -> backup(cluster).hasNonNull("restorableFrom"));
+            await().until(() -> backupStatus(cluster).hasNonNull("restorableFrom"));
             early = send(producer, "orders", "early-", 5);
             first = timeBetweenRequests();
             all = new HashMap<>(early);
@@ -91,8 +91,8 @@ class DevRestoreTest {
             notes.clear();
 
             try (DevBackup unused = cluster.manageBackup(16 << 20, notes::add)) {
-                await().until(() -> backup(cluster).hasNonNull("restorableFrom"));
-                assertThat(backup(cluster).get("windowMillis").asLong())
+                await().until(() -> backupStatus(cluster).hasNonNull("restorableFrom"));
+                assertThat(backupStatus(cluster).get("windowMillis").asLong())
                         .isEqualTo(Duration.ofDays(1).toMillis());
                 send(producer, "orders", "large-", 20, 1 << 20);
                 await().until(() -> !notes.isEmpty());
@@ -101,7 +101,7 @@ class DevRestoreTest {
 
             try (DevBackup unused = cluster.manageBackup(1L << 30, notes::add)) {
                 await().during(Duration.ofSeconds(2))
-                        .until(() -> backup(cluster).get("state").asText().equals("off"));
+                        .until(() -> backupStatus(cluster).get("state").asText().equals("off"));
                 assertThat(Run.asOperator(cluster, "audit", "list").out()).containsOnlyOnce("ENABLE");
             }
         }
@@ -115,12 +115,12 @@ class DevRestoreTest {
 
     private static void awaitArchivedAfter(DevCluster cluster, Instant time) {
         await().until(() -> {
-            JsonNode until = backup(cluster).path("archivedUntil");
+            JsonNode until = backupStatus(cluster).path("archivedUntil");
             return until.isTextual() && Instant.parse(until.asText()).isAfter(time);
         });
     }
 
-    private static JsonNode backup(DevCluster cluster) throws IOException {
+    private static JsonNode backupStatus(DevCluster cluster) throws IOException {
         return Run.asOperator(cluster, "backup", "status", "-o", "json")
                 .json()
                 .get("items")

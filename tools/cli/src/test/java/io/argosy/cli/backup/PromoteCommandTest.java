@@ -59,8 +59,8 @@ final class PromoteCommandTest {
     private final List<CheckResult> results = new ArrayList<>();
 
     @Test
-    void oldBrokerIsNotPromotedByADryRunOrWithAMark() throws IOException {
-        for (String option : List.of("--dry-run", "--expect-mark=" + mark("g1"))) {
+    void olderBrokerVersionIsNotPromotedByADryRunOrWithAHandOverMark() throws IOException {
+        for (String option : List.of("--dry-run", "--expect-mark=" + handOverMark("g1"))) {
             Run run = takeOver(PROPOSED, option);
 
             assertThat(run.err()).contains("too old");
@@ -70,7 +70,7 @@ final class PromoteCommandTest {
     }
 
     @Test
-    void failedCheckOfOneBrokerGroupPromotesNone() throws IOException {
+    void failedCheckInOneBrokerGroupPreventsAllPromotions() throws IOException {
         results.addAll(List.of(CheckResult.CHECK_RESULT_PASSED, CheckResult.CHECK_RESULT_FAILED));
 
         Run run = takeOver(PROPOSED);
@@ -93,23 +93,23 @@ final class PromoteCommandTest {
     }
 
     @Test
-    void unknownLossAndMarkOfAnotherBrokerGroupAreUsageErrors() throws IOException {
-        for (String option : List.of("--accept-loss=all", "--expect-mark=", "--expect-mark=" + mark("g2"))) {
+    void unknownAcceptLossValueAndForeignHandOverMarkAreUsageErrors() throws IOException {
+        for (String option : List.of("--accept-loss=all", "--expect-mark=", "--expect-mark=" + handOverMark("g2"))) {
             assertThat(takeOver(PROPOSED, option).code()).as(option).isEqualTo(CliExitCodes.USAGE);
         }
     }
 
-    private static String mark(String group) {
+    private static String handOverMark(String group) {
         return group + ":" + new UUID(1, 1) + ":10";
     }
 
     @Test
-    void onlyATakeOverWithoutAMarkWarnsThatThePrimaryMayServeClients() throws IOException {
-        Promotion planned = PROPOSED.toBuilder().setMark(mark("g1")).build();
+    void onlyTakeOverWithoutAHandOverMarkWarnsThatThePrimaryMayStillServeClients() throws IOException {
+        Promotion planned = PROPOSED.toBuilder().setMark(handOverMark("g1")).build();
         promoted.set(true);
 
         assertThat(takeOver(PROPOSED).err()).contains("they serve clients");
-        assertThat(takeOver(planned, "--expect-mark=" + mark("g1")).err())
+        assertThat(takeOver(planned, "--expect-mark=" + handOverMark("g1")).err())
                 .contains("point the applications")
                 .doesNotContain("they serve clients");
     }
@@ -123,7 +123,7 @@ final class PromoteCommandTest {
     }
 
     @Test
-    void failsIfTheOtherCommandPromotedACopy() throws IOException {
+    void takeOverFailsIfAConcurrentCommandPromotedInCopyMode() throws IOException {
         Run run = takeOver(PROPOSED.toBuilder().setId(2).setTakeOver(false).build());
 
         assertThat(run.err()).contains("promoted with --copy", "argosy backup enable");
@@ -131,7 +131,7 @@ final class PromoteCommandTest {
     }
 
     @Test
-    void showsTheProgressOfTheReplayThatItWaitsFor() throws IOException {
+    void printsReplayProgressWhileWaiting() throws IOException {
         replayPercents.addAll(List.of(10, 10, 70));
 
         Run run = takeOver(PROPOSED);
@@ -160,7 +160,7 @@ final class PromoteCommandTest {
     private Server replica(int group, Promotion decided, Path secret) throws IOException {
         NettyServerBuilder builder =
                 PeerEndpoints.listener(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1 << 20);
-        new PeerAuthenticator(ClusterSecret.load(secret), new SecureRandom(), System::nanoTime).secure(builder);
+        new PeerAuthenticator(ClusterSecret.load(secret), new SecureRandom(), System::nanoTime).secureListener(builder);
         builder.addService(new AdminGrpc.AdminImplBase() {
             @Override
             public void describeReplica(

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Restores a broker group to a time, with the commands that an operator uses. */
 class RestoreTest {
 
-    private static final Duration LONG = Duration.ofHours(1);
+    private static final Duration LONG_DURATION = Duration.ofHours(1);
 
     @TempDir
     private Path root;
@@ -66,7 +66,7 @@ class RestoreTest {
                         client.simpleConsumer("billing").subscribe("orders").build();
                 PullConsumer audit = client.pullConsumer("audit").build()) {
             QueueRef queue = client.queues("orders").get(0);
-            site.succeed("user", "create", "revoked");
+            site.runOk("user", "create", "revoked");
             Map<Position, String> orders = send(producer, "orders", "kept-", 6);
             billing.ack(receive(billing, 3));
             ReceivedMessage inFlight = receive(billing, 1).get(0);
@@ -86,7 +86,7 @@ class RestoreTest {
             Transaction lost =
                     producer.sendInTransaction(message("payments", "lost-open").build());
             assertThat(producer.recall("reminders", keptDelay)).isTrue();
-            site.succeed("user", "delete", "revoked", "--yes");
+            site.runOk("user", "delete", "revoked", "--yes");
             site.awaitArchived();
             site.wipeAll();
 
@@ -96,17 +96,17 @@ class RestoreTest {
             site.promote("--take-over");
 
             assertThat(read(client, "orders")).isEqualTo(orders);
-            assertThat(site.succeed("user", "list").out()).doesNotContain("revoked");
-            JsonNode event = site.succeed("audit", "list", "-o", "json").json().at("/items/0");
+            assertThat(site.runOk("user", "list").out()).doesNotContain("revoked");
+            JsonNode event = site.runOk("audit", "list", "-o", "json").json().at("/items/0");
             assertThat(event.get("action").asText()).isEqualTo("promote broker group");
             assertThat(event.get("details").asText()).startsWith("take-over, restored to ");
             assertThat(event.get("address").asText()).startsWith("127.0.0.1:");
             assertThat(event.get("clusterSecret").asBoolean()).isTrue();
             assertThat(event.get("outcome").asText()).isEqualTo("done");
-            assertThat(site.succeed("timer", "list", "-o", "json").json().get("items"))
+            assertThat(site.runOk("timer", "list", "-o", "json").json().get("items"))
                     .extracting(timer -> timer.get("recallHandle").asText())
                     .containsExactly(keptDelay);
-            assertThat(site.succeed("txn", "list", "-o", "json").json().get("items"))
+            assertThat(site.runOk("txn", "list", "-o", "json").json().get("items"))
                     .hasSize(1);
             assertThatThrownBy(() -> audit.commit(queue, 10)).hasMessageContaining("was restored from a backup");
             assertThat(audit.committed(queue)).hasValue(6);
@@ -134,7 +134,7 @@ class RestoreTest {
 
     @Test
     @LongRun
-    void historyMatchesAtEachTimeAfterFailoversAndTrims() throws Exception {
+    void pointInTimeRestoreMatchesSentMessagesAfterFailoversAndTrims() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
             List<Instant> times = new ArrayList<>();
             List<Map<Position, String>> histories = new ArrayList<>();
@@ -142,8 +142,8 @@ class RestoreTest {
             try (ArgosyClient client = site.create().client();
                     Producer producer =
                             client.producer().compression(Compression.NONE).build()) {
-                site.succeed("topic", "create", "orders", "--queues", "4");
-                site.succeed("topic", "create", "invoices", "--queues", "2");
+                site.runOk("topic", "create", "orders", "--queues", "4");
+                site.runOk("topic", "create", "invoices", "--queues", "2");
                 invoices = send(producer, "invoices", "unread-", 20);
                 Map<Position, String> sent = new HashMap<>();
                 for (int round = 0; round < 3; round++) {
@@ -163,7 +163,7 @@ class RestoreTest {
                 assertThat(read(client, "orders")).as("the log was trimmed").hasSizeLessThan(sent.size());
             }
             site.wipeAll();
-            Run verified = Run.of("backup", "verify", "--from", "file:" + site.backup(), "--replay");
+            Run verified = Run.of("backup", "verify", "--from", "file:" + site.backupDir(), "--replay");
             assertThat(verified.out()).as(verified.err()).contains("matches the checkpoint");
             assertThat(verified.code()).isZero();
 
@@ -188,9 +188,9 @@ class RestoreTest {
 
     @Test
     @LongRun
-    void twoBrokerGroupsReturnToTheSameTime() throws Exception {
+    void twoBrokerGroupsAreRestoredToTheSamePointInTime() throws Exception {
         try (Site site = new Site(root, "site", 2)) {
-            site.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            site.create().runOk("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
             Map<Position, String> kept = new HashMap<>();
             Instant time;
             try (ArgosyClient client = site.client();
@@ -232,7 +232,7 @@ class RestoreTest {
 
     @Test
     @LongRun
-    void wrongTimeADamagedObjectAndMissingReplicasStopTheRestoreAndAreReported() throws Exception {
+    void restoreStopsAndReportsAnInvalidTimeACorruptObjectOrMissingReplicas() throws Exception {
         try (Site site = new Site(root, "site", 1)) {
             Instant time;
             Map<Position, String> orders;
@@ -255,7 +255,7 @@ class RestoreTest {
                     .contains("is being restored");
             site.stopAll();
 
-            site.restoreAll(Optional.of(time.minus(LONG))).awaitRestores("failed");
+            site.restoreAll(Optional.of(time.minus(LONG_DURATION))).awaitRestores("failed");
             assertRejected(site.tryPromote("--copy"), "before its oldest checkpoint", "nearest later restorable time");
             site.stopAll();
             assertThatThrownBy(() -> Broker.start(site.config(g1(1)), FatalErrorHandler.HALT))
@@ -287,7 +287,7 @@ class RestoreTest {
     }
 
     private static Path firstChunk(Site site) throws IOException {
-        try (Stream<Path> files = Files.walk(site.backup())) {
+        try (Stream<Path> files = Files.walk(site.backupDir())) {
             return files.filter(file ->
                             Files.isRegularFile(file) && file.resolveSibling("").endsWith("log"))
                     .sorted()
@@ -302,14 +302,15 @@ class RestoreTest {
 
     private static Producer transactionalProducer(Site site, ArgosyClient client) {
         Stream.of("orders", "reminders", "payments")
-                .forEach(topic -> site.succeed("topic", "create", topic, "--queues", "1"));
+                .forEach(topic -> site.runOk("topic", "create", topic, "--queues", "1"));
         return client.producer()
                 .transactionChecker(half -> TransactionDecision.UNKNOWN, "payments")
                 .build();
     }
 
     private static String sendDelayed(Producer producer, String body) {
-        return producer.send(message("reminders", body).deliverAfter(LONG).build())
+        return producer.send(
+                        message("reminders", body).deliverAfter(LONG_DURATION).build())
                 .recallHandle()
                 .orElseThrow();
     }
@@ -317,7 +318,7 @@ class RestoreTest {
     private static List<ReceivedMessage> receive(SimpleConsumer consumer, int count) {
         List<ReceivedMessage> received = new ArrayList<>();
         await().until(() -> {
-            received.addAll(consumer.receive(count - received.size(), LONG));
+            received.addAll(consumer.receive(count - received.size(), LONG_DURATION));
             return received.size() == count;
         });
         return received;

@@ -36,9 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 @LongRun
 class RocketMqHandOverTest {
 
-    private static final int REMOTING_SEND = 10;
-    private static final int REMOTING_PULL = 11;
-    private static final int REMOTING_COMMIT = 15;
+    private static final int SEND_CODE = 10;
+    private static final int PULL_CODE = 11;
+    private static final int COMMIT_OFFSET_CODE = 15;
     private static final int REMOTING_NO_PERMISSION = 16;
 
     private final ClientServiceProvider provider = ClientServiceProvider.loadService();
@@ -52,14 +52,14 @@ class RocketMqHandOverTest {
         Set<String> consumed = new HashSet<>();
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
-            primary.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            primary.create().runOk("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
             standby.restoreAll(Optional.empty()).awaitRestores("following");
             try (Producer producer = producer(primary);
                     SimpleConsumer consumer = consumer(primary)) {
                 var load = CompletableFuture.supplyAsync(() -> sendUntilRejected(producer, sent), Background.THREADS);
                 await().until(() -> receive(consumer, consumed).size() >= 20);
 
-                primary.succeed("backup", "hand-over", "--yes");
+                primary.runOk("backup", "hand-over", "--yes");
                 standby.promote("--take-over");
 
                 assertThat(load.join()).hasStackTraceContaining("handed over");
@@ -89,7 +89,7 @@ class RocketMqHandOverTest {
     void takeOverStopsTheProducersAndConsumersOfBothRunningBrokerGroups() throws Exception {
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
-            primary.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            primary.create().runOk("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
             standby.restoreAll(Optional.empty()).awaitRestores("following");
             try (Producer producer = producer(primary);
                     SimpleConsumer consumer = consumer(primary)) {
@@ -115,14 +115,14 @@ class RocketMqHandOverTest {
     void fencedBrokerGroupRejectsARemotingClientOnItsOpenConnection() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
-            primary.create().succeed("topic", "create", "orders", "--queues", "1");
+            primary.create().runOk("topic", "create", "orders", "--queues", "1");
             try (RemotingSocket client = new RemotingSocket(
                     primary.config(primary.leader()).listen().client().toString())) {
                 awaitAccepted(client);
 
-                primary.succeed("backup", "hand-over", "--yes");
+                primary.runOk("backup", "hand-over", "--yes");
                 assertRejected(client, "handed over to another cluster");
-                primary.succeed("backup", "hand-over", "--cancel");
+                primary.runOk("backup", "hand-over", "--cancel");
                 awaitAccepted(client);
 
                 standby.restoreAll(Optional.empty()).promote("--take-over");
@@ -159,9 +159,9 @@ class RocketMqHandOverTest {
                 "subscription", "*");
         Map<String, String> send = Map.of("topic", "orders", "queueId", "0", "producerGroup", "shop");
         return List.of(
-                client.call(REMOTING_SEND, send, "order"),
-                client.call(REMOTING_PULL, fields, ""),
-                client.call(REMOTING_COMMIT, fields, ""));
+                client.call(SEND_CODE, send, "order"),
+                client.call(PULL_CODE, fields, ""),
+                client.call(COMMIT_OFFSET_CODE, fields, ""));
     }
 
     private ClientException sendUntilRejected(Producer producer, Set<String> sent) {

@@ -79,7 +79,7 @@ class S3BackupTest {
 
     @Test
     @LongRun
-    void everythingIsFromTheRestoredInstantAndOldHandlesAndTicketsAreRejected() throws Exception {
+    void restoreIsPointInTimeAndRejectsOldReceiptHandlesAndTickets() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
             RestoreTest.restoreUnderSurvivingClients(site);
@@ -88,7 +88,7 @@ class S3BackupTest {
 
     @Test
     @LongRun
-    void stalledStoreRejectsNoSendAndLeavesOneGapBetweenTwoRestorablePeriods() throws Exception {
+    void stalledObjectStoreFailsNoSendButLeavesAGapInTheBackup() throws Exception {
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
             Map<Position, String> sentBeforeGap;
@@ -99,7 +99,7 @@ class S3BackupTest {
             try (ArgosyClient client = site.create().client();
                     Producer producer =
                             client.producer().compression(Compression.NONE).build()) {
-                site.succeed("topic", "create", "orders", "--queues", "4");
+                site.runOk("topic", "create", "orders", "--queues", "4");
                 sentBeforeGap = sendDuringFailover(site, producer);
                 beforeGap = timeBetweenRequests();
                 send(producer, "orders", "undone-", 1);
@@ -176,7 +176,7 @@ class S3BackupTest {
 
     @Test
     @LongRun
-    void s3WorksWithTheJavaModulesOfTheImage() throws Exception {
+    void s3WorksWithTheJdkModulesOfTheContainerImage() throws Exception {
         Matcher listed = Pattern.compile("for module in (jdk\\..*); do")
                 .matcher(Files.readString(Path.of("../../scripts/package.sh")));
         assertThat(listed.find()).isTrue();
@@ -185,7 +185,7 @@ class S3BackupTest {
                 .collect(Collectors.joining(",", "java.se,", ""));
         try (S3ProxyServer s3 = S3ProxyServer.start(root.resolve("s3"));
                 ObjectStore store = ObjectStores.open(URL, s3.options())) {
-            new SampleArchive(store, ArchiveKeys.NONE, "g1", root).append(5).checkpoint(5, 1);
+            new SampleArchive(store, ArchiveKeys.NONE, "g1", root).append(5).commitCheckpoint(5, 1);
             Path output = root.resolve("output");
             ProcessBuilder command = new ProcessBuilder(
                     Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -219,18 +219,18 @@ class S3BackupTest {
                 Site site = new Site(root, "site", 1).useStore(encryptedStore(s3, URL))) {
             site.create();
             Run stalled;
-            signal(s3, "STOP");
+            sendSignal(s3, "STOP");
             try {
                 stalled = site.run("backup", "hand-over", "--yes", "--wait", "6s");
             } finally {
-                signal(s3, "CONT");
+                sendSignal(s3, "CONT");
             }
 
             assertThat(stalled.code()).as(stalled.out()).isOne();
             assertThat(stalled.err())
                     .containsPattern("(?m)^g1 has \\S+B left to upload")
                     .contains("the hand-over is not complete after 6s");
-            assertThat(site.succeed("backup", "hand-over", "--yes").out()).contains("handed over g1");
+            assertThat(site.runOk("backup", "hand-over", "--yes").out()).contains("handed over g1");
         }
     }
 
@@ -287,7 +287,7 @@ class S3BackupTest {
     /** Sends twice the size of the log while the store's process is paused. */
     private static void overflowLogWhileStoreIsStalled(Site site, ArgosyClient client, S3ProxyServer s3)
             throws Exception {
-        signal(s3, "STOP");
+        sendSignal(s3, "STOP");
         try (Producer producer = client.producer().compression(Compression.NONE).build()) {
             // The producer retries, so only the leader's counters show that no attempt was rejected.
             List<String> rejectedBefore = rejectedRequests(site);
@@ -299,7 +299,7 @@ class S3BackupTest {
                     .matches(gap -> !gap.hasNonNull("until"), "is open");
             assertThat(site.run("cluster", "status").out()).contains("has a gap");
         } finally {
-            signal(s3, "CONT");
+            sendSignal(s3, "CONT");
         }
     }
 
@@ -322,7 +322,7 @@ class S3BackupTest {
         }
     }
 
-    private static void signal(S3ProxyServer s3, String signal) throws Exception {
+    private static void sendSignal(S3ProxyServer s3, String signal) throws Exception {
         Process kill = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + s3.pid()).start();
         assertThat(kill.waitFor()).isZero();
     }

@@ -43,9 +43,9 @@ import org.junit.jupiter.api.io.TempDir;
 @LongRun
 class SalvageTest {
 
-    private static final Duration LONG = Duration.ofHours(1);
+    private static final Duration LONG_DURATION = Duration.ofHours(1);
     private static final String LOST_BODY = "damaged-body";
-    private static final int REMOTING_PULL = 11;
+    private static final int PULL_CODE = 11;
 
     @TempDir
     private Path root;
@@ -54,8 +54,8 @@ class SalvageTest {
     void readersSkipLostOffsetsOnEveryReplicaAndInTheNextBackup() throws Exception {
         try (Site site = new Site(root, "site", 1);
                 ArgosyClient client = site.create().client()) {
-            Stream.of("orders", "payments").forEach(topic -> site.succeed("topic", "create", topic, "--queues", "1"));
-            site.succeed("topic", "create", "steps", "--queues", "1", "--type", "fifo");
+            Stream.of("orders", "payments").forEach(topic -> site.runOk("topic", "create", topic, "--queues", "1"));
+            site.runOk("topic", "create", "steps", "--queues", "1", "--type", "fifo");
             try (Producer producer = client.producer()
                     .compression(Compression.NONE)
                     .transactionChecker(half -> TransactionDecision.UNKNOWN, "payments")
@@ -65,13 +65,15 @@ class SalvageTest {
                     producer.send(message("steps", body).messageGroup("one").build());
                     site.awaitArchived();
                 }
-                producer.send(message("payments", LOST_BODY).deliverAfter(LONG).build());
+                producer.send(message("payments", LOST_BODY)
+                        .deliverAfter(LONG_DURATION)
+                        .build());
                 Transaction open = producer.sendInTransaction(
                         message("payments", LOST_BODY).build());
                 try (SimpleConsumer holder =
                         client.simpleConsumer("retrying").subscribe("orders").build()) {
                     List<ReceivedMessage> held = new ArrayList<>();
-                    await().until(() -> held.addAll(holder.receive(4, LONG)) && held.size() == 4);
+                    await().until(() -> held.addAll(holder.receive(4, LONG_DURATION)) && held.size() == 4);
                 }
                 awaitCheckpoint(site);
                 site.wipeAll();
@@ -80,7 +82,7 @@ class SalvageTest {
                 salvage(site);
 
                 assertThatThrownBy(open::commit).isInstanceOf(ArgosyException.Refused.class);
-                assertThat(site.succeed("timer", "list", "-o", "json").json().get("items"))
+                assertThat(site.runOk("timer", "list", "-o", "json").json().get("items"))
                         .isEmpty();
                 assertReadable(site, client, "retrying");
 
@@ -100,7 +102,7 @@ class SalvageTest {
                         slow.commit(queue, 0);
                     }
                 }
-                site.succeed("topic", "create", "flood", "--queues", "1");
+                site.runOk("topic", "create", "flood", "--queues", "1");
                 long lastIndex = site.broker(site.leader()).node().status().commitIndex();
                 await().until(() -> {
                     send(producer, "flood", "", 5, 200_000);
@@ -112,12 +114,12 @@ class SalvageTest {
     }
 
     @Test
-    void copyWithOneReplicaKeepsAllMessagesOfOtherTopics() throws Exception {
+    void salvageIntoASingleReplicaCopyKeepsAllMessagesOfOtherTopics() throws Exception {
         try (Site site = Site.withOneReplica(root, "site");
                 ArgosyClient client = site.create().client();
                 Producer producer =
                         client.producer().compression(Compression.NONE).build()) {
-            Stream.of("scratch", "orders").forEach(topic -> site.succeed("topic", "create", topic, "--queues", "1"));
+            Stream.of("scratch", "orders").forEach(topic -> site.runOk("topic", "create", topic, "--queues", "1"));
             send(producer, "scratch", LOST_BODY, 1);
             site.awaitArchived();
             var orders = send(producer, "orders", "order-", 50);
@@ -125,8 +127,8 @@ class SalvageTest {
             site.wipeAll();
             corruptBackup(site);
 
-            site.salvaging().restoreAll(Optional.empty()).awaitRestores("following");
-            site.succeed(
+            site.enableSalvage().restoreAll(Optional.empty()).awaitRestores("following");
+            site.runOk(
                     "backup",
                     "promote",
                     "--admin",
@@ -146,7 +148,7 @@ class SalvageTest {
         site.restoreAll(Optional.empty()).awaitRestores("failed");
         RestoreTest.assertRejected(site.tryPromote("--take-over"), "restore.salvage");
         site.stopAll();
-        site.salvaging().restore(g1(1), Optional.empty());
+        site.enableSalvage().restore(g1(1), Optional.empty());
         site.restore(g1(2), Optional.empty());
         site.awaitRestores("following");
         RestoreTest.assertRejected(
@@ -154,7 +156,7 @@ class SalvageTest {
                 "topic orders queue 0: offset 1, offset 3",
                 "topic steps queue 0: offset 1, offset 3",
                 "topic payments queue 0: 2 delayed or uncommitted");
-        site.succeed(
+        site.runOk(
                 "backup",
                 "promote",
                 "--admin",
@@ -177,7 +179,7 @@ class SalvageTest {
     }
 
     private static void corruptBackup(Site site) throws IOException {
-        try (Stream<Path> files = Files.walk(site.backup())) {
+        try (Stream<Path> files = Files.walk(site.backupDir())) {
             for (Path file : files.filter(path -> path.resolveSibling("").endsWith("log"))
                     .toList()) {
                 String content = Files.readString(file, StandardCharsets.ISO_8859_1);
@@ -193,7 +195,7 @@ class SalvageTest {
             try (SimpleConsumer consumer =
                     client.simpleConsumer(group).subscribe(topic).build()) {
                 await().until(() -> {
-                    for (ReceivedMessage message : consumer.receive(4, LONG)) {
+                    for (ReceivedMessage message : consumer.receive(4, LONG_DURATION)) {
                         received.add(body(message));
                         consumer.ack(message);
                     }
@@ -201,18 +203,16 @@ class SalvageTest {
                 });
             }
             assertThat(received).containsExactlyInAnyOrder("first", "last");
-            assertThat(site.succeed("consume", topic, "--until-end").out()).containsSubsequence("first", "last");
+            assertThat(site.runOk("consume", topic, "--until-end").out()).containsSubsequence("first", "last");
         }
 
-        assertThat(site.succeed("consume", "orders", "--group", group + "-filtered", "--tag", "tag", "--count", "2")
+        assertThat(site.runOk("consume", "orders", "--group", group + "-filtered", "--tag", "tag", "--count", "2")
                         .out())
                 .contains("first", "last");
         assertRemotingPullsPass(site, group + "-remoting");
-        assertThat(site.succeed("message", "list", "orders", "-o", "json")
-                        .json()
-                        .get("items"))
+        assertThat(site.runOk("message", "list", "orders", "-o", "json").json().get("items"))
                 .hasSize(2);
-        assertThat(site.succeed("message", "query", "orders", "--key", "key", "-o", "json")
+        assertThat(site.runOk("message", "query", "orders", "--key", "key", "-o", "json")
                         .json()
                         .get("items"))
                 .hasSize(2);
@@ -238,7 +238,7 @@ class SalvageTest {
         try (var socket =
                 new RemotingSocket(site.config(site.leader()).listen().client().toString())) {
             await().untilAsserted(() -> {
-                RemotingSocket.Received response = socket.call(REMOTING_PULL, pull, "");
+                RemotingSocket.Received response = socket.call(PULL_CODE, pull, "");
                 bodies.add(response.text());
                 pull.put("queueOffset", response.fields().getOrDefault("nextBeginOffset", pull.get("queueOffset")));
                 assertThat(pull).as(response.toString()).containsEntry("queueOffset", "4");

@@ -48,7 +48,7 @@ final class Site implements AutoCloseable {
         return new Id("g1", replica);
     }
 
-    private final Path backup;
+    private final Path backupDir;
     private final Path secret;
     private final PortBlockReservation ports;
     private final Namesrv namesrv;
@@ -56,7 +56,7 @@ final class Site implements AutoCloseable {
     private final Map<Id, Broker> brokers = new LinkedHashMap<>();
     private final Map<Id, RestoringBroker<Broker>> restoring = new LinkedHashMap<>();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
-    private boolean salvages;
+    private boolean salvageEnabled;
 
     /** Starts the name server. Sites with the same root directory share the cluster secret and the backup. */
     Site(Path root, String name, int groups) throws Exception {
@@ -68,7 +68,7 @@ final class Site implements AutoCloseable {
     }
 
     private Site(Path root, String name, int groups, UnaryOperator<DevPorts> shape) throws Exception {
-        backup = Files.createDirectories(root.resolve("backup"));
+        backupDir = Files.createDirectories(root.resolve("backup"));
         secret = Files.exists(root.resolve("cluster.secret"))
                 ? root.resolve("cluster.secret")
                 : StandaloneNameServer.secret(root);
@@ -88,7 +88,7 @@ final class Site implements AutoCloseable {
         return BrokerConfig.local(
                         id.replica, own.addresses(), ops, directory, secret, List.of(namesrv.registrationAddress()))
                 .withGroup(id.group)
-                .withBackup(BackupConfig.toDirectory(backup, Duration.ofMillis(100), Duration.ofSeconds(2)))
+                .withBackup(BackupConfig.toDirectory(backupDir, Duration.ofMillis(100), Duration.ofSeconds(2)))
                 .withRaft(new BrokerConfig.Raft(
                         RaftConfig.ElectionTiming.relaxed(own.addresses().size()),
                         RaftConfig.ReplicationLimits.DEFAULT,
@@ -102,8 +102,8 @@ final class Site implements AutoCloseable {
     }
 
     /** Sets restore.salvage on the replicas that start from now on. */
-    Site salvaging() {
-        salvages = true;
+    Site enableSalvage() {
+        salvageEnabled = true;
         return this;
     }
 
@@ -115,8 +115,8 @@ final class Site implements AutoCloseable {
         return List.copyOf(configs.keySet());
     }
 
-    Path backup() {
-        return backup;
+    Path backupDir() {
+        return backupDir;
     }
 
     /** Creates new broker groups, enables their backup, and waits until it can be restored. */
@@ -127,7 +127,7 @@ final class Site implements AutoCloseable {
                 .forEach(id -> await().ignoreExceptionsInstanceOf(CompletionException.class)
                         .until(() -> broker(id).node().bootstrap().join() != null));
         awaitReady();
-        succeed("backup", "enable");
+        runOk("backup", "enable");
         await().untilAsserted(() -> assertThat(backupStatuses()).allMatch(row -> row.hasNonNull("restorableFrom")));
         return this;
     }
@@ -139,7 +139,7 @@ final class Site implements AutoCloseable {
 
     /** Starts a replica with the restore keys; without a time, as a standby. */
     void restore(Id id, Optional<Instant> to) {
-        var restore = new RestoreConfig(config(id).backup().url().orElseThrow(), to, Optional.empty(), salvages);
+        var restore = new RestoreConfig(config(id).backup().url().orElseThrow(), to, Optional.empty(), salvageEnabled);
         restoring.put(id, RestoringBroker.start(config(id), restore, (code, cause) -> failures.add(cause)));
     }
 
@@ -148,20 +148,20 @@ final class Site implements AutoCloseable {
         return this;
     }
 
-    Optional<Broker> running(Id id) {
+    Optional<Broker> runningBroker(Id id) {
         return Optional.ofNullable(brokers.get(id))
                 .or(() -> Optional.ofNullable(restoring.get(id)).flatMap(RestoringBroker::broker));
     }
 
     Broker broker(Id id) {
-        return running(id).orElseThrow();
+        return runningBroker(id).orElseThrow();
     }
 
     Id leader() {
         return await().until(
                         () -> ids().stream()
                                 .filter(id -> id.group.equals("g1"))
-                                .filter(id -> running(id)
+                                .filter(id -> runningBroker(id)
                                         .filter(broker -> broker.node().status().isLeader())
                                         .isPresent())
                                 .findFirst(),
@@ -171,7 +171,7 @@ final class Site implements AutoCloseable {
 
     /** Stops a broker like a crash, or a replica that is still being restored like a shutdown. */
     void stop(Id id) {
-        running(id).ifPresent(Broker::kill);
+        runningBroker(id).ifPresent(Broker::kill);
         brokers.remove(id);
         Optional.ofNullable(restoring.remove(id)).ifPresent(RestoringBroker::close);
     }
@@ -200,9 +200,9 @@ final class Site implements AutoCloseable {
     /** Waits until all started replicas run as brokers, and clients can use them. */
     void awaitReady() {
         await().until(() ->
-                restoring.keySet().stream().allMatch(id -> running(id).isPresent()));
+                restoring.keySet().stream().allMatch(id -> runningBroker(id).isPresent()));
         ids().stream()
-                .filter(id -> running(id).isPresent())
+                .filter(id -> runningBroker(id).isPresent())
                 .collect(Collectors.groupingBy(Id::group, Collectors.mapping(this::broker, Collectors.toList())))
                 .values()
                 .forEach(group -> TestClusters.awaitReady(group, namesrv));
@@ -214,7 +214,7 @@ final class Site implements AutoCloseable {
             String group = row.get("brokerGroup").asText();
             long commitIndex = ids().stream()
                     .filter(id -> id.group.equals(group))
-                    .flatMap(id -> running(id).stream())
+                    .flatMap(id -> runningBroker(id).stream())
                     .mapToLong(broker -> broker.node().status().commitIndex())
                     .max()
                     .orElseThrow();
@@ -280,7 +280,7 @@ final class Site implements AutoCloseable {
                 .toArray(String[]::new));
     }
 
-    Run succeed(String... args) {
+    Run runOk(String... args) {
         Run run = run(args);
         assertThat(run.code()).as(run.err()).isZero();
         return run;

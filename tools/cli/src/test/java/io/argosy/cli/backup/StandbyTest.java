@@ -79,7 +79,7 @@ class StandbyTest {
     void handOverOfTwoBrokerGroupsUnderLoadLosesNothing() throws Exception {
         try (Site primary = new Site(root, "primary", 2);
                 Site standby = new Site(root, "standby", 2)) {
-            primary.create().succeed("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
+            primary.create().runOk("topic", "create", "orders", "--queues", "2", "--broker-group", "g1,g2");
             standby.restoreAll(NEWEST).awaitRestores("following");
             assertThat(get(standby, "/metrics").body()).contains("argosy_standby_lag_seconds");
             assertThat(get(standby, "/readyz")).satisfies(response -> {
@@ -156,10 +156,10 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void standbyReplaysSavedMessagesAndTheBackupThatItContinuesHasThem() throws Exception {
+    void standbyReplaysSavedMessagesAndKeepsThemInItsBackup() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
-            primary.create().succeed("topic", "create", "invoices", "--queues", "1");
+            primary.create().runOk("topic", "create", "invoices", "--queues", "1");
             standby.restoreAll(NEWEST).awaitRestores("following");
             Map<Position, String> unread;
             try (ArgosyClient client = primary.client();
@@ -179,7 +179,7 @@ class StandbyTest {
                 unread.keySet().removeIf(place -> place.offset() < 5);
             }
 
-            primary.succeed("backup", "hand-over", "--yes");
+            primary.runOk("backup", "hand-over", "--yes");
             standby.promote("--take-over");
 
             try (ArgosyClient client = standby.client()) {
@@ -219,7 +219,7 @@ class StandbyTest {
             standby.restore(g1(1), NEWEST);
             standby.restore(g1(2), NEWEST);
             standby.awaitReady();
-            standby.succeed("raft", "transfer", "--to", "3");
+            standby.runOk("raft", "transfer", "--to", "3");
             try (ArgosyClient reader = standby.client()) {
                 assertThat(read(reader, "orders")).isEqualTo(expected);
             }
@@ -227,7 +227,7 @@ class StandbyTest {
             // With the restore keys still in place, a new disk waits to be added like any other.
             standby.wipe(g1(2));
             standby.restore(g1(2), NEWEST);
-            await().until(() -> standby.running(g1(2)).isPresent());
+            await().until(() -> standby.runningBroker(g1(2)).isPresent());
             assertThat(standby.broker(g1(2)).node().status().lastIndex()).isZero();
         }
     }
@@ -262,7 +262,7 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void copyIsPromotedFromTheLongestReplicaWhileTheStoreIsUnreachable() throws Exception {
+    void copyModePromotionUsesTheLongestLogWhileTheObjectStoreIsUnreachable() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1)) {
             Map<Position, String> expected;
@@ -278,8 +278,8 @@ class StandbyTest {
             }
             primary.stopAll();
             standby.stopAll();
-            Files.move(primary.backup(), root.resolve("unmounted"));
-            Files.createDirectory(primary.backup());
+            Files.move(primary.backupDir(), root.resolve("unmounted"));
+            Files.createDirectory(primary.backupDir());
             standby.restoreAll(NEWEST).awaitRestores("failed");
 
             assertRejected(standby.tryPromote("--take-over"), "--copy promotes what was replayed");
@@ -293,15 +293,15 @@ class StandbyTest {
 
     @Test
     @LongRun
-    void standbyContinuesAfterAGapAndATimeInTheGapIsRejected() throws Exception {
+    void standbyResumesAfterABackupGapButARestoreTimeInTheGapIsRejected() throws Exception {
         try (Site primary = new Site(root, "primary", 1);
                 Site standby = new Site(root, "standby", 1);
                 ArgosyClient client = primary.create().client();
                 Producer producer =
                         client.producer().compression(Compression.NONE).build()) {
             standby.restoreAll(NEWEST).awaitRestores("following");
-            Path unmounted = Files.move(primary.backup(), root.resolve("unmounted"));
-            Files.createFile(primary.backup());
+            Path unmounted = Files.move(primary.backupDir(), root.resolve("unmounted"));
+            Files.createFile(primary.backupDir());
             Map<Position, String> invoices = send(producer, "invoices", "invoice-", 20, 10_000);
             send(producer, "orders", "first-", 10, 100_000);
             await().until(() -> !send(producer, "orders", "more-", 30, 100_000).isEmpty()
@@ -310,8 +310,8 @@ class StandbyTest {
             await().untilAsserted(() -> assertThat(get(primary, "/metrics").body())
                     .containsPattern("argosy_backup_gaps_total\\S* 1")
                     .containsPattern("argosy_backup_recent_gaps\\S* 1"));
-            Files.delete(primary.backup());
-            Files.move(unmounted, primary.backup());
+            Files.delete(primary.backupDir());
+            Files.move(unmounted, primary.backupDir());
             Instant afterGap = StoredMessages.timeBetweenRequests();
             Map<Position, String> last = send(producer, "orders", "last-", 5);
             primary.awaitArchived();
@@ -325,7 +325,7 @@ class StandbyTest {
             }
             standby.wipeAll();
             // The leader keeps some chunks in memory during the outage, so only the journal knows where the gap begins.
-            Archive archive = new Archive(new DirectoryStore(primary.backup()), ArchiveKeys.NONE, "g1");
+            Archive archive = new Archive(new DirectoryStore(primary.backupDir()), ArchiveKeys.NONE, "g1");
             Gap gap = archive.currentTimeline().orElseThrow().head().gaps().get(0);
             Instant inGap = gap.last().time().plusMillis(1);
             standby.restoreAll(Optional.of(inGap)).awaitRestores("failed");
@@ -370,7 +370,7 @@ class StandbyTest {
 
     /** Hands over, and returns the printed options of the promotion. */
     private static String[] handOver(Site primary) {
-        String printed = primary.succeed("backup", "hand-over", "--yes").out();
+        String printed = primary.runOk("backup", "hand-over", "--yes").out();
         return Pattern.compile("--take-over( --expect-mark \\S+)+")
                 .matcher(printed)
                 .results()

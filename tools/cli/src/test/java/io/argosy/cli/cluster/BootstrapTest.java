@@ -48,7 +48,7 @@ final class BootstrapTest {
         brokers.add(Broker.start(
                 BrokerConfig.local(
                                 id, addresses, client.withPort(0), directory.resolve("broker-" + id), secret, List.of())
-                        .withRaft(TestClusters.raft(3)),
+                        .withRaft(TestClusters.raftConfig(3)),
                 (exitCode, cause) -> {
                     throw new AssertionError("replica " + id + " failed", cause);
                 }));

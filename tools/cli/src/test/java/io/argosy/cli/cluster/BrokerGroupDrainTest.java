@@ -64,21 +64,21 @@ final class BrokerGroupDrainTest {
         await().untilAsserted(() -> assertThat(stages()).containsExactly("g1 serving", "g2 serving"));
     }
 
-    private HostPort first() {
+    private HostPort firstBrokerAddress() {
         return requireNonNull(cluster.ports().addresses().get(1)).client();
     }
 
     /** One story: each cluster costs seconds, and a group goes only once. */
     @Test
-    void groupIsDrainedReadEmptyAndRemovedAndNothingIsLostOrOutOfOrder() throws Exception {
-        done("topic create orders --queues 2 --broker-group g1");
-        done("topic create steps --type fifo --broker-group g1");
+    void drainingAndRemovingABrokerGroupLosesAndReordersNoMessages() throws Exception {
+        runOk("topic create orders --queues 2 --broker-group g1");
+        runOk("topic create steps --type fifo --broker-group g1");
         awaitRoute("orders", queues -> queues.size() == 2);
         awaitRoute("steps", queues -> anyHostedBy("g1", queues));
         assertThat(runRejected("broker-group remove g1")).contains("has not been drained");
 
         messagesInOrderStayInOrderThroughDrainAndUndrain();
-        done("broker-group undrain g1");
+        runOk("broker-group undrain g1");
         assertRemainingDataIsReported();
         removeGroupPermanently();
     }
@@ -86,7 +86,7 @@ final class BrokerGroupDrainTest {
     private void messagesInOrderStayInOrderThroughDrainAndUndrain() throws IOException {
         int sent = 0;
         for (String command : List.of("list", "drain g1", "undrain g1", "drain g1")) {
-            done("broker-group " + command);
+            runOk("broker-group " + command);
             // A new client has the new routes.
             try (ArgosyClient client = client();
                     Producer producer = client.producer().build()) {
@@ -105,27 +105,27 @@ final class BrokerGroupDrainTest {
         assertThat(read("steps", "workers", sent))
                 .isEqualTo(IntStream.range(0, sent).mapToObj(Integer::toString).toList());
         await().untilAsserted(() -> assertThat(remainingData()).containsExactly("fifo_topic steps  0"));
-        done("topic delete steps --yes");
+        runOk("topic delete steps --yes");
     }
 
     private void assertRemainingDataIsReported() throws Exception {
         try (ArgosyClient client = client();
                 Producer producer = client.producer().build()) {
-            producer.send(order("first").queueIndex(0).build());
-            producer.send(order("buried").queueIndex(0).build());
-            SendReceipt delayed = producer.send(order("later")
+            producer.send(orderMessage("first").queueIndex(0).build());
+            producer.send(orderMessage("buried").queueIndex(0).build());
+            SendReceipt delayed = producer.send(orderMessage("later")
                     .queueIndex(0)
                     .deliverAfter(Duration.ofHours(1))
                     .build());
-            Transaction open =
-                    producer.sendInTransaction(order("committed").queueIndex(0).build());
-            done("broker-group drain g1");
+            Transaction open = producer.sendInTransaction(
+                    orderMessage("committed").queueIndex(0).build());
+            runOk("broker-group drain g1");
             assertThat(remainingData())
                     .contains("unread orders  2", "delayed   1", "transactions   1")
                     .anyMatch(left -> left.startsWith("old_routes"));
 
             // Its routes are old, and it ends transactions where it began them.
-            assertThat(producer.send(order("old route").queueIndex(1).build())
+            assertThat(producer.send(orderMessage("old route").queueIndex(1).build())
                             .queue()
                             .group())
                     .isEqualTo("g1");
@@ -135,12 +135,12 @@ final class BrokerGroupDrainTest {
         }
         newMessagesAndTopicsGoToTheOtherGroup();
 
-        done("group create billing");
-        done("group seek billing orders --to-earliest");
-        done("dlq move billing orders 0 1 --broker-group g1");
+        runOk("group create billing");
+        runOk("group seek billing orders --to-earliest");
+        runOk("dlq move billing orders 0 1 --broker-group g1");
         assertThat(runRejected("broker-group remove g1 --yes"))
                 .contains("billing has not read", "1 dead letter of billing");
-        done("dlq redrive billing");
+        runOk("dlq redrive billing");
         assertThat(read("orders", "billing", 6))
                 .containsExactlyInAnyOrder(
                         "first", "buried", "committed", "old route", "refresh their route", "passed on");
@@ -152,12 +152,12 @@ final class BrokerGroupDrainTest {
         }
         await().untilAsserted(() ->
                 assertThat(remainingData()).containsExactly("unread orders audit 5", "unstarted  workers 5"));
-        done("group alter workers --from latest");
-        done("group seek audit orders --to-latest --broker-group g1");
+        runOk("group alter workers --from latest");
+        runOk("group seek audit orders --to-latest --broker-group g1");
 
-        done("user create root --superuser --secret-from " + cluster.secretFile());
+        runOk("user create root --superuser --secret-from " + cluster.secretFile());
         assertThat(runRejected("broker-group remove g1 --yes")).contains("this is the home broker group");
-        await().untilAsserted(() -> done("cluster home g2"));
+        await().untilAsserted(() -> runOk("cluster home g2"));
         await().untilAsserted(() -> assertThat(remainingData()).isEmpty());
     }
 
@@ -165,7 +165,9 @@ final class BrokerGroupDrainTest {
         awaitRoute("orders", queues -> anyHostedBy("g2", queues));
         try (ArgosyClient client = client();
                 Producer producer = client.producer().build()) {
-            assertThat(producer.send(order("refresh their route").queueIndex(0).build())
+            assertThat(producer.send(orderMessage("refresh their route")
+                                    .queueIndex(0)
+                                    .build())
                             .queue()
                             .group())
                     .isEqualTo("g2");
@@ -174,13 +176,13 @@ final class BrokerGroupDrainTest {
                                 .queue()
                                 .group())
                         .isEqualTo("g2");
-                assertThat(done("topic create made" + i).out()).doesNotContain("g1");
+                assertThat(runOk("topic create made" + i).out()).doesNotContain("g1");
             }
         }
         // As the clients of Go and Rust, which ignore that a queue is read-only.
         cluster.replicas().advanceTime(Duration.ofSeconds(35));
         ManagedChannel channel =
-                PeerEndpoints.channel(first().resolve(), 1 << 20).build();
+                PeerEndpoints.channel(firstBrokerAddress().resolve(), 1 << 20).build();
         try {
             Metadata headers = new Metadata();
             headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "stubborn");
@@ -217,9 +219,9 @@ final class BrokerGroupDrainTest {
                 .contains("this deletes 5 messages", "g1 still forwards the sends of 1 producer", "stubborn, last")
                 .contains("1 deleted topic that could still be restored: steps with 20 messages");
 
-        done("broker-group remove g1 --yes");
+        runOk("broker-group remove g1 --yes");
         assertIsGone();
-        done("cluster status");
+        runOk("cluster status");
 
         cluster.replicas().kill(1);
         cluster.replicas().start(1);
@@ -232,7 +234,7 @@ final class BrokerGroupDrainTest {
     }
 
     private void assertIsGone() {
-        await().until(() -> !acceptsClients(first()));
+        await().until(() -> !acceptsClients(firstBrokerAddress()));
         await().untilAsserted(() -> assertThat(stages()).containsExactly("g2 serving"));
     }
 
@@ -244,7 +246,7 @@ final class BrokerGroupDrainTest {
         }
     }
 
-    private static Message.Builder order(String text) {
+    private static Message.Builder orderMessage(String text) {
         return Message.builder("orders", text.getBytes(UTF_8));
     }
 
@@ -284,7 +286,7 @@ final class BrokerGroupDrainTest {
 
     private List<String> stages() throws IOException {
         List<String> stages = new ArrayList<>();
-        done("broker-group list -o json")
+        runOk("broker-group list -o json")
                 .json()
                 .get("items")
                 .forEach(item -> stages.add(
@@ -295,7 +297,7 @@ final class BrokerGroupDrainTest {
     /** Kind, topic, consumer group and count of each. */
     private List<String> remainingData() throws IOException {
         List<String> left = new ArrayList<>();
-        for (JsonNode item : done("broker-group list -o json").json().at("/items/0/left")) {
+        for (JsonNode item : runOk("broker-group list -o json").json().at("/items/0/left")) {
             left.add(String.join(
                     " ",
                     item.get("kind").asText(),
@@ -310,7 +312,7 @@ final class BrokerGroupDrainTest {
         return Run.asOperator(cluster, command.split(" ", -1));
     }
 
-    private Run done(String command) {
+    private Run runOk(String command) {
         return run(command).assertSucceeded();
     }
 

@@ -40,9 +40,9 @@ final class ClusterHealthTest {
             .setClientsRequired(true)
             .build();
 
-    private static final ObservedReplica LEADER = observed(replicaStatus(1, "LEADER"));
-    private static final ObservedReplica FOLLOWER_2 = observed(replicaStatus(2, "FOLLOWER"));
-    private static final ObservedReplica FOLLOWER_3 = observed(replicaStatus(3, "FOLLOWER"));
+    private static final ObservedReplica LEADER = observedReplica(replicaStatus(1, "LEADER"));
+    private static final ObservedReplica FOLLOWER_2 = observedReplica(replicaStatus(2, "FOLLOWER"));
+    private static final ObservedReplica FOLLOWER_3 = observedReplica(replicaStatus(3, "FOLLOWER"));
 
     private static DescribeReplicaResponse.Builder replicaStatus(int id, String role) {
         DescribeReplicaResponse.Builder response = DescribeReplicaResponse.newBuilder()
@@ -63,7 +63,7 @@ final class ClusterHealthTest {
         return ByteString.copyFromUtf8("store " + number);
     }
 
-    private static ObservedReplica observed(DescribeReplicaResponse.Builder own) {
+    private static ObservedReplica observedReplica(DescribeReplicaResponse.Builder own) {
         return new ObservedReplica(GROUP, replica(own.getReplicaId()), Optional.of(own.build()), "");
     }
 
@@ -90,7 +90,7 @@ final class ClusterHealthTest {
 
     @Test
     void openPortWithoutAccessControlIsReported() {
-        ClusterHealth health = health(observed(replicaStatus(1, "LEADER").setOpenToAll(true)), FOLLOWER_2);
+        ClusterHealth health = health(observedReplica(replicaStatus(1, "LEADER").setOpenToAll(true)), FOLLOWER_2);
 
         assertThatOnly(health.notes()).contains("reach g1/1 over the network", "argosy cluster access log");
     }
@@ -106,8 +106,8 @@ final class ClusterHealthTest {
                 .setEncryption(ENCRYPTED)
                 .build();
         ClusterHealth health = health(
-                observed(replicaStatus(1, "LEADER").addNameServers(older).addNameServers(upgraded)),
-                observed(replicaStatus(2, "FOLLOWER").clearEncryption().addNameServers(older)));
+                observedReplica(replicaStatus(1, "LEADER").addNameServers(older).addNameServers(upgraded)),
+                observedReplica(replicaStatus(2, "FOLLOWER").clearEncryption().addNameServers(older)));
 
         assertThatOnly(health.notes())
                 .contains("g1/2, name server 127.0.0.1:8082 still accepts", "'peer.tls: required'");
@@ -117,12 +117,12 @@ final class ClusterHealthTest {
     void plaintextClientsAreReportedOnceAccessControlIsOn() {
         EncryptionInfo open = ENCRYPTED.toBuilder().setClientsRequired(false).build();
 
-        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(open))))
+        assertThat(notes(observedReplica(replicaStatus(1, "LEADER").setEncryption(open))))
                 .isEmpty();
-        assertThat(notes(observed(replicaStatus(1, "LEADER").setChecksUsers(true))))
+        assertThat(notes(observedReplica(replicaStatus(1, "LEADER").setChecksUsers(true))))
                 .isEmpty();
-        assertThatOnly(notes(
-                        observed(replicaStatus(1, "LEADER").setEncryption(open).setChecksUsers(true))))
+        assertThatOnly(notes(observedReplica(
+                        replicaStatus(1, "LEADER").setEncryption(open).setChecksUsers(true))))
                 .contains("connect to g1/1", "'client.tls: required'");
     }
 
@@ -131,7 +131,7 @@ final class ClusterHealthTest {
         DescribeReplicaResponse.Builder first = replicaStatus(1, "LEADER").addManagedByAll("topic:*");
         DescribeReplicaResponse.Builder second = replicaStatus(2, "FOLLOWER").addManagedByAll("topic:*");
 
-        assertThat(notes(observed(first), observed(second)))
+        assertThat(notes(observedReplica(first), observedReplica(second)))
                 .containsExactly(
                         "every user may manage topic:*; to undo this, run \"argosy acl revoke '*' manage 'topic:*'\"");
     }
@@ -141,19 +141,21 @@ final class ClusterHealthTest {
         EncryptionInfo.Builder ends = ENCRYPTED.toBuilder();
         long day = 86_400;
 
-        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(14 * day)))))
+        assertThat(notes(observedReplica(
+                        replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(14 * day)))))
                 .isEmpty();
-        assertThat(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(14 * day - 1)))))
+        assertThat(notes(observedReplica(
+                        replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(14 * day - 1)))))
                 .containsExactly(
                         "the certificate that g1/1 presents to clients expires in 13 days: replace its files; no restart is"
                                 + " needed");
-        assertThatOnly(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(-1)))))
+        assertThatOnly(notes(observedReplica(replicaStatus(1, "LEADER").setEncryption(ends.setCertificateSeconds(-1)))))
                 .contains("has expired");
-        assertThat(notes(observed(replicaStatus(1, "LEADER")
+        assertThat(notes(observedReplica(replicaStatus(1, "LEADER")
                         .setEncryption(ends.setCertificateSeconds(day).setRenewSeconds(1)))))
                 .as("of one that lives for a few days")
                 .isEmpty();
-        assertThatOnly(notes(observed(replicaStatus(1, "LEADER").setEncryption(ends.setRenewSeconds(-1)))))
+        assertThatOnly(notes(observedReplica(replicaStatus(1, "LEADER").setEncryption(ends.setRenewSeconds(-1)))))
                 .contains("expires in 24 hours");
     }
 
@@ -180,13 +182,13 @@ final class ClusterHealthTest {
     private static ObservedReplica[] acceptingSecrets(
             EncryptionInfo first, EncryptionInfo second, EncryptionInfo nameServer) {
         return new ObservedReplica[] {
-            observed(replicaStatus(1, "LEADER").setEncryption(first).addNameServers(nameServer(nameServer))),
-            observed(replicaStatus(2, "FOLLOWER").setEncryption(second))
+            observedReplica(replicaStatus(1, "LEADER").setEncryption(first).addNameServers(nameServer(nameServer))),
+            observedReplica(replicaStatus(2, "FOLLOWER").setEncryption(second))
         };
     }
 
     @Test
-    void serversThatStillTakeTheOldSecretAreAProblem() {
+    void serversThatStillAcceptTheOldSecretAreAProblem() {
         assertThatOnly(problems(acceptingSecrets(
                         acceptingSecrets("new"), acceptingSecrets("old", "new"), acceptingSecrets("old", "new"))))
                 .startsWith("the old cluster secret is still accepted by name server 127.0.0.1:8082, replica g1/2: ")
@@ -217,7 +219,7 @@ final class ClusterHealthTest {
                 .setDetail("UNAUTHENTICATED the cluster secrets of the two sides differ")
                 .build();
 
-        ClusterHealth health = health(observed(replicaStatus(1, "LEADER").addNameServers(rejects)));
+        ClusterHealth health = health(observedReplica(replicaStatus(1, "LEADER").addNameServers(rejects)));
 
         assertThatOnly(health.problems())
                 .startsWith("name server 127.0.0.1:8082: its cluster secret differs from that of the other servers");
@@ -225,11 +227,11 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void secretThatDoesNotDecryptTheUsersIsAProblem() {
+    void clusterSecretThatCannotDecryptUserSecretsIsAProblem() {
         var locked = replicaStatus(1, "LEADER")
                 .setEncryption(EncryptionInfo.newBuilder().setUsersLocked(true));
 
-        assertThatOnly(problems(observed(locked))).startsWith("no user can log in at replica g1/1");
+        assertThatOnly(problems(observedReplica(locked))).startsWith("no user can log in at replica g1/1");
     }
 
     @Test
@@ -246,16 +248,16 @@ final class ClusterHealthTest {
         long hour = 3_600_000;
         assertThat(problems(
                         LEADER,
-                        observed(replicaStatus(2, "FOLLOWER")
+                        observedReplica(replicaStatus(2, "FOLLOWER")
                                 .setClockAheadMillis(26 * hour)
                                 .setClocksCompared(3)),
-                        observed(replicaStatus(3, "FOLLOWER")
+                        observedReplica(replicaStatus(3, "FOLLOWER")
                                 .setClockAheadMillis(-4_000)
                                 .setClocksCompared(3))))
                 .containsExactly(
                         "replica g1/2: the clock of its machine is 26 hours ahead of those of the other replicas. Message"
                                 + " timestamps use the other replicas' time, and this replica avoids becoming leader. Correct its clock");
-        assertThat(problems(observed(
+        assertThat(problems(observedReplica(
                         replicaStatus(1, "LEADER").setClockAheadMillis(-90_000).setClocksCompared(2))))
                 .containsExactly(
                         "replica g1/1: the clock of its machine is 90 seconds behind that of the other replica, so one of"
@@ -272,7 +274,7 @@ final class ClusterHealthTest {
                     .setToIndex(102 + 10 * i));
         }
 
-        assertThat(problems(LEADER, observed(damaged), FOLLOWER_3))
+        assertThat(problems(LEADER, observedReplica(damaged), FOLLOWER_3))
                 .containsExactly(
                         "replica g1/2 has CORRUPTION on its disk: 46 places in the log, between entries 100 and 552. The"
                                 + " corrupted entries are not served from this replica, and are being repaired from the other"
@@ -280,13 +282,13 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void replicaWhoseDirectoryWasEmptiedIsReplacedAndNotAddedAgain() {
+    void wipedReplicaGetsAdviceToReplaceItInsteadOfAddingItAgain() {
         DescribeReplicaResponse.Builder emptied = DescribeReplicaResponse.newBuilder()
                 .setReplicaId(3)
                 .setRole("UNBORN")
                 .setStoreUuid(store(9));
 
-        assertThatOnly(problems(LEADER, FOLLOWER_2, observed(emptied)))
+        assertThatOnly(problems(LEADER, FOLLOWER_2, observedReplica(emptied)))
                 .contains("replica g1/3 has lost its data")
                 .contains("Its ID cannot be reused")
                 .contains("'argosy raft replace --replica 3 --with N --peer HOST:PORT'");
@@ -294,7 +296,7 @@ final class ClusterHealthTest {
 
     @Test
     void fullDiskIsAProblem() {
-        assertThat(problems(LEADER, observed(replicaStatus(2, "FOLLOWER").setDiskState("FULL")), FOLLOWER_3))
+        assertThat(problems(LEADER, observedReplica(replicaStatus(2, "FOLLOWER").setDiskState("FULL")), FOLLOWER_3))
                 .containsExactly(
                         "replica g1/2 rejects new messages for all topics: its log has reached raft.maxBytes, or its disk is"
                                 + " full. It recovers automatically once there is free space");
@@ -307,11 +309,11 @@ final class ClusterHealthTest {
                 .setDiskBytes(1_000_000)
                 .setLogBytes(5_000);
 
-        assertThatOnly(problems(observed(full.setDiskFreeBytes(900_000).setLogMaxBytes(5_010))))
+        assertThatOnly(problems(observedReplica(full.setDiskFreeBytes(900_000).setLogMaxBytes(5_010))))
                 .contains("its log has reached raft.maxBytes (5010 bytes)");
-        assertThatOnly(problems(observed(full.setDiskFreeBytes(100).setLogMaxBytes(0))))
+        assertThatOnly(problems(observedReplica(full.setDiskFreeBytes(100).setLogMaxBytes(0))))
                 .contains("its disk is full, with 100 bytes left");
-        assertThatOnly(problems(observed(full.setDiskFreeBytes(100).setLogMaxBytes(500_000))))
+        assertThatOnly(problems(observedReplica(full.setDiskFreeBytes(100).setLogMaxBytes(500_000))))
                 .contains("its disk is full");
     }
 
@@ -324,35 +326,35 @@ final class ClusterHealthTest {
                         .setReason("files of its state are damaged")
                         .setAgeMillis(12_300));
 
-        assertThat(problems(observed(leader), FOLLOWER_2, unresponsive(3, "connection refused")))
+        assertThat(problems(observedReplica(leader), FOLLOWER_2, unresponsive(3, "connection refused")))
                 .containsExactly(
                         "replica g1/3 shut itself down 12 seconds ago, exit code 65: files of its state are damaged. Start"
                                 + " it again");
         // It runs again: what it said then is over.
-        assertThat(problems(observed(leader), FOLLOWER_2, FOLLOWER_3)).isEmpty();
+        assertThat(problems(observedReplica(leader), FOLLOWER_2, FOLLOWER_3)).isEmpty();
     }
 
     @Test
     void staleLeaderAtTheNameServerIsNotShownAsLeader() {
         ObservedReplica gone = unresponsive(1, "connection refused");
         List<ObservedReplica> all =
-                List.of(gone, observed(replicaStatus(2, "PRE_CANDIDATE").setLeaderId(0)));
+                List.of(gone, observedReplica(replicaStatus(2, "PRE_CANDIDATE").setLeaderId(0)));
 
         assertThat(ObservedReplica.leaderId(GROUP, all)).isEmpty();
         assertThat(gone.role(all)).isEqualTo("?");
-        assertThat(ObservedReplica.leaderId(GROUP, List.of(gone, observed(replicaStatus(2, "LEADER")))))
+        assertThat(ObservedReplica.leaderId(GROUP, List.of(gone, observedReplica(replicaStatus(2, "LEADER")))))
                 .hasValue(2);
         assertThat(ObservedReplica.leaderId(GROUP, List.of(gone))).hasValue(1);
     }
 
     @Test
-    void deadReplicaIsOneLineThatStatesTheEffectOfAnotherFailure() {
+    void deadReplicaIsReportedInOneLineWithTheEffectOfAnotherFailure() {
         DescribeReplicaResponse.Builder leader = replicaStatus(1, "LEADER")
                 .addPeers(PeerProgress.newBuilder()
                         .setReplicaId(3)
                         .setSilent(true)
                         .setSilentMillis(52_900));
-        ObservedReplica[] all = {observed(leader), FOLLOWER_2, unresponsive(3, "connection refused")};
+        ObservedReplica[] all = {observedReplica(leader), FOLLOWER_2, unresponsive(3, "connection refused")};
 
         assertThat(problems(all))
                 .containsExactly(
@@ -362,7 +364,7 @@ final class ClusterHealthTest {
         for (int id = 4; id <= 5; id++) {
             leader.addMembers(MemberInfo.newBuilder().setReplicaId(id).setVoter(true));
         }
-        assertThatOnly(problems(observed(leader), FOLLOWER_3)).contains("1 more can fail", "It is running");
+        assertThatOnly(problems(observedReplica(leader), FOLLOWER_3)).contains("1 more can fail", "It is running");
     }
 
     @Test
@@ -390,15 +392,15 @@ final class ClusterHealthTest {
         String copy = "two processes run with the data of replica 2";
 
         assertThat(problems(
-                        observed(replicaStatus(1, "LEADER").addCopies(copy)),
+                        observedReplica(replicaStatus(1, "LEADER").addCopies(copy)),
                         FOLLOWER_2,
-                        observed(replicaStatus(3, "FOLLOWER").addCopies(copy))))
+                        observedReplica(replicaStatus(3, "FOLLOWER").addCopies(copy))))
                 .containsExactly(copy);
     }
 
     @Test
     void frequentLeaderChangesAreANoteNotAProblem() {
-        ClusterHealth health = health(observed(replicaStatus(1, "LEADER").setRecentLeaderChanges(9)));
+        ClusterHealth health = health(observedReplica(replicaStatus(1, "LEADER").setRecentLeaderChanges(9)));
 
         assertThat(health.problems()).isEmpty();
         assertThatOnly(health.notes()).contains("broker group g1 had 9 leader changes in 10 minutes");
@@ -408,7 +410,7 @@ final class ClusterHealthTest {
     void oneMessageThatWasDeletedUnreadIsReportedInTheSingular() {
         var lost = DeletedUnread.newBuilder().setGroup("slow").setTopic("load").setMessages(1);
 
-        ClusterHealth health = health(observed(replicaStatus(1, "LEADER").addDeletedUnread(lost)));
+        ClusterHealth health = health(observedReplica(replicaStatus(1, "LEADER").addDeletedUnread(lost)));
 
         assertThatOnly(health.notes()).contains("1 unread message was deleted from topic load");
     }
@@ -421,9 +423,9 @@ final class ClusterHealthTest {
                 .setMessages(9820)
                 .build();
         ClusterHealth health = health(
-                observed(replicaStatus(1, "LEADER")
+                observedReplica(replicaStatus(1, "LEADER")
                         .addDeletedUnread(lost.toBuilder().setMessages(40))),
-                observed(replicaStatus(2, "FOLLOWER").addDeletedUnread(lost)));
+                observedReplica(replicaStatus(2, "FOLLOWER").addDeletedUnread(lost)));
 
         assertThat(health.problems()).isEmpty();
         assertThat(health.notes())
@@ -437,7 +439,7 @@ final class ClusterHealthTest {
         for (int voters = 1; voters <= 3; voters++) {
             DescribeReplicaResponse.Builder leader = replicaStatus(1, "LEADER");
             leader.getMembersBuilderList().stream().skip(voters).forEach(member -> member.setVoter(false));
-            ClusterHealth health = health(observed(leader));
+            ClusterHealth health = health(observedReplica(leader));
             assertThat(health.problems()).isEmpty();
             notes.add(health.notes());
         }
@@ -451,7 +453,7 @@ final class ClusterHealthTest {
 
     @Test
     void topicThatRejectsSendsIsAProblem() {
-        assertThat(problems(observed(replicaStatus(1, "LEADER")
+        assertThat(problems(observedReplica(replicaStatus(1, "LEADER")
                         .addFullTopics(
                                 FullTopic.newBuilder().setTopic("payments").setGroup("settle")))))
                 .containsExactly(
@@ -460,8 +462,8 @@ final class ClusterHealthTest {
     }
 
     @Test
-    void topicThatStopsAllOthersIsReportedWithItsSlowGroup() {
-        assertThat(problems(observed(replicaStatus(1, "LEADER")
+    void topicThatBlocksSendsToAllTopicsIsReportedWithItsSlowConsumerGroup() {
+        assertThat(problems(observedReplica(replicaStatus(1, "LEADER")
                         .setDiskState("FULL")
                         .addFullTopics(
                                 FullTopic.newBuilder().setTopic("payments").setGroup("settle")))))
@@ -477,13 +479,13 @@ final class ClusterHealthTest {
                 .setAddress("127.0.0.1:9")
                 .setState("UNREACHABLE")
                 .build();
-        ObservedReplica emptied = observed(DescribeReplicaResponse.newBuilder()
+        ObservedReplica emptied = observedReplica(DescribeReplicaResponse.newBuilder()
                 .setReplicaId(3)
                 .setRole("UNBORN")
                 .setStoreUuid(store(9))
                 .setEncryption(ENCRYPTED)
                 .addNameServers(unreachable));
-        ObservedReplica follower = observed(replicaStatus(2, "FOLLOWER").addNameServers(unreachable));
+        ObservedReplica follower = observedReplica(replicaStatus(2, "FOLLOWER").addNameServers(unreachable));
 
         assertThat(notes(LEADER, emptied)).isEmpty();
         assertThat(notes(LEADER, follower, emptied))
@@ -495,7 +497,7 @@ final class ClusterHealthTest {
     void lostMajorityGetsRecoveryAdvice() {
         List<String> problems = problems(
                 unresponsive(1, "down"),
-                observed(replicaStatus(2, "FOLLOWER").setLeaderId(0)),
+                observedReplica(replicaStatus(2, "FOLLOWER").setLeaderId(0)),
                 unresponsive(3, "down"));
 
         assertThat(problems.get(0))

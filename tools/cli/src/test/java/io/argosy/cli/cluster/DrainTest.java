@@ -69,7 +69,7 @@ final class DrainTest {
     }
 
     @Test
-    void drainInAGroupOfOneOrTwoReportsTheOutage() {
+    void drainWithOneOrTwoReplicasReportsTheOutage() {
         assertThatThrownBy(() -> DrainReplicaCommand.drainBlocker(1, group(1)))
                 .hasMessageContaining("only this replica, so it is unavailable");
         assertThatThrownBy(() -> DrainReplicaCommand.drainBlocker(2, group(2)))
@@ -77,11 +77,11 @@ final class DrainTest {
     }
 
     @Test
-    void drainedPreferredLeaderYieldsUntilRestartAndNoSendFails(@TempDir Path directory) throws Exception {
+    void drainedPreferredLeaderStaysAFollowerUntilRestartAndNoSendFails(@TempDir Path directory) throws Exception {
         try (DevCluster cluster = TestClusters.start(directory);
                 ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer = client.producer().deliveryTimeout(TIMEOUT).build()) {
-            done(cluster, "raft priority --replica 2 --priority 200");
+            runOk(cluster, "raft priority --replica 2 --priority 200");
             AtomicBoolean finished = new AtomicBoolean();
             AtomicLong sent = new AtomicLong();
             CompletableFuture<Void> load = CompletableFuture.runAsync(
@@ -107,13 +107,13 @@ final class DrainTest {
             }
             load.join();
 
-            done(cluster, "raft drain --replica 3 --wait 2m");
-            assertThat(done(cluster, "raft drain --replica 3 --undo")).contains("can become leader again");
+            runOk(cluster, "raft drain --replica 3 --wait 2m");
+            assertThat(runOk(cluster, "raft drain --replica 3 --undo")).contains("can become leader again");
             await().atMost(TIMEOUT)
                     .untilAsserted(
-                            () -> assertThat(done(cluster, "raft status")).doesNotContain("drained"));
+                            () -> assertThat(runOk(cluster, "raft status")).doesNotContain("drained"));
             drainByConfigurationFile(cluster, directory);
-            assertThat(done(cluster, "raft log-level info --component leases --replica 3"))
+            assertThat(runOk(cluster, "raft log-level info --component leases --replica 3"))
                     .contains("logs leases at level info for 10m");
             assertThat(runRejected(cluster, "raft log-level info --component lease --replica 3"))
                     .contains("leases");
@@ -135,7 +135,7 @@ final class DrainTest {
         Run drained = Run.of("raft", "drain", "--config", file, "--wait", "2m");
 
         assertThat(drained.out()).as(drained.err()).startsWith("replica 3 ").contains("you can stop it now");
-        assertThat(done(cluster, "raft status")).containsPattern("3 +VOTER .*drained");
+        assertThat(runOk(cluster, "raft status")).containsPattern("3 +VOTER .*drained");
         Run.of("raft", "drain", "--config", file, "--undo").assertSucceeded();
         assertThat(Run.of("raft", "drain", "--config", file, "--replica", "3").err())
                 .contains("either --replica or --config");
@@ -144,7 +144,7 @@ final class DrainTest {
 
     private static void drainTheLeader(DevCluster cluster) {
         long startNanos = System.nanoTime();
-        assertThat(done(cluster, "raft drain --replica 2 --wait 2m")).contains("stop it now");
+        assertThat(runOk(cluster, "raft drain --replica 2 --wait 2m")).contains("stop it now");
         if (TIMED_DRAINS > 0) {
             assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(2));
             // A leader looks for a better one every 0.6 s.
@@ -168,7 +168,7 @@ final class DrainTest {
         return cluster.replicas().broker(id).node().status().isLeader();
     }
 
-    private static String done(DevCluster cluster, String command) {
+    private static String runOk(DevCluster cluster, String command) {
         return Run.asOperator(cluster, command.split(" ", -1)).assertSucceeded().out();
     }
 

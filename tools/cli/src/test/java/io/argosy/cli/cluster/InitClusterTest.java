@@ -43,20 +43,21 @@ final class InitClusterTest {
         assertThat(config.listen().peer()).hasToString("0.0.0.0:10912");
         assertThat(config.openTo()).isEqualTo(OpenTo.THIS_MACHINE);
         assertThat(config.secretFile()).hasToString("/etc/argosy/cluster.secret");
-        assertThat(ClusterSecret.load(out().resolve("cluster.secret"))).isNotNull();
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(out().resolve("cluster.secret"))))
+        assertThat(ClusterSecret.load(outputDir().resolve("cluster.secret"))).isNotNull();
+        assertThat(PosixFilePermissions.toString(
+                        Files.getPosixFilePermissions(outputDir().resolve("cluster.secret"))))
                 .isEqualTo("rw-------");
     }
 
     @Test
-    void deploymentGuideShowsTheFilesAsTheyAreWritten() throws IOException {
+    void deploymentGuideMatchesTheGeneratedFiles() throws IOException {
         init("--hosts", "mq1,mq2,mq3");
 
-        String written = Files.readString(out().resolve("broker-g1.yaml"))
+        String written = Files.readString(outputDir().resolve("broker-g1.yaml"))
                 .replaceFirst("bootstrap.at: .*", "bootstrap.at: 2027-01-15T09:00:00Z");
         for (String page : new String[] {"operate/deploy.md", "zh/operate/deploy.md"}) {
             assertThat(Files.readString(Path.of("../../docs", page)))
-                    .contains(written, Files.readString(out().resolve("namesrv.yaml")));
+                    .contains(written, Files.readString(outputDir().resolve("namesrv.yaml")));
         }
     }
 
@@ -65,12 +66,12 @@ final class InitClusterTest {
         Run run = init("--hosts", "mq4:2000,mq5:2000", "--group", "g2", "--name-servers", "mq1, mq2:9000");
 
         assertThat(run.err()).contains("at least three hosts");
-        assertThat(out().toFile().list()).containsExactly("broker-g2.yaml");
+        assertThat(outputDir().toFile().list()).containsExactly("broker-g2.yaml");
         assertThat(read("g2", "mq5").nameServers()).map(HostPort::toString).containsExactly("mq1:8082", "mq2:9000");
     }
 
     @Test
-    void valuesThatMeanSomethingInYamlStayText() {
+    void valuesWithSpecialMeaningInYamlAreWrittenAsStrings() {
         String data = "/srv/my data: #1 \"x\"";
 
         init("--hosts", "fd00::1,[fd00::2]:2000,null", "--group", "null", "--data-dir", data);
@@ -85,11 +86,11 @@ final class InitClusterTest {
 
     @Test
     void noFileIsWrittenIfOneOfThemExists() throws IOException {
-        Files.writeString(Files.createDirectory(out()).resolve("cluster.secret"), "in use");
+        Files.writeString(Files.createDirectory(outputDir()).resolve("cluster.secret"), "in use");
 
         init("--hosts", "mq1,mq2,mq3").assertFailed(2, "cluster.secret already exists");
-        assertThat(out().toFile().list()).containsExactly("cluster.secret");
-        assertThat(out().resolve("cluster.secret")).hasContent("in use");
+        assertThat(outputDir().toFile().list()).containsExactly("cluster.secret");
+        assertThat(outputDir().resolve("cluster.secret")).hasContent("in use");
     }
 
     @ParameterizedTest
@@ -103,20 +104,21 @@ final class InitClusterTest {
             """)
     void invalidOptionsAreUsageErrors(String options, String message) {
         init(options.split(" ", -1)).assertFailed(2, message);
-        assertThat(out()).doesNotExist();
+        assertThat(outputDir()).doesNotExist();
     }
 
     private Run init(String... options) {
-        return Run.of(Stream.concat(Stream.of("cluster", "init", "--out", out().toString()), Stream.of(options))
-                .toArray(String[]::new));
+        return Run.of(
+                Stream.concat(Stream.of("cluster", "init", "--out", outputDir().toString()), Stream.of(options))
+                        .toArray(String[]::new));
     }
 
     private BrokerConfig read(String group, String self) {
         return BrokerConfigFile.read(
-                Optional.of(out().resolve("broker-" + group + ".yaml")), Map.of("ARGOSY_SELF", self));
+                Optional.of(outputDir().resolve("broker-" + group + ".yaml")), Map.of("ARGOSY_SELF", self));
     }
 
-    private Path out() {
+    private Path outputDir() {
         return directory.resolve("conf");
     }
 }

@@ -90,7 +90,7 @@ final class LogDumpTest {
     }
 
     @Test
-    void directoryWithoutSegmentsIsWrongUsage() {
+    void directoryWithoutSegmentsIsAUsageError() {
         assertThat(dump()).isEqualTo(CliExitCodes.USAGE);
         assertThat(err.toString()).contains("segment");
     }

@@ -33,7 +33,7 @@ final class OperatorTextsTest {
     }
 
     @Test
-    void leadershipTransferNamesTheReplicaThatMayTakeOverAgain() {
+    void transferOutputNamesTheReplicaThatMayRegainLeadership() {
         String again = " (replica 4 has priority 200 and may take over again; see 'argosy raft priority')";
 
         assertThat(transferText(2, 2)).isEqualTo("replica 2 is the leader" + again);

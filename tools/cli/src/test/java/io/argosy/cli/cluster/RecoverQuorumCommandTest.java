@@ -45,7 +45,7 @@ final class RecoverQuorumCommandTest {
     }
 
     @Test
-    void rootDoesNotOpenTheDataOfAnotherUser() throws Exception {
+    void recoveryAsRootRejectsADataDirectoryOwnedByAnotherUser() throws Exception {
         assumeTrue("root".equals(System.getProperty("user.name")), "needs root to change the owner of a file");
         Files.setAttribute(Files.createFile(directory.resolve("identity")), "unix:uid", 54321);
 
@@ -60,12 +60,12 @@ final class RecoverQuorumCommandTest {
         try {
             addresses.forEach((id, own) -> brokers.add(Broker.start(
                     BrokerConfig.local(id, addresses, own.client().withPort(0), dataDirectory(id), secret, List.of())
-                            .withRaft(TestClusters.raft(3)),
+                            .withRaft(TestClusters.raftConfig(3)),
                     (exitCode, cause) -> {
                         throw new AssertionError("replica " + id + " failed", cause);
                     })));
             String admin = requireNonNull(addresses.get(1)).admin().toString();
-            argosy(List.of("raft", "bootstrap", "--admin=" + admin, "--secret-file=" + secret, "--timeout=2m"));
+            runOk(List.of("raft", "bootstrap", "--admin=" + admin, "--secret-file=" + secret, "--timeout=2m"));
         } finally {
             brokers.forEach(Broker::close);
         }
@@ -79,7 +79,7 @@ final class RecoverQuorumCommandTest {
                 command.add("--dead=" + id + "=" + own.peer());
             }
         });
-        return argosy(command);
+        return runOk(command);
     }
 
     private Path dataDirectory(int id) {
@@ -87,7 +87,7 @@ final class RecoverQuorumCommandTest {
     }
 
     /** Runs a command that must succeed, and returns its standard error. */
-    private static String argosy(List<String> arguments) {
+    private static String runOk(List<String> arguments) {
         StringWriter err = new StringWriter();
         int exitCode = Run.execute(
                 new PrintWriter(new StringWriter()), new PrintWriter(err, true), arguments.toArray(String[]::new));

@@ -86,7 +86,7 @@ final class RejectedChangesTest {
     }
 
     @Test
-    void everyRejectedChangeStatesTheObstacleAndTheNextStep() throws IOException {
+    void everyRejectedChangeReportsItsCauseAndAFix() throws IOException {
         int leader = awaitLeader();
         int second = leader % 3 + 1;
         int third = second % 3 + 1;
@@ -125,7 +125,7 @@ final class RejectedChangesTest {
         assertRejected(
                 "replica " + second + " is already a voter: no change is needed", "promote", "--replica", "" + second);
         assertThat(run("transfer", "--to", "" + leader).out()).startsWith("replica " + leader + " is the leader");
-        done("transfer", "--to", "" + leader);
+        runOk("transfer", "--to", "" + leader);
         // Ids and stores in use.
         assertRejected(
                 "replica " + second + " is already a member; if its disk is new or was wiped it needs a new id: add it"
@@ -219,7 +219,7 @@ final class RejectedChangesTest {
                 closed);
         assertThat(broker(leader).node().status().membership().orElseThrow().members())
                 .hasSize(3);
-        done("add", "--replica", "4", "--peer", peer(4), "--admin", admin);
+        runOk("add", "--replica", "4", "--peer", peer(4), "--admin", admin);
         assertRejected(
                 "replica 4 is a learner, and a learner cannot be the leader: promote it first",
                 "transfer",
@@ -254,7 +254,7 @@ final class RejectedChangesTest {
                             "argosy: the operation timed out and is making no progress; check the replicas with 'argosy raft status'"
                                     + System.lineSeparator());
         });
-        done("remove", "--replica", "4");
+        runOk("remove", "--replica", "4");
         assertRejected(
                 "replica 4 was removed, and ids cannot be reused: add a replica with a new id",
                 "promote",
@@ -374,8 +374,8 @@ final class RejectedChangesTest {
     @Test
     void lastVoterCannotBeRemoved() {
         int leader = awaitLeader();
-        done("remove", "--replica", "" + (leader % 3 + 1));
-        done("remove", "--replica", "" + ((leader + 1) % 3 + 1));
+        runOk("remove", "--replica", "" + (leader % 3 + 1));
+        runOk("remove", "--replica", "" + ((leader + 1) % 3 + 1));
 
         assertRejected(
                 "replica " + leader + " is the only voter: promote another replica first",
@@ -421,7 +421,7 @@ final class RejectedChangesTest {
         HostPort client = requireNonNull(replicas.get(id)).client();
         BrokerConfig config = BrokerConfig.local(
                         id, replicas, client.withPort(0), directory.resolve("broker-" + id), secret, nameServers)
-                .withRaft(TestClusters.raft(3));
+                .withRaft(TestClusters.raftConfig(3));
         brokers.put(id, Broker.start(config, (exitCode, cause) -> {
             throw new AssertionError("replica " + id + " failed", cause);
         }));
@@ -476,7 +476,7 @@ final class RejectedChangesTest {
         assertThat(run.out()).isEmpty();
     }
 
-    private void done(String... command) {
+    private void runOk(String... command) {
         run(command).assertSucceeded();
     }
 

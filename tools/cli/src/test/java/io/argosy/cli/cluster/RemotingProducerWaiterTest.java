@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class RemotingProducerWaiterTest {
 
-    private static final Duration REFRESH = Duration.ofSeconds(30);
+    private static final Duration ROUTE_REFRESH = Duration.ofSeconds(30);
 
     private final List<String> notes = new ArrayList<>();
     private long nowSeconds;
@@ -29,11 +29,11 @@ final class RemotingProducerWaiterTest {
                                 RemotingProducers.newBuilder()
                                         .setConnected(true)
                                         .setIdleMillis(1000 * Math.max(0, nowSeconds - untilSeconds)))),
-                this::advance,
+                this::advanceTime,
                 notes::add);
     }
 
-    private void advance(Duration time) {
+    private void advanceTime(Duration time) {
         nowSeconds += time.toSeconds();
     }
 
@@ -52,28 +52,29 @@ final class RemotingProducerWaiterTest {
         "misses one refresh, 1, 61, 70"
     })
     void waitCoversTheProducersRouteRefresh(String producer, int replica, long untilSeconds, long expectedSeconds) {
-        assertThat(withProducerAt(replica, untilSeconds).await(1, REFRESH)).isTrue();
+        assertThat(withProducerAt(replica, untilSeconds).await(1, ROUTE_REFRESH))
+                .isTrue();
         assertThat(nowSeconds).as(producer).isEqualTo(expectedSeconds);
     }
 
     @Test
-    void producerThatStaysFailsTheDrainUnlessTheWaitIsSkipped() {
+    void producerThatKeepsSendingFailsTheDrainUnlessTheWaitIsSkipped() {
         RemotingProducerWaiter waiter = withProducerAt(1, 3600);
 
         assertThat(waiter.await(1, Duration.ZERO)).isFalse();
-        assertThatThrownBy(() -> waiter.await(1, REFRESH)).hasMessageContaining("do not stop replica 1");
+        assertThatThrownBy(() -> waiter.await(1, ROUTE_REFRESH)).hasMessageContaining("do not stop replica 1");
         assertThat(nowSeconds).isEqualTo(70);
     }
 
     @Test
-    void withoutProducersThereIsNoWaitAndOnlyAnOlderReplicaCausesANote() {
+    void waitIsSkippedWithoutProducersAndOnlyOlderBrokersCauseANote() {
         var all = List.of(
                 status(1, RemotingProducers.newBuilder()),
                 DescribeReplicaResponse.newBuilder().setReplicaId(2).build());
-        RemotingProducerWaiter waiter = new RemotingProducerWaiter(() -> all, this::advance, notes::add);
+        RemotingProducerWaiter waiter = new RemotingProducerWaiter(() -> all, this::advanceTime, notes::add);
 
-        assertThat(waiter.await(1, REFRESH)).isFalse();
-        assertThat(waiter.await(2, REFRESH)).isFalse();
+        assertThat(waiter.await(1, ROUTE_REFRESH)).isFalse();
+        assertThat(waiter.await(2, ROUTE_REFRESH)).isFalse();
 
         assertThat(nowSeconds).isZero();
         assertThat(notes).singleElement().asString().contains("replica 2 runs an older version");

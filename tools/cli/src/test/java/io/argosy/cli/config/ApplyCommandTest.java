@@ -91,13 +91,13 @@ final class ApplyCommandTest {
         return words.toArray(String[]::new);
     }
 
-    private JsonNode exported(String pointer) throws IOException {
+    private JsonNode exportedValue(String pointer) throws IOException {
         return runCli("export -o json").json().at(pointer);
     }
 
     @Test
     @Order(1)
-    void exportAppliedToANewClusterExportsTheSameAndASecondApplyChangesNothing() throws IOException {
+    void exportRoundTripsThroughANewClusterAndApplyIsIdempotent() throws IOException {
         Path secret = Files.writeString(dir.resolve("secret"), SECRET);
         for (String line : List.of(
                 "topic create orders --queues 5 --groups 2 --retention 7d --when-full refuse --reserve 2MiB",
@@ -211,7 +211,7 @@ final class ApplyCommandTest {
 
     @Test
     @LongRun
-    void omittedSettingsStayAndListedOnesCanReturnToTheirDefaults() throws IOException {
+    void omittedSettingsAreUnchangedAndListedSettingsCanBeResetToDefaults() throws IOException {
         assertSucceeded(apply("""
                 groups: {mail: {attempts: 30, delays: 5s, ack-timeout: 1m, if-all-fail: go-on, keep-filters: 1h}}
                 users: {mail: {bytes-in: 9, connections: 2, permissions: [publish topic:a, publish topic:b]}}
@@ -227,8 +227,8 @@ final class ApplyCommandTest {
                         "~ group mail: attempts 30 -> default, delays [5s] -> default");
 
         assertSucceeded(apply(file, "--check"));
-        assertThat(exported("/groups/mail/ack-timeout").asText()).isEqualTo("1m");
-        assertThat(exported("/users/mail/connections").asInt()).isEqualTo(2);
+        assertThat(exportedValue("/groups/mail/ack-timeout").asText()).isEqualTo("1m");
+        assertThat(exportedValue("/users/mail/connections").asInt()).isEqualTo(2);
     }
 
     @Test
@@ -312,7 +312,7 @@ final class ApplyCommandTest {
     }
 
     @Test
-    void secretComesFromItsFileOnceAndIsNeverReplaced() throws IOException {
+    void userSecretIsSetFromItsFileOnceAndNeverOverwritten() throws IOException {
         Path secret = Files.write(dir.resolve("ops.secret"), (SECRET + "\r\n").getBytes(UTF_16));
         String file = "users: {ops: {superuser: true, secret-from: ops.secret}}";
 
@@ -336,7 +336,7 @@ final class ApplyCommandTest {
         runCli("cluster access off");
 
         apply("cluster: {access: on}").assertFailed(CliExitCodes.REJECTED, "argosy cluster access log", "--force");
-        assertThat(exported("/cluster/access").asText()).isEqualTo("off");
+        assertThat(exportedValue("/cluster/access").asText()).isEqualTo("off");
     }
 
     @Test
@@ -362,17 +362,17 @@ final class ApplyCommandTest {
     }
 
     @Test
-    void oneFileMovesAReserveFromOneTopicToAnother() throws IOException {
+    void singleApplyMovesReservedSpaceBetweenTopics() throws IOException {
         assertSucceeded(apply("namespaces: {bank: {reserve: 4MiB}}\ntopics: {bank%z: {reserve: 4MiB}}"));
 
         assertSucceeded(apply("topics: {bank%a: {reserve: 4MiB}, bank%z: {reserve: none}}"));
 
-        assertThat(exported("/topics/bank%a/reserve").asText()).isEqualTo("4MiB");
-        assertThat(exported("/topics/bank%z/reserve").asText()).isEqualTo("none");
+        assertThat(exportedValue("/topics/bank%a/reserve").asText()).isEqualTo("4MiB");
+        assertThat(exportedValue("/topics/bank%z/reserve").asText()).isEqualTo("none");
     }
 
     @Test
-    void reserveThatOneBrokerGroupRejectsIsSetInNone() throws IOException {
+    void reservedSpaceIsUnchangedIfAnyBrokerGroupRejectsTheChange() throws IOException {
         runCli("namespace create mill --reserve 4MiB");
         runCli("topic create mill%local --broker-group g2 --reserve 3MiB");
         runCli("topic create mill%wide --groups 2");
@@ -380,7 +380,7 @@ final class ApplyCommandTest {
         Run rejected = Run.asOperator(cluster, "topic", "alter", "mill%wide", "--reserve", "2MiB");
 
         assertThat(rejected.err()).contains("which leaves 1MiB");
-        assertThat(exported("/topics/mill%wide/reserve").asText()).isEqualTo("none");
+        assertThat(exportedValue("/topics/mill%wide/reserve").asText()).isEqualTo("none");
     }
 
     @Test
@@ -407,15 +407,15 @@ final class ApplyCommandTest {
             apply(file, "--prune", "--yes")
                     .assertFailed(CliExitCodes.PARTIAL, "keeps topic busy", "keeps group reader");
         }
-        assertThat(exported("/topics").fieldNames()).toIterable().containsExactly("busy", "keep");
-        assertThat(exported("/groups").fieldNames()).toIterable().containsExactly("reader");
-        assertThat(exported("/users/former/disabled").toString()).isEqualTo("false");
+        assertThat(exportedValue("/topics").fieldNames()).toIterable().containsExactly("busy", "keep");
+        assertThat(exportedValue("/groups").fieldNames()).toIterable().containsExactly("reader");
+        assertThat(exportedValue("/users/former/disabled").toString()).isEqualTo("false");
         runCli("topic describe %DLQ%idle");
         runCli("topic undelete old");
         runCli("group undelete idle");
 
         assertSucceeded(apply("users: [root]\nnamespaces: {}\n...\n", "--prune", "--yes"));
-        assertThat(exported("/users/former/disabled").asBoolean()).isTrue();
-        assertThat(exported("/namespaces").toString()).isEqualTo("{}");
+        assertThat(exportedValue("/users/former/disabled").asBoolean()).isTrue();
+        assertThat(exportedValue("/namespaces").toString()).isEqualTo("{}");
     }
 }

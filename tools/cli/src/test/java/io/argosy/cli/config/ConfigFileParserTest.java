@@ -36,7 +36,7 @@ final class ConfigFileParserTest {
             ...
             """;
 
-    private static final List<String> PARSED =
+    private static final List<String> PARSED_SAMPLE =
             List.of("topic orders", "queues=16", "retention=259200000", "group billing", "delays=[1000, 60000]");
 
     private static List<String> parse(byte[] bytes, boolean prune) throws IOException {
@@ -72,12 +72,12 @@ final class ConfigFileParserTest {
                 SAMPLE.replace("\n", "  \r\n").getBytes(UTF_8),
                 SAMPLE.strip().getBytes(UTF_8),
                 (SAMPLE + "\n# the end\n").getBytes(UTF_8))) {
-            assertThat(parse(saved, true)).isEqualTo(PARSED);
+            assertThat(parse(saved, true)).isEqualTo(PARSED_SAMPLE);
         }
     }
 
     @Test
-    void otherSpellingsOfTheSameDataDoNotChangeTheResult() throws IOException {
+    void equivalentYamlSyntaxParsesToTheSameResult() throws IOException {
         for (String text : List.of(
                 SAMPLE.replace("3d", "72h").replace("16", "'16'").replace("[1s, 1m]", "1s,60s"),
                 "---\n" + SAMPLE.replace("groups:", "---\n---\ngroups:"),
@@ -86,7 +86,7 @@ final class ConfigFileParserTest {
                 """
                 {"kind": "ClusterConfig", "version": 1, "topics": {"orders": {"queues": 16, "retention": "3d"}},
                  "groups": {"billing": {"delays": ["1s", "1m"]}}}""")) {
-            assertThat(parse(text, true)).as(text).isEqualTo(PARSED);
+            assertThat(parse(text, true)).as(text).isEqualTo(PARSED_SAMPLE);
         }
     }
 
@@ -143,14 +143,14 @@ final class ConfigFileParserTest {
     }
 
     @Test
-    void allErrorsAreReportedTogetherAndNoneRepeatsASecret() {
+    void allErrorsAreReportedTogetherWithoutLeakingSecrets() {
         assertThatThrownBy(() -> parse("users:\n  u:\n    secret: hunter2\n    bytes-in: 0\n", false))
                 .hasMessageContainingAll("f.yaml:3:5", "secret-from", "f.yaml:4:5")
                 .hasMessageNotContaining("hunter2");
     }
 
     @Test
-    void pruneRejectsTheFileWhereverItIsCutOff() {
+    void pruneRejectsAFileTruncatedAtAnyPosition() {
         for (int length = 0; length < SAMPLE.strip().length(); length++) {
             String cut = SAMPLE.substring(0, length);
 
@@ -161,7 +161,7 @@ final class ConfigFileParserTest {
     }
 
     @Test
-    void pruneAcceptsAnEmptySectionOnlyIfItIsWrittenOut() throws IOException {
+    void pruneAcceptsAnEmptySectionOnlyAsAnExplicitEmptyMap() throws IOException {
         String commentedOut = "topics:\n#  orders:\n...\n";
 
         assertThatThrownBy(() -> parse(commentedOut, true)).hasMessageContaining("f.yaml:1:1: section topics is empty");

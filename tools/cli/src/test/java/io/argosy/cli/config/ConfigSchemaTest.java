@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ConfigSchemaTest {
 
     /** Options that control how a command runs, and are not stored. */
-    private static final List<String> NOT_SETTINGS =
+    private static final List<String> NON_SETTING_OPTIONS =
             List.of("help", "version", "if-not-exists", "immediately", "at-once", "yes");
 
     private static Set<String> optionsOfCreateAndAlter(String command) {
@@ -35,7 +35,7 @@ final class ConfigSchemaTest {
                     }
                 });
         names.removeAll(options(new CommandLine(new ConnectionOnly()).getCommandSpec()));
-        NOT_SETTINGS.forEach(names::remove);
+        NON_SETTING_OPTIONS.forEach(names::remove);
         return names;
     }
 
@@ -83,7 +83,7 @@ final class ConfigSchemaTest {
     }
 
     @Test
-    void bothSpellingsOfARenamedValueAreReadAndTheFormerIsExported() {
+    void renamedValueIsParsedUnderBothNamesAndExportedUnderTheOldName() {
         ValueType<Integer> type = ValueType.choice(Map.of("continue", 1)).exportedAs("continue", "go-on");
 
         assertThat(List.of("continue", "go-on"))

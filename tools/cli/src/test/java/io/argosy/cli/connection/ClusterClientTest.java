@@ -38,7 +38,7 @@ final class ClusterClientTest {
                                 CommandFailure.class,
                                 failure -> assertThat(failure.exitCode()).isEqualTo(CliExitCodes.NOT_REACHABLE))
                         .hasMessageContaining("did not respond within 100ms");
-                assertThat(awaited(interrupted)).isTrue();
+                assertThat(awaitLatch(interrupted)).isTrue();
             }
         }
     }
@@ -53,7 +53,7 @@ final class ClusterClientTest {
         }
     }
 
-    private static boolean awaited(CountDownLatch latch) {
+    private static boolean awaitLatch(CountDownLatch latch) {
         try {
             return latch.await(60, TimeUnit.SECONDS);
         } catch (InterruptedException e) {

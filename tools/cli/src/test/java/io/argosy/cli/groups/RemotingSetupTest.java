@@ -37,18 +37,18 @@ final class RemotingSetupTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    private static final int SEND = 10;
-    private static final int PULL = 11;
-    private static final int QUERY_OFFSET = 14;
-    private static final int COMMIT = 15;
-    private static final int CREATE_TOPIC = 17;
+    private static final int SEND_CODE = 10;
+    private static final int PULL_CODE = 11;
+    private static final int QUERY_OFFSET_CODE = 14;
+    private static final int COMMIT_OFFSET_CODE = 15;
+    private static final int CREATE_TOPIC_CODE = 17;
     private static final int EARLIEST_STORE_TIME = 32;
-    private static final int HEARTBEAT = 34;
-    private static final int MEMBER_LIST = 38;
-    private static final int ROUTE = 105;
-    private static final int CONSUMER_CONNECTION = 203;
-    private static final int CONSUMER_PROGRESS = 208;
-    private static final int RUNNING_INFO = 307;
+    private static final int HEARTBEAT_CODE = 34;
+    private static final int MEMBER_LIST_CODE = 38;
+    private static final int GET_ROUTE_CODE = 105;
+    private static final int CONSUMER_CONNECTION_CODE = 203;
+    private static final int CONSUMER_PROGRESS_CODE = 208;
+    private static final int RUNNING_INFO_CODE = 307;
     private static final int SUBSCRIPTION_NOT_LATEST = 25;
 
     @TempDir
@@ -66,7 +66,9 @@ final class RemotingSetupTest {
                 run("user", "create", "operator", "--superuser", "-o", "json").text("secret");
         try (RemotingSocket nameServer = new RemotingSocket(cluster.endpoints().split("[;,]", -1)[0])) {
             Received route = await().atMost(TIMEOUT)
-                    .until(() -> nameServer.call(ROUTE, Map.of("topic", "TBW102"), ""), any -> any.code() == 0);
+                    .until(
+                            () -> nameServer.call(GET_ROUTE_CODE, Map.of("topic", "TBW102"), ""),
+                            any -> any.code() == 0);
             address = new ObjectMapper()
                     .readTree(route.text())
                     .at("/brokerDatas/0/brokerAddrs/0")
@@ -110,12 +112,16 @@ final class RemotingSetupTest {
     private static Received createTopic(RemotingSocket client, String topic, int queues) throws IOException {
         String count = Integer.toString(queues);
         return client.call(
-                CREATE_TOPIC, Map.of("topic", topic, "readQueueNums", count, "writeQueueNums", count, "perm", "6"), "");
+                CREATE_TOPIC_CODE,
+                Map.of("topic", topic, "readQueueNums", count, "writeQueueNums", count, "perm", "6"),
+                "");
     }
 
     private static void send(RemotingSocket client, String topic, String properties, String body) throws IOException {
         assertSucceeded(client.call(
-                SEND, Map.of("topic", topic, "producerGroup", "p", "queueId", "0", "properties", properties), body));
+                SEND_CODE,
+                Map.of("topic", topic, "producerGroup", "p", "queueId", "0", "properties", properties),
+                body));
     }
 
     private static String subscription(String topic, String type, String filter, long version) {
@@ -131,7 +137,7 @@ final class RemotingSetupTest {
     private RemotingSocket consumer(String id, String group, String mode, String... subscriptions) throws IOException {
         RemotingSocket client = connect();
         assertSucceeded(client.call(
-                HEARTBEAT,
+                HEARTBEAT_CODE,
                 Map.of(),
                 "{\"clientID\":\"%s\",\"consumerDataSet\":[{%s\"groupName\":\"%s\",\"subscriptionDataSet\":[%s]}]}"
                         .formatted(id, mode, group, String.join(",", subscriptions))));
@@ -149,12 +155,12 @@ final class RemotingSetupTest {
     private static Received pull(RemotingSocket client, String group, String topic, String... more) throws IOException {
         Map<String, String> fields = queue(group, topic, more);
         fields.put("queueOffset", "0");
-        return client.call(PULL, fields, "");
+        return client.call(PULL_CODE, fields, "");
     }
 
-    private Received asOperator(int code, String group) throws IOException {
-        Map<String, String> fields =
-                RemotingSocket.signed("operator", operatorSecret, Map.of("consumerGroup", group), ByteString.EMPTY);
+    private Received callAsOperator(int code, String group) throws IOException {
+        Map<String, String> fields = RemotingSocket.signedFields(
+                "operator", operatorSecret, Map.of("consumerGroup", group), ByteString.EMPTY);
         return connect().call(code, fields, "");
     }
 
@@ -170,13 +176,13 @@ final class RemotingSetupTest {
         RemotingSocket bills = consumer("a", "disjoint", "", tags("events", "bill"));
         RemotingSocket parcels = consumer("b", "disjoint", "", tags("events", "parcel"));
 
-        assertThat(assertSucceeded(bills.call(MEMBER_LIST, Map.of("consumerGroup", "disjoint"), ""))
+        assertThat(assertSucceeded(bills.call(MEMBER_LIST_CODE, Map.of("consumerGroup", "disjoint"), ""))
                         .text())
                 .isEqualTo("{\"consumerIdList\":[\"a\"]}");
-        assertSucceeded(parcels.call(COMMIT, queue("disjoint", "events", "commitOffset", "1"), ""));
-        assertSucceeded(bills.call(COMMIT, queue("disjoint", "events", "commitOffset", "2"), ""));
+        assertSucceeded(parcels.call(COMMIT_OFFSET_CODE, queue("disjoint", "events", "commitOffset", "1"), ""));
+        assertSucceeded(bills.call(COMMIT_OFFSET_CODE, queue("disjoint", "events", "commitOffset", "2"), ""));
 
-        assertThat(assertSucceeded(bills.call(QUERY_OFFSET, queue("disjoint", "events"), ""))
+        assertThat(assertSucceeded(bills.call(QUERY_OFFSET_CODE, queue("disjoint", "events"), ""))
                         .field("offset"))
                 .isEqualTo("2");
         assertThat(run("group", "describe", "disjoint", "-o", "json").number("lag"))
@@ -205,7 +211,7 @@ final class RemotingSetupTest {
         String topic = "%RETRY%failing";
         RemotingSocket client = consumer(
                 "a", "failing", "\"consumeType\":\"CONSUME_PASSIVELY\",", tags("events", "*"), tags(topic, "*"));
-        assertSucceeded(client.call(COMMIT, queue("failing", "events", "commitOffset", "2"), ""));
+        assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("failing", "events", "commitOffset", "2"), ""));
         send(client, topic, "DELAY\u000118\u0002KEYS\u0001order-7\u0002", "waiting");
         send(client, topic, "", "due");
         send(client, topic, "", "due");
@@ -214,7 +220,7 @@ final class RemotingSetupTest {
         assertThat(run("group", "list").out()).contains("RETRIES");
         assertThat(run("timer", "list", topic, "-o", "json").out()).contains("order-7");
 
-        assertSucceeded(client.call(COMMIT, queue("failing", topic, "commitOffset", "1"), ""));
+        assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("failing", topic, "commitOffset", "1"), ""));
 
         assertThat(run("group", "explain", "failing", "--for=1ms").out())
                 .contains("2 messages failed", "(1 due now)")
@@ -223,22 +229,23 @@ final class RemotingSetupTest {
 
     /** A Java client commits its old offset for 10 s after a reset. It then commits the new one, and reads it back. */
     @Test
-    void runningConsumerResumesAtABackwardSeekAlthoughItCommittedItsOldOffset() throws Exception {
+    void backwardSeekOverridesTheStaleCommitOfARunningConsumer() throws Exception {
         run("group", "create", "replaying").assertSucceeded();
         run("group", "seek", "replaying", "events", "--to-offset", "2").assertSucceeded();
         RemotingSocket client =
                 consumer("a", "replaying", "\"consumeType\":\"CONSUME_PASSIVELY\",", tags("events", "*"));
         run("group", "seek", "replaying", "events", "--to-offset", "1").assertSucceeded();
 
-        assertSucceeded(client.call(COMMIT, queue("replaying", "events", "commitOffset", "2"), ""));
-        assertSucceeded(client.call(COMMIT, queue("replaying", "events", "commitOffset", "1"), ""));
+        assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("replaying", "events", "commitOffset", "2"), ""));
+        assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("replaying", "events", "commitOffset", "1"), ""));
 
-        assertThat(client.call(QUERY_OFFSET, queue("replaying", "events"), "").field("offset"))
+        assertThat(client.call(QUERY_OFFSET_CODE, queue("replaying", "events"), "")
+                        .field("offset"))
                 .isEqualTo("1");
     }
 
     @Test
-    void lineBreakInAFilterStaysOnTheLineOfTheError() {
+    void errorForAFilterWithALineBreakIsPrintedOnOneLine() {
         assertThat(run("group", "drop-filter", "any", "events", "a\nb", "--yes").err())
                 .contains("the filter a\\nb");
     }
@@ -280,19 +287,19 @@ final class RemotingSetupTest {
         String info = "{\"mqTable\":{{\"queueId\":0}:{}},\"subscriptionSet\":[%s]}";
         String[] newer = {"expressionType", "SQL92", "subVersion", "2"};
 
-        client.respondTo(RUNNING_INFO, info.replace("%s", subscription("events", "SQL92", "a = 1", 2)));
+        client.respondTo(RUNNING_INFO_CODE, info.replace("%s", subscription("events", "SQL92", "a = 1", 2)));
         for (int i = 0; i < 3; i++) {
             assertThat(pull(client, "sql", "events", newer).code()).isEqualTo(SUBSCRIPTION_NOT_LATEST);
         }
 
-        client.respondTo(RUNNING_INFO, info.replace("%s", subscription("events", "SQL92", filter, 2)));
+        client.respondTo(RUNNING_INFO_CODE, info.replace("%s", subscription("events", "SQL92", filter, 2)));
         await().atMost(TIMEOUT)
                 .untilAsserted(() ->
                         assertThat(pull(client, "sql", "events", newer).text()).contains("first-bill"));
     }
 
     @Test
-    void producerCreatesATopicButCannotChangeOne() throws Exception {
+    void producerCanCreateButNotAlterATopic() throws Exception {
         RemotingSocket producer = connect();
 
         assertSucceeded(createTopic(producer, "own", 2));
@@ -314,29 +321,30 @@ final class RemotingSetupTest {
         for (String group : List.of("java-caches", "cpp-caches")) {
             assertThat(run("group", "describe", group).out()).contains("broadcasting consumers");
             await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(
-                                    asOperator(CONSUMER_CONNECTION, group).text())
+                    .untilAsserted(() -> assertThat(callAsOperator(CONSUMER_CONNECTION_CODE, group)
+                                    .text())
                             .contains("BROADCASTING", "CONSUME_FROM_FIRST_OFFSET", "CONSUME_PASSIVELY", "\"red\""));
         }
         assertDiagnosis("java-caches", "KEEPS", CliExitCodes.OK, "java-caches");
     }
 
     @Test
-    void toolsSeeMessagesInFlightAndExactStoreTimes() throws Exception {
+    void adminToolsSeeInFlightMessagesAndExactStoreTimes() throws Exception {
         RemotingSocket client = consumer("a", "working", "", tags("events", "*"));
         assertSucceeded(pull(client, "working", "events"));
-        assertSucceeded(client.call(COMMIT, queue("working", "events", "commitOffset", "1"), ""));
+        assertSucceeded(client.call(COMMIT_OFFSET_CODE, queue("working", "events", "commitOffset", "1"), ""));
 
         Map<String, String> earliest = assertSucceeded(client.call(EARLIEST_STORE_TIME, queue("working", "events"), ""))
                 .fields();
 
         // The only consumed message is the earliest one.
-        assertThat(assertSucceeded(asOperator(CONSUMER_PROGRESS, "working")).text())
+        assertThat(assertSucceeded(callAsOperator(CONSUMER_PROGRESS_CODE, "working"))
+                        .text())
                 .contains("\"consumerOffset\":1,\"lastTimestamp\":" + earliest.get("timestamp") + ",\"pullOffset\":2");
     }
 
     @Test
-    void helpOfExplainNamesExactlyTheFindingsThatExitWith5() {
+    void explainHelpListsExactlyTheIssuesThatCauseExitCodeFive() {
         String help = Run.of("group", "explain", "--help").out();
 
         for (HealthIssueKind kind : HealthIssueKind.values()) {
@@ -373,7 +381,7 @@ final class RemotingSetupTest {
     }
 
     @Test
-    void commandsThatExplainAndTheConsoleRunInheritTheTimeout() {
+    void nestedCommandsOfExplainAndTheConsoleInheritTheTimeout() {
         Outer outer = new Outer();
         new CommandLine(outer).parseArgs("-e", cluster.endpoints(), "--timeout", "60s");
 

@@ -278,7 +278,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void pauseIsShownAndEnds() {
+    void groupPauseIsShownUntilItEnds() {
         run("group", "create", "lazy").assertSucceeded();
         assertThat(run("group", "pause", "lazy", "--for", "10m", "--reason", "bad release")
                         .out())
@@ -302,7 +302,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void pausedGroupDoesNotLookLikeAnEmptyTopic() {
+    void consumeDistinguishesAPausedGroupFromAnEmptyTopic() {
         run("produce", "held", "-m", "waits").assertSucceeded();
         run("group", "create", "keepers").assertSucceeded();
         run("group", "pause", "keepers", "--for", "10m", "--reason", "bad release")
@@ -357,7 +357,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void descriptionCountsTheMessagesThatEachClientHolds() {
+    void describeCountsInFlightMessagesPerClient() {
         try (Producer producer = client.producer().build();
                 SimpleConsumer consumer =
                         client.simpleConsumer("holding").subscribe("leased").build()) {
@@ -377,7 +377,7 @@ final class SettingsCommandsTest {
 
     @Test
     @LongRun
-    void pushConsumerKeepsItsMessageBeyondOneLease() {
+    void pushConsumerKeepsItsMessageLeasedBeyondTheLeaseDuration() {
         CountDownLatch finish = new CountDownLatch(1);
         AtomicInteger deliveries = new AtomicInteger();
         try (Producer producer = client.producer().build()) {
@@ -401,7 +401,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void timeForWhichFiltersAreKeptIsSetAndShown() throws IOException {
+    void filterRetentionIsSetAndShown() throws IOException {
         assertThat(run("group", "create", "cautious", "--keep-filters", "2h").out())
                 .contains("filters kept for 2h");
         assertThat(run("group", "describe", "cautious", "-o", "json").number("keepFiltersMillis"))
@@ -434,7 +434,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void groupIsDeletedOnceItsConsumersAreGoneAndThenStartsFromScratch() {
+    void groupCanBeDeletedOnceItsConsumersDisconnectAndLosesItsOffsets() {
         try (Producer producer = client.producer().build()) {
             producer.send(Message.of("news", new byte[] {0}));
             producer.send(Message.of("news", new byte[] {1}));
@@ -478,7 +478,7 @@ final class SettingsCommandsTest {
     }
 
     @Test
-    void featureLevelCannotBeHeldBelowTheActiveLevel() {
+    void featureLevelCannotBeCappedBelowTheActiveLevel() {
         run("raft", "features", "--hold", "1")
                 .assertFailed(CliExitCodes.REJECTED, "already at feature level " + Feature.LEVEL_SUPPORTED);
         assertThat(run("raft", "features", "--raise").code()).isEqualTo(CliExitCodes.OK);

@@ -191,7 +191,7 @@ final class StatisticsOutputTest {
     /** Its reader takes so many documents and goes. */
     private static final class Pipe extends Writer {
         private final int documents;
-        private final StringBuilder read = new StringBuilder();
+        private final StringBuilder receivedText = new StringBuilder();
 
         Pipe(int documents) {
             this.documents = documents;
@@ -199,10 +199,10 @@ final class StatisticsOutputTest {
 
         @Override
         public void write(char[] text, int from, int count) throws IOException {
-            if (read.toString().lines().filter("}"::equals).count() == documents) {
+            if (receivedText.toString().lines().filter("}"::equals).count() == documents) {
                 throw new IOException("Broken pipe");
             }
-            read.append(text, from, count);
+            receivedText.append(text, from, count);
         }
 
         @Override
@@ -228,7 +228,7 @@ final class StatisticsOutputTest {
         List<JsonNode> looks = new ArrayList<>();
         new ObjectMapper()
                 .readerFor(JsonNode.class)
-                .<JsonNode>readValues(pipe.read.toString())
+                .<JsonNode>readValues(pipe.receivedText.toString())
                 .forEachRemaining(looks::add);
         assertThat(looks).hasSize(2);
         assertThat(looks.get(0).findValue("takenPerSecond")).isNull();

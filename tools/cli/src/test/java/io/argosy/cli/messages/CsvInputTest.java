@@ -86,7 +86,7 @@ final class CsvInputTest {
     }
 
     @Test
-    void withoutQuotesAroundItTheLastFieldTakesTheRestOfTheLine() throws IOException {
+    void unquotedLastFieldExtendsToTheEndOfTheLine() throws IOException {
         assertThat(read("%k,%v", 0, """
                         1,{"a":"x","b":["y",","]}
                         2,"Hello" she said
@@ -160,7 +160,7 @@ final class CsvInputTest {
 
     /** Its rows would be cut at the comma of a price. */
     @Test
-    void tableWithAnotherSeparatorIsRejectedBeforeAnythingIsSent() throws IOException {
+    void csvWithAnotherSeparatorIsRejectedBeforeSending() throws IOException {
         assertThatThrownBy(() -> read("%k,%v", 1, "id;price\n17;9,90"))
                 .hasMessageContainingAll("line 1 separates its cells with ';'", "--format '%k;%v'");
         assertThatThrownBy(() -> read("%k,%v", 1, "id\tprice\n17\t9,90")).hasMessageContaining("--format '%k\\t%v'");
@@ -168,7 +168,7 @@ final class CsvInputTest {
     }
 
     @Test
-    void whitespaceLinesBetweenJsonLinesAreEmpty() throws IOException {
+    void whitespaceOnlyLinesInJsonLinesCountAsEmpty() throws IOException {
         assertThat(read("json", 0, "{\"body\":\"a\"}\n \t \n{\"body\":\"b\"}")).containsExactly("|a", "|b");
     }
 
@@ -182,7 +182,7 @@ final class CsvInputTest {
 
     /** The lines after it would become a part of its cell. */
     @Test
-    void quoteThatIsNotClosedEndsTheReading() {
+    void unclosedQuoteAbortsReading() {
         for (String how : List.of("%k,%v", COLUMN_MAPPING)) {
             assertThatThrownBy(() -> read(how, 1, "id,what\n1,\"a lamp\n2,a chair\n"))
                     .hasMessage("line 2 cannot be read: the opening quote of cell 2 is not closed (read up to line 3)");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A file as people save it becomes messages, a line each, whose bytes are those of the file. */
 final class InputLineReaderTest {
 
-    private static final int MAX = InputLineReader.LINE_BYTES_MAX;
+    private static final int LINE_MAX = InputLineReader.LINE_BYTES_MAX;
 
     @Test
     void allLineEndingsAreAcceptedAndEmptyLinesSkipped() throws IOException {
@@ -37,7 +37,7 @@ final class InputLineReaderTest {
     }
 
     @Test
-    void bytesOfAnyEncodingStayAsTheyAre() throws IOException {
+    void bytesOfAnyEncodingArePreserved() throws IOException {
         byte[] gbk = "订单\n".getBytes(Charset.forName("GBK"));
 
         assertThat(read(gbk))
@@ -67,7 +67,7 @@ final class InputLineReaderTest {
 
     @Test
     void directoryAsInputIsRejected(@TempDir Path directory) {
-        assertThatThrownBy(() -> InputLineReader.open(directory, MAX))
+        assertThatThrownBy(() -> InputLineReader.open(directory, LINE_MAX))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("is a directory");
     }
@@ -77,27 +77,27 @@ final class InputLineReaderTest {
         InputLineReader source = InputLineReader.of(
                 streamFailingAfter("a\r\n", new AssertionError("waits for input that was not typed yet")),
                 "the standard input",
-                MAX);
+                LINE_MAX);
 
         assertThat(source.next()).isPresent();
     }
 
     @Test
     void oversizedLineIsCountedButNotBuffered() throws IOException {
-        byte[] bytes = new byte[MAX + 7];
+        byte[] bytes = new byte[LINE_MAX + 7];
         bytes[bytes.length - 2] = '\n';
 
         List<Line> lines = read(bytes);
 
         assertThat(lines).extracting(Line::isTooLong).containsExactly(true, false);
-        assertThat(lines.get(0).sizeBytes()).isEqualTo(MAX + 5L);
-        assertThat(lines.get(0).bytes()).hasSize(MAX);
+        assertThat(lines.get(0).sizeBytes()).isEqualTo(LINE_MAX + 5L);
+        assertThat(lines.get(0).bytes()).hasSize(LINE_MAX);
     }
 
     @Test
     void readErrorReportsTheLineNumber() throws IOException {
         InputLineReader source = InputLineReader.of(
-                streamFailingAfter("one\ntwo\nthr", new IOException("Input/output error")), "jobs.txt", MAX);
+                streamFailingAfter("one\ntwo\nthr", new IOException("Input/output error")), "jobs.txt", LINE_MAX);
         source.skip(2);
 
         assertThatThrownBy(source::next).hasMessage("line 3 of jobs.txt cannot be read: Input/output error");
@@ -124,7 +124,7 @@ final class InputLineReaderTest {
     @Test
     void linesCanBeSkippedButNotBeyondTheEnd() throws IOException {
         InputLineReader source =
-                InputLineReader.of(new ByteArrayInputStream("one\n\nthree".getBytes(UTF_8)), "jobs.txt", MAX);
+                InputLineReader.of(new ByteArrayInputStream("one\n\nthree".getBytes(UTF_8)), "jobs.txt", LINE_MAX);
         source.skip(2);
 
         assertThat(source.next()).map(Line::number).hasValue(3L);
@@ -132,7 +132,7 @@ final class InputLineReaderTest {
     }
 
     private static List<Line> read(byte[] bytes) throws IOException {
-        InputLineReader source = InputLineReader.of(new ByteArrayInputStream(bytes), "test", MAX);
+        InputLineReader source = InputLineReader.of(new ByteArrayInputStream(bytes), "test", LINE_MAX);
         List<Line> lines = new ArrayList<>();
         for (Optional<Line> next = source.next(); next.isPresent(); next = source.next()) {
             lines.add(next.get());

@@ -122,7 +122,7 @@ final class LineToMessageParserTest {
     }
 
     @Test
-    void largestBodyFitsALineHoweverItIsEscaped() {
+    void largestBodyFitsTheLineLimitWithAnyEscaping() {
         byte[] body = new byte[InputLineReader.LINE_BYTES_MAX];
         String line = "{\"body\":\"" + "\\u0007".repeat(body.length) + "\"}";
 
@@ -139,7 +139,7 @@ final class LineToMessageParserTest {
     }
 
     @Test
-    void formatThatCannotBeReadIsRejected() {
+    void invalidFormatTemplateIsRejected() {
         for (String wrong : List.of("", "%k", "%k%v", "x%v", "%v ", "%v %v", "%x %v", "%")) {
             assertThatThrownBy(() -> LineToMessageParser.of(wrong))
                     .as(wrong)

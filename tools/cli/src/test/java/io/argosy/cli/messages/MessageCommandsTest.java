@@ -111,7 +111,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void csvIsSentByHeaderUntilAnUnclosedQuote() throws IOException {
+    void csvRowsAreMappedByHeaderAndSentUntilAnUnclosedQuote() throws IOException {
         Path table = Files.writeString(
                 directory.resolve("table.csv"), "Kind;Name;What\nnew;\"Miller; Anna\";\"two\nlines\"\nold;Smith;\"a\n");
 
@@ -153,10 +153,10 @@ final class MessageCommandsTest {
     void roundTripKeepsValuesThatLookLikeArgumentFiles() throws IOException {
         String file = "@" + Files.writeString(directory.resolve("arguments"), "--until-end");
 
-        succeed("produce", "mentions", "-m", "@@all ${user.name}", "--key", "@@k");
-        succeed("produce", "mentions", "-m", file, "@" + file("--queue=0"));
+        runOk("produce", "mentions", "-m", "@@all ${user.name}", "--key", "@@k");
+        runOk("produce", "mentions", "-m", file, "@" + file("--queue=0"));
 
-        assertThat(messages(succeed("consume", "mentions", file, "-o", "jsonl")))
+        assertThat(messages(runOk("consume", "mentions", file, "-o", "jsonl")))
                 .extracting(message ->
                         message.at("/keys/0").asText() + message.get("body").asText())
                 .containsExactlyInAnyOrder("@@k@@all ${user.name}", file);
@@ -166,10 +166,10 @@ final class MessageCommandsTest {
     void roundTripKeepsTheOrderOfAQueue() throws IOException {
         List<String> bodies =
                 lines(40).stream().map(line -> line + " ".repeat(30_000)).toList();
-        succeed("topic", "create", "ledger-copy", "--queues", "4");
-        succeed("produce", "ledger", "--partition-key", "account-7", "-f", file(String.join("\n", bodies)));
+        runOk("topic", "create", "ledger-copy", "--queues", "4");
+        runOk("produce", "ledger", "--partition-key", "account-7", "-f", file(String.join("\n", bodies)));
 
-        succeed(
+        runOk(
                 "produce",
                 "ledger-copy",
                 "--format",
@@ -184,14 +184,14 @@ final class MessageCommandsTest {
 
     @Test
     void roundTripOfDeadLettersKeepsTheirContent() throws IOException {
-        deadLetters("returns", 1);
+        createDeadLetters("returns", 1);
 
-        Run shown = succeed("dlq", "show", "returns", "-o", "jsonl");
-        Run sent = succeed("produce", "returns-copy", "--format", "json", "-f", file(shown.out()));
+        Run shown = runOk("dlq", "show", "returns", "-o", "jsonl");
+        Run sent = runOk("produce", "returns-copy", "--format", "json", "-f", file(shown.out()));
 
         assertThat(shown.err() + sent.err()).isEqualToIgnoringNewLines("argosy: created topic returns-copy");
         for (Run exported : List.of(shown, export("returns-copy"))) {
-            assertThat(succeed("produce", "returns-raw", "-f", file(exported.out()))
+            assertThat(runOk("produce", "returns-raw", "-f", file(exported.out()))
                             .err())
                     .contains("use --format json");
         }
@@ -200,44 +200,42 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void roundTripWarnsIfALimitCutsTheExport() {
-        deadLetters("claims", 2);
+    void roundTripWarnsIfALimitTruncatesTheExport() {
+        createDeadLetters("claims", 2);
 
-        assertThat(succeed("dlq", "show", "claims", "-n", "1", "-o", "jsonl").err())
+        assertThat(runOk("dlq", "show", "claims", "-n", "1", "-o", "jsonl").err())
                 .contains("higher --count");
-        assertThat(succeed("message", "list", "claims", "-n", "1", "-o", "jsonl")
-                        .err())
+        assertThat(runOk("message", "list", "claims", "-n", "1", "-o", "jsonl").err())
                 .contains("higher --limit");
     }
 
-    private void deadLetters(String topicAndGroup, int count) {
-        succeed("produce", topicAndGroup, "-m", "first", "--queue=0");
-        succeed("consume", topicAndGroup, "-g", topicAndGroup, "-n", "1");
-        succeed("produce", topicAndGroup, "--count=" + count, "--size=1", "--queue=0", "-kk", "-tt", "-p", "p=a=b");
+    private void createDeadLetters(String topicAndGroup, int count) {
+        runOk("produce", topicAndGroup, "-m", "first", "--queue=0");
+        runOk("consume", topicAndGroup, "-g", topicAndGroup, "-n", "1");
+        runOk("produce", topicAndGroup, "--count=" + count, "--size=1", "--queue=0", "-kk", "-tt", "-p", "p=a=b");
         for (int offset = 1; offset <= count; offset++) {
-            succeed("dlq", "move", topicAndGroup, topicAndGroup, "0", Integer.toString(offset));
+            runOk("dlq", "move", topicAndGroup, topicAndGroup, "0", Integer.toString(offset));
         }
     }
 
     @Test
     void roundTripOfABinaryBodyNeedsJsonAndTextOutputWarns() throws IOException {
         String body = "\"bodyBase64\":\"/woNAA==\"";
-        succeed("produce", "binary", "--format", "json", "-f", file("{" + body + "}\n{" + body + "}"));
+        runOk("produce", "binary", "--format", "json", "-f", file("{" + body + "}\n{" + body + "}"));
 
         Run json = export("binary");
 
         assertThat(json.out()).contains(body);
         assertThat(json.err()).isEmpty();
-        assertThat(succeed("consume", "binary", "--until-end").err()).containsOnlyOnce("-o jsonl");
-        assertThat(succeed("tail", "binary", "--no-follow").err()).containsOnlyOnce("-o jsonl");
-        assertThat(succeed("tail", "binary", "--no-follow", "--format", "%k %%v")
-                        .err())
+        assertThat(runOk("consume", "binary", "--until-end").err()).containsOnlyOnce("-o jsonl");
+        assertThat(runOk("tail", "binary", "--no-follow").err()).containsOnlyOnce("-o jsonl");
+        assertThat(runOk("tail", "binary", "--no-follow", "--format", "%k %%v").err())
                 .isEmpty();
     }
 
     @Test
     void roundTripThroughTailEscapesOnlyOnATerminal() {
-        succeed("produce", "bells", "-m", "a\u0007b");
+        runOk("produce", "bells", "-m", "a\u0007b");
 
         for (Destination destination : Destination.values()) {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -250,16 +248,16 @@ final class MessageCommandsTest {
 
     @Test
     void roundTripWarnsIfACarriageReturnSplitsALine() throws IOException {
-        assertThat(succeed("produce", "segments", "-f", file("a\r\nb\rc\n")).err())
+        assertThat(runOk("produce", "segments", "-f", file("a\r\nb\rc\n")).err())
                 .contains("line 2 ends with a carriage return");
-        assertThat(succeed("produce", "segments", "-f", file("a\rb\r")).err()).doesNotContain("carriage");
+        assertThat(runOk("produce", "segments", "-f", file("a\rb\r")).err()).doesNotContain("carriage");
     }
 
     @Test
     void roundTripWarnsAboutJsonFieldsThatAreNotImported() throws IOException {
         String line = "{\"body\":\"a\",\"key\":\"k\",\"headers\":{\"h\":\"v\"}}";
 
-        assertThat(succeed("produce", "foreign", "--format", "json", "-f", file(line))
+        assertThat(runOk("produce", "foreign", "--format", "json", "-f", file(line))
                         .err())
                 .contains("not imported: headers, key.");
     }
@@ -278,7 +276,7 @@ final class MessageCommandsTest {
                 .setMessageId("01" + "A".repeat(32))
                 .setMessageType(MessageType.NORMAL)
                 .setBodyEncoding(Encoding.GZIP);
-        succeed("topic", "create", "zipped");
+        runOk("topic", "create", "zipped");
         Metadata headers = new Metadata();
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "producer");
         ManagedChannel channel = ManagedChannelBuilder.forAddress(
@@ -294,8 +292,8 @@ final class MessageCommandsTest {
         }
 
         assertThat(export("zipped").out()).contains("an order");
-        assertThat(succeed("consume", "zipped", "-g", "unzip", "-n", "1").out()).contains("an order");
-        assertThat(succeed("message", "list", "zipped", "-o", "jsonl").out()).contains("an order");
+        assertThat(runOk("consume", "zipped", "-g", "unzip", "-n", "1").out()).contains("an order");
+        assertThat(runOk("message", "list", "zipped", "-o", "jsonl").out()).contains("an order");
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 var consumer = client.simpleConsumer("unzips-itself")
                         .subscribe("zipped")
@@ -306,10 +304,10 @@ final class MessageCommandsTest {
     }
 
     private Run export(String topic) {
-        return succeed("consume", topic, "--until-end", "-o", "jsonl");
+        return runOk("consume", topic, "--until-end", "-o", "jsonl");
     }
 
-    private Run succeed(String... args) {
+    private Run runOk(String... args) {
         return run(args).assertSucceeded();
     }
 
@@ -387,7 +385,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void keyAloneFindsTheMessageAndItsFailureReason() throws IOException {
+    void queryByKeyAloneFindsTheMessageAndItsFailureReason() throws IOException {
         await().atMost(Duration.ofSeconds(90))
                 .until(() -> run("raft", "features", "--raise").code() == 0);
         run("group", "create", "packers", "--attempts", "1").assertSucceeded();
@@ -455,7 +453,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void searchThatCannotFindAnythingSaysSo() {
+    void searchThatCannotMatchAnyMessageIsReported() {
         run("produce", "finds", "-m", "x", "--key", "a").assertSucceeded();
 
         Run noKey = run("message", "query", "finds", "--key", "b");
@@ -496,7 +494,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void existingTopicIsAnErrorWithoutIfNotExists() {
+    void creatingAnExistingTopicFailsWithoutIfNotExists() {
         run("topic", "create", "twice", "--queues", "3").assertSucceeded();
         assertThat(run("topic", "create", "twice").code()).isEqualTo(CliExitCodes.REJECTED);
 
@@ -567,7 +565,7 @@ final class MessageCommandsTest {
     }
 
     @Test
-    void fileNamesTheLineThatFailedAndTheRestCanBeSentLater() throws IOException {
+    void produceFromFileReportsTheFailedLineAndCanResumeWithSkipLines() throws IOException {
         Path file = directory.resolve("long line");
         List<String> lines = new ArrayList<>(lines(10));
         lines.set(6, "x".repeat(InputLineReader.LINE_BYTES_MAX + 1));

@@ -40,7 +40,7 @@ final class MessageDeliveryOutcomeOutputTest {
         return history;
     }
 
-    private static LifeEvent.Builder step(String group, String what) {
+    private static LifeEvent.Builder event(String group, String what) {
         return LifeEvent.newBuilder().setGroup(group).setWhat(what).setPlace(position(0));
     }
 
@@ -69,13 +69,13 @@ final class MessageDeliveryOutcomeOutputTest {
             """)
     void deadLetterOfAnotherGroupDoesNotHideThisGroupsOutcome(String states, String told) {
         MessageDeliveryOutcome outcome =
-                singleOutcome(history(states.split(" ", -1)).addEvents(step("warehouse", "SENT_BACK")));
+                singleOutcome(history(states.split(" ", -1)).addEvents(event("warehouse", "SENT_BACK")));
 
         assertThat(outcome.summary()).isEqualTo("billing: " + told);
     }
 
     @Test
-    void explainAndJsonSayTheSame() {
+    void explainTextMatchesTheJsonOutput() {
         MessageDeliveryOutcome outcome = singleOutcome(history("DONE", "UNREAD"));
 
         assertThat(outcome.describe()).isEqualTo("acknowledged, and will be redelivered");
@@ -86,9 +86,9 @@ final class MessageDeliveryOutcomeOutputTest {
     @Test
     void groupThatAlreadyReceivedTheMessageIsNotShownAsUnread() {
         MessageDeliveryOutcome sentBack =
-                singleOutcome(history("DEAD_LETTER", "UNREAD").addEvents(step("billing", "SENT_BACK")));
+                singleOutcome(history("DEAD_LETTER", "UNREAD").addEvents(event("billing", "SENT_BACK")));
         MessageDeliveryOutcome wentBack = singleOutcome(
-                history("UNREAD").addEvents(step("billing", "ACKNOWLEDGED")).addEvents(step("billing", "WENT_BACK")));
+                history("UNREAD").addEvents(event("billing", "ACKNOWLEDGED")).addEvents(event("billing", "WENT_BACK")));
 
         assertThat(sentBack.summary()).isEqualTo("billing: will be redelivered");
         assertThat(sentBack.describe())
@@ -106,10 +106,10 @@ final class MessageDeliveryOutcomeOutputTest {
                 FoundMessage.newBuilder().setTopic("%DLQ%billing").setOffset(0).setMessage(deadLetter.toByteString());
 
         assertThat(singleOutcome(history("COMES_AGAIN")
-                                .addEvents(step("billing", "RETURNED").setFailure("no weight")))
+                                .addEvents(event("billing", "RETURNED").setFailure("no weight")))
                         .summary())
                 .isEqualTo("billing: failed 2 times (no weight)");
-        assertThat(brief(found)).isEqualTo("a dead letter (no weight)");
+        assertThat(summaryOf(found)).isEqualTo("a dead letter (no weight)");
     }
 
     @Test
@@ -119,21 +119,21 @@ final class MessageDeliveryOutcomeOutputTest {
         FoundMessage.Builder old = FoundMessage.newBuilder()
                 .setStoredMillis(Instant.now().minus(Duration.ofMinutes(8)).toEpochMilli());
 
-        assertThat(brief(young)).isEqualTo("waiting for its transaction to commit");
-        assertThat(brief(old)).isEqualTo("its transaction is parked");
+        assertThat(summaryOf(young)).isEqualTo("waiting for its transaction to commit");
+        assertThat(summaryOf(old)).isEqualTo("its transaction is parked");
         assertThat(DisplayMessage.FIELDS
                         .json(displayMessage(old))
                         .path("parked")
                         .asBoolean())
                 .isTrue();
-        assertThat(brief(old.clone().setDueMillis(0))).startsWith("scheduled for");
+        assertThat(summaryOf(old.clone().setDueMillis(0))).startsWith("scheduled for");
         assertThat(DisplayMessage.FIELDS.json(displayMessage(old.setOffset(0))).has("parked"))
                 .isFalse();
     }
 
     @Test
-    void explainCallsATransactionParkedOnlyWhileItIsKnownToBeOpen() {
-        ExplainMessageResponse.Builder old = history().addEvents(step("", "WAITS_FOR_COMMIT"));
+    void explainShowsATransactionAsParkedOnlyWhileItIsKnownToBeOpen() {
+        ExplainMessageResponse.Builder old = history().addEvents(event("", "WAITS_FOR_COMMIT"));
         ExplainMessageResponse.Builder young = old.clone();
         young.getEventsBuilder(0).setMillis(Instant.now().toEpochMilli());
 
@@ -141,8 +141,8 @@ final class MessageDeliveryOutcomeOutputTest {
         assertThat(List.of(
                         young,
                         old.clone().setPartial(true),
-                        old.clone().addEvents(step("", "WITHDRAWN")),
-                        old.clone().addEvents(step("", "COMMITTED"))))
+                        old.clone().addEvents(event("", "WITHDRAWN")),
+                        old.clone().addEvents(event("", "COMMITTED"))))
                 .noneMatch(history -> new ExplainMessage.Result("g1", history.build()).isParked());
     }
 
@@ -150,7 +150,7 @@ final class MessageDeliveryOutcomeOutputTest {
         return DisplayMessage.of(found.build(), "g1");
     }
 
-    private static String brief(FoundMessage.Builder found) {
+    private static String summaryOf(FoundMessage.Builder found) {
         return new MessageWithOutcomes(displayMessage(found), Optional.of(List.of())).summary();
     }
 }

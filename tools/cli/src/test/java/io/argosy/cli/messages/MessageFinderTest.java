@@ -25,7 +25,7 @@ class MessageFinderTest {
 
     /** For a user without the right to a group, a message that it has consumed has no outcomes either. */
     @Test
-    void messageWithoutOutcomesIsNotCalledUnread() {
+    void messageWithoutOutcomesIsNotShownAsUnread() {
         DisplayMessage found = DisplayMessage.of(
                 FoundMessage.newBuilder().setTopic("orders").setOffset(7).build(), "g1");
 

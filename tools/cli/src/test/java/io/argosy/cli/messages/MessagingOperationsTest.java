@@ -169,7 +169,7 @@ final class MessagingOperationsTest {
 
     /** Recalled messages are remembered with their time, and open transactions wait for none. */
     @Test
-    void linesOfAHistogramAddUpToItsTotal() throws IOException {
+    void histogramBucketsSumToTheTotal() throws IOException {
         Run recalled = run("produce", "slots", "-m", "x", "--after", "1h", "-o", "json");
         run("timer", "recall", recalled.text("recallHandle")).assertSucceeded();
         run("produce", "slots", "-m", "x", "--after", "3d").assertSucceeded();

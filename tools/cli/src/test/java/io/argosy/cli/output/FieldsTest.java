@@ -19,12 +19,12 @@ final class FieldsTest {
                     ColumnLayout.PLAIN.atPosition(2).dropOrder(2))
             .columnAndJson("LETTERS", "letters", word -> List.of("x", word), ColumnLayout.PLAIN.dropOrder(1))
             .json("word", word -> word)
-            .columnAndJson("ABSENT", "absent", word -> Optional.empty(), ColumnLayout.SPARSE.orElse("-"))
+            .columnAndJson("ABSENT", "absent", word -> Optional.empty(), ColumnLayout.SPARSE.withPlaceholder("-"))
             .jsonIfSet("empty", word -> "")
             .json(String::length, new OutputFields<Integer>().json("since", Instant::ofEpochSecond));
 
     @Test
-    void jsonHasTheFieldsInTheirOrderAndLacksThoseWithoutAValue() {
+    void jsonKeepsFieldOrderAndOmitsAbsentValues() {
         assertThat(fields.json("ab"))
                 .hasToString(
                         "{\"length\":2,\"letters\":[\"x\",\"ab\"],\"word\":\"ab\",\"since\":\"1970-01-01T00:00:02Z\"}");

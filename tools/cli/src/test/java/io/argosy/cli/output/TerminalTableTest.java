@@ -51,10 +51,10 @@ final class TerminalTableTest {
         return tables;
     }
 
-    private static final int NARROW = 80;
+    private static final int NARROW_WIDTH = 80;
 
     /** Titles of columns with numbers. */
-    private static final Set<String> NUMBERS = Set.of(
+    private static final Set<String> NUMERIC_COLUMNS = Set.of(
             "QUEUES",
             "QUEUE",
             "MIN OFFSET",
@@ -99,7 +99,7 @@ final class TerminalTableTest {
         if (heading.layout().text()) {
             return "some words of a long text, more of them than a line of a terminal has room for, and one more";
         }
-        if (NUMBERS.contains(title)) {
+        if (NUMERIC_COLUMNS.contains(title)) {
             return "1234567";
         }
         return switch (title) {
@@ -120,12 +120,13 @@ final class TerminalTableTest {
             List<String> row = layout.stream().map(TerminalTableTest::cell).toList();
 
             List<String> lines =
-                    TextTable.of(layout, List.of(row), NARROW).lines().toList();
+                    TextTable.of(layout, List.of(row), NARROW_WIDTH).lines().toList();
 
             String wide = row.contains(HANDLE) ? HANDLE : "no handle";
             assertThat(lines)
                     .as(entry.getKey())
-                    .allMatch(line -> line.length() <= NARROW || line.strip().equals(wide));
+                    .allMatch(line ->
+                            line.length() <= NARROW_WIDTH || line.strip().equals(wide));
             assertThat(lines.get(0).strip())
                     .as(entry.getKey())
                     .startsWith(layout.get(0).title());
@@ -159,7 +160,7 @@ final class TerminalTableTest {
     }
 
     @Test
-    void columnsAreLeftOutInTheirOrderAndOnlyAsManyAsNeeded() {
+    void narrowTableDropsAsFewColumnsAsPossibleInDropOrder() {
         List<Heading> layout = List.of(
                 new Heading("TOPIC", ColumnLayout.PLAIN),
                 new Heading("TYPE", ColumnLayout.PLAIN.dropOrder(2)),
@@ -206,7 +207,7 @@ final class TerminalTableTest {
     }
 
     @Test
-    void wideCharactersCountTwice() {
+    void wideCharactersOccupyTwoColumns() {
         String table =
                 TerminalTable.of(LAYOUT, List.of(List.of("注文サービス", "請求", "1"), List.of("orders", "billing", "2")));
 
@@ -218,7 +219,7 @@ final class TerminalTableTest {
     }
 
     @Test
-    void textsAreBrokenBetweenWordsAndNumbersAreNot() {
+    void textWrapsAtWordBoundariesAndNumbersNeverWrap() {
         String table = TextTable.of(
                 LAYOUT,
                 List.of(

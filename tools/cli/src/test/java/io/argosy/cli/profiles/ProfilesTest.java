@@ -33,7 +33,7 @@ import picocli.CommandLine;
 /** No command here connects to anything: {@code profile show} says where one would go. */
 final class ProfilesTest {
 
-    private static final String DEFAULT = "127.0.0.1:8081";
+    private static final String DEFAULT_ENDPOINT = "127.0.0.1:8081";
 
     @TempDir
     private Path home;
@@ -47,19 +47,19 @@ final class ProfilesTest {
     }
 
     @AfterEach
-    void endProcesses() throws InterruptedException {
+    void killProcesses() throws InterruptedException {
         for (Process process : processes) {
             process.destroyForcibly().waitFor();
         }
     }
 
     @Test
-    void profileIsMadeChosenListedAndRemoved() throws IOException {
+    void profileIsCreatedSelectedListedAndRemoved() throws IOException {
         Path secret = Files.writeString(home.resolve("a \"b\": #密钥"), "the-secret-itself");
 
         run("profile", "create", "prod", "-e", "[::1]:1,b:2", "--secret-file", secret.toString(), "--tls")
                 .assertSucceeded();
-        assertThat(options()).isEqualTo(Map.of("endpoints", DEFAULT));
+        assertThat(options()).isEqualTo(Map.of("endpoints", DEFAULT_ENDPOINT));
         run("profile", "use", "prod");
 
         assertThat(options())
@@ -70,17 +70,17 @@ final class ProfilesTest {
 
         run("profile", "remove", "prod");
 
-        assertThat(options()).isEqualTo(Map.of("endpoints", DEFAULT));
+        assertThat(options()).isEqualTo(Map.of("endpoints", DEFAULT_ENDPOINT));
         assertThat(secret).exists();
     }
 
     @Test
-    void alterAddsAnOptionAndTakesNothingFromOtherProfilesOrTheEnvironment() throws IOException {
+    void alterAddsAnOptionWithoutInheritingFromOtherProfilesOrTheEnvironment() throws IOException {
         String secret = Files.writeString(home.resolve("secret"), "s").toString();
         run("tls", "init", "--hosts=a", "--out=" + home);
         String ca = home.resolve("authority.pem").toString();
         save("prod", "endpoints: prod:1\nsecret-file: ~/secret\ntls-insecure: true\n");
-        choose("test", "endpoints: test:1\nuser: anna\nuser-secret-file: u\n");
+        saveAndSelect("test", "endpoints: test:1\nuser: anna\nuser-secret-file: u\n");
         environment.put("ARGOSY_SECRET_FILE", "/variable");
 
         assertThat(run("profile", "create", "prod", "--tls-ca", ca).err()).contains("argosy profile alter prod");
@@ -97,7 +97,7 @@ final class ProfilesTest {
 
     @Test
     void optionOverridesEnvironmentWhichOverridesProfile() throws IOException {
-        choose("prod", "endpoints: prod:1\nsecret-file: /profile\n");
+        saveAndSelect("prod", "endpoints: prod:1\nsecret-file: /profile\n");
         assertThat(options()).containsEntry("secret-file", "/profile");
 
         environment.put("ARGOSY_SECRET_FILE", "/variable");
@@ -108,7 +108,8 @@ final class ProfilesTest {
 
     @Test
     void explicitAddressIgnoresTheProfile() throws IOException {
-        choose("prod", "endpoints: prod:1\nsecret-file: s\nuser: anna\nuser-secret-file: u\ntls-insecure: true\n");
+        saveAndSelect(
+                "prod", "endpoints: prod:1\nsecret-file: s\nuser: anna\nuser-secret-file: u\ntls-insecure: true\n");
         Map<String, String> other = Map.of("endpoints", "other:1");
 
         assertThat(options("-e", "other:1")).isEqualTo(other);
@@ -131,7 +132,8 @@ final class ProfilesTest {
 
     @Test
     void explicitUserOrCaSuppressesConflictingProfileOptions() throws IOException {
-        choose("prod", "endpoints: prod:1\nsecret-file: s\nuser: anna\nuser-secret-file: u\ntls-insecure: true\n");
+        saveAndSelect(
+                "prod", "endpoints: prod:1\nsecret-file: s\nuser: anna\nuser-secret-file: u\ntls-insecure: true\n");
         environment.put("ARGOSY_TLS_CA", "/ca");
 
         assertThat(options("--user", "bob")).isEqualTo(Map.of("endpoints", "prod:1", "user", "bob", "tls-ca", "/ca"));
@@ -141,21 +143,21 @@ final class ProfilesTest {
     }
 
     @Test
-    void shellHasItsOwnProfileOrNone() throws IOException {
-        choose("prod", "endpoints: prod:1\n");
+    void environmentVariableSelectsOrDisablesTheProfile() throws IOException {
+        saveAndSelect("prod", "endpoints: prod:1\n");
         save("test", "endpoints: test:1\n");
 
-        assertThat(options("--profile", "none")).containsEntry("endpoints", DEFAULT);
+        assertThat(options("--profile", "none")).containsEntry("endpoints", DEFAULT_ENDPOINT);
         environment.put("ARGOSY_PROFILE", "test");
         assertThat(endpoints()).isEqualTo("test:1");
         environment.put("ARGOSY_PROFILE", "none");
-        assertThat(endpoints()).isEqualTo(DEFAULT);
+        assertThat(endpoints()).isEqualTo(DEFAULT_ENDPOINT);
         assertThat(LocalClusterProfile.isEnabled(cliEnvironment())).isFalse();
     }
 
     @Test
     void benchmarksUseTheProfileButEmbeddedCommandsDoNot() throws IOException {
-        choose("prod", "endpoints: prod:1\n");
+        saveAndSelect("prod", "endpoints: prod:1\n");
         environment.put("ARGOSY_USER", "anna");
         CommandLine line = ArgosyMain.commandLineFor(new String[] {"bench"}, cliEnvironment());
 
@@ -167,7 +169,7 @@ final class ProfilesTest {
 
     @Test
     void confirmationPromptNamesTheCluster() throws IOException {
-        choose("prod", "endpoints: prod:1\n");
+        saveAndSelect("prod", "endpoints: prod:1\n");
 
         for (String line : List.of("topic delete t", "group delete g", "group forget g t", "user delete u")) {
             assertThat(run(line.split(" ", -1)).err())
@@ -177,7 +179,7 @@ final class ProfilesTest {
 
     @Test
     void manuallyEditedProfileFilesAreRead() throws IOException {
-        choose("prod", "endpoints: x:1\n");
+        saveAndSelect("prod", "endpoints: x:1\n");
         String text =
                 "\uFEFF# ours\r\nendpoints:\r\n  - a:1\r\n  - b:2\r\nsecret-file: ~/s \r\ntls-ca: ca.pem\r\nuser:\r\n";
 
@@ -195,7 +197,7 @@ final class ProfilesTest {
 
     @Test
     void invalidOrMissingProfileNeverFallsBackToTheDefault() throws IOException {
-        choose("prod", "endpoints: x:1\n");
+        saveAndSelect("prod", "endpoints: x:1\n");
 
         for (String text : List.of("", "[", "endpoints: a:b", "endpoints: a\ntls: yes", "endpoints: a\nsecret: hush")) {
             save("prod", text);
@@ -209,7 +211,7 @@ final class ProfilesTest {
         Files.delete(file("prod"));
         assertThat(run("profile", "show").err()).contains("there is no profile 'prod'");
         run("profile", "use", "none");
-        assertThat(endpoints()).isEqualTo(DEFAULT);
+        assertThat(endpoints()).isEqualTo(DEFAULT_ENDPOINT);
     }
 
     @Test
@@ -238,8 +240,8 @@ final class ProfilesTest {
         start("dev", "a:1", false);
         assertThat(endpoints()).isEqualTo("a:1");
 
-        endProcesses();
-        assertThat(options()).isEqualTo(Map.of("endpoints", DEFAULT));
+        killProcesses();
+        assertThat(options()).isEqualTo(Map.of("endpoints", DEFAULT_ENDPOINT));
         assertThat(run("profile", "show", "--profile", "dev").err()).contains("is not running");
         assertThat(run("profile", "list").out()).containsPattern("dev +ended");
 
@@ -251,7 +253,7 @@ final class ProfilesTest {
     void adminCommandSaysThatTheLocalClusterHasStopped() throws Exception {
         assertThat(run("topic", "list").err()).contains("--secret-file", "run 'argosy dev'");
         start("dev", "a:1", false);
-        endProcesses();
+        killProcesses();
 
         assertThat(run("topic", "list").err()).contains("no cluster is running for profile 'dev'");
         assertThat(run("topic", "list", "-e", "b:1").err()).contains("requires the cluster secret or a user");
@@ -280,23 +282,23 @@ final class ProfilesTest {
         Files.writeString(
                 home.resolve("data0/namesrv.pid"), ProcessHandle.current().pid() + "\n");
 
-        assertThat(endpoints()).isEqualTo(DEFAULT);
+        assertThat(endpoints()).isEqualTo(DEFAULT_ENDPOINT);
     }
 
     @Test
-    void startingAClusterDoesNotRedirectCommandsFromAnother() throws Exception {
+    void startingALocalClusterDoesNotRedirectCommandsMeantForAnotherCluster() throws Exception {
         assertThat(start("dev", "a:1", true)).isEqualTo("dev");
-        assertThat(endpoints()).as("beside a cluster at the default").isEqualTo(DEFAULT);
+        assertThat(endpoints()).as("beside a cluster at the default").isEqualTo(DEFAULT_ENDPOINT);
 
         assertThat(start("dev", "b:1", false)).isEqualTo("dev-2");
         assertThat(start("dev", "c:1", false)).isEqualTo("dev-3");
         assertThat(endpoints()).as("beside one that is current").isEqualTo("b:1");
 
-        start("local", DEFAULT, true);
-        assertThat(options()).containsEntry("endpoints", DEFAULT).containsKey("secret-file");
+        start("local", DEFAULT_ENDPOINT, true);
+        assertThat(options()).containsEntry("endpoints", DEFAULT_ENDPOINT).containsKey("secret-file");
 
-        choose("prod", "endpoints: prod:1\n");
-        start("local", DEFAULT, true);
+        saveAndSelect("prod", "endpoints: prod:1\n");
+        start("local", DEFAULT_ENDPOINT, true);
         assertThat(endpoints()).as("beside one that is chosen").isEqualTo("prod:1");
     }
 
@@ -305,7 +307,7 @@ final class ProfilesTest {
         save("dev", "endpoints: mine:1\n");
         assertThat(start("dev", "a:1", true)).isEqualTo("dev-2");
         run("profile", "use", "dev-2");
-        endProcesses();
+        killProcesses();
         assertThat(run("profile", "show").code()).isEqualTo(3);
 
         start("local", "b:1", true);
@@ -324,7 +326,7 @@ final class ProfilesTest {
         ConnectionProfile profile = new ConnectionProfile(
                 name, Map.of("endpoints", endpoints, "secret-file", "/s"), Optional.of(directory));
         await().pollDelay(Duration.ZERO).until(() -> !profile.isClusterStopped());
-        return profiles().saveStarted(profile, () -> defaultIsTaken);
+        return profiles().saveLocalCluster(profile, () -> defaultIsTaken);
     }
 
     private Path file(String name) {
@@ -336,7 +338,7 @@ final class ProfilesTest {
         Files.writeString(file(name), text);
     }
 
-    private void choose(String name, String text) throws IOException {
+    private void saveAndSelect(String name, String text) throws IOException {
         save(name, text);
         assertThat(run("profile", "use", name).err()).isEmpty();
     }

@@ -65,7 +65,7 @@ final class GenerateCertsCommandTest {
     }
 
     @Test
-    void outputCanBeAppendedToTheFileOfClusterInit() throws Exception {
+    void outputCanBeAppendedToTheConfigGeneratedByClusterInit() throws Exception {
         run(CliExitCodes.OK, "cluster", "init", "--hosts=a,b,c", "--out=" + directory);
         String settings =
                 run(CliExitCodes.OK, "tls", "init", "--hosts=a,b,c", "--config-dir=/mq", "--out=" + directory);

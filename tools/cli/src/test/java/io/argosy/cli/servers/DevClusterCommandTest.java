@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class DevClusterCommandTest {
 
     @Test
-    void restoreToAcceptsTheTimesOfTheConfigurationKeyAndRelativeOnes() {
+    void restoreToOptionAcceptsConfigFileTimeFormatsAndRelativeTimes() {
         Instant before = Instant.now();
 
         assertThat(DevClusterCommand.restoreTime("2026-12-25 16:05 Asia/Shanghai"))

@@ -53,7 +53,7 @@ final class DevClusterTest {
     @BeforeAll
     void start() {
         // As in a container.
-        cluster = TestClusters.ready(DevCluster.startOnFreePorts(
+        cluster = TestClusters.awaitReadyOrClose(DevCluster.startOnFreePorts(
                 directory, UnaryOperator.identity(), DevCluster.Hosts.of("0.0.0.0", null), FatalErrorHandler.HALT));
         client = TestClusters.client(cluster.endpoints());
     }
@@ -164,7 +164,7 @@ final class DevClusterTest {
     }
 
     @Test
-    void commandsWorkTogether() throws IOException {
+    void basicCliCommandsWorkEndToEnd() throws IOException {
         assertThat(run("topic", "create", "orders", "--queues", "4", "-o", "json")
                         .number("queues"))
                 .isEqualTo(4);
@@ -211,7 +211,7 @@ final class DevClusterTest {
     }
 
     @Test
-    void everyQueueOfAWideTopicCanBeChosen() {
+    void everyQueueOfATopicWithManyQueuesCanBeSelected() {
         run("topic", "create", "wide", "--queues", "300").assertSucceeded();
         try (Producer producer = client.producer().build()) {
             // The name server hears of a topic moments after its creation; until then its route has the default queues.
@@ -256,7 +256,7 @@ final class DevClusterTest {
     }
 
     @Test
-    void missingResourceIsReportedWithTheNextStep() {
+    void missingResourceIsReportedWithASuggestedFix() {
         for (List<String> args : List.of(
                 List.of("topic", "describe", "nope"),
                 List.of("topic", "delete", "nope"),
@@ -279,7 +279,7 @@ final class DevClusterTest {
     }
 
     @Test
-    void bootstrapOfAGroupThatExistsSaysSo() {
+    void repeatedBootstrapReportsThatTheGroupExists() {
         String admin =
                 client.describeCluster().groups().get(0).replicas().get(0).adminAddress();
 

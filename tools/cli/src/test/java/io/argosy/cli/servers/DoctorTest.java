@@ -70,7 +70,7 @@ final class DoctorTest {
                         + (more.startsWith("raft") ? "" : "raft: {segmentSize: 1MiB}\n") + more);
     }
 
-    private Run doctor(String format) {
+    private Run runDoctor(String format) {
         return Run.of(
                 "doctor",
                 "--config",
@@ -84,7 +84,7 @@ final class DoctorTest {
     /** "found: why: fix" of the checks with this result; how full the disk of the test is, is left out. */
     private Map<String, String> checks(String result) throws IOException {
         Map<String, String> checks = new TreeMap<>();
-        for (JsonNode check : doctor("json").json().get("checks")) {
+        for (JsonNode check : runDoctor("json").json().get("checks")) {
             if (check.get("result").asText().equals(result)) {
                 checks.put(
                         check.get("check").asText(),
@@ -100,7 +100,7 @@ final class DoctorTest {
 
     @Test
     void healthyMachineExitsWithZeroAndIsUnchanged() throws IOException {
-        Run run = doctor("table");
+        Run run = runDoctor("table");
 
         assertThat(run.code()).as(run.out()).isZero();
         assertThat(run.out()).endsWith("no problem" + System.lineSeparator());
@@ -121,7 +121,7 @@ final class DoctorTest {
         writeSystemFile(HUGE_PAGES, "[always] madvise never");
         writeSystemFile("sys/dev/block/8:1/queue/scheduler", "mq-deadline [bfq] none");
 
-        Run run = doctor("table");
+        Run run = runDoctor("table");
 
         assertThat(run.code()).isEqualTo(CliExitCodes.PARTIAL);
         assertThat(checks("problem")).containsOnlyKeys("vm.max_map_count", "open files", "threads");
@@ -155,7 +155,7 @@ final class DoctorTest {
         writeSystemFile("proc/sys/vm/swappiness", "60");
 
         assertThat(checks("advice")).containsOnlyKeys("vm.swappiness");
-        doctor("json").assertSucceeded();
+        runDoctor("json").assertSucceeded();
     }
 
     @Test
@@ -167,11 +167,11 @@ final class DoctorTest {
                         + point + "-beside rw - xfs /dev/sda2 rw");
 
         assertThat(checks("problem").get("file system")).startsWith("tmpfs at " + directory.resolve("data"));
-        assertThat(doctor("table").code()).isEqualTo(5);
+        assertThat(runDoctor("table").code()).isEqualTo(5);
     }
 
     @Test
-    void logThatIsLargerThanItsDiskIsAProblem() throws IOException {
+    void logLimitAboveTheDiskSizeIsAProblem() throws IOException {
         configure("raft: {maxBytes: 1024TiB}");
 
         assertThat(checks("problem").get("free disk")).contains("lower raft.maxBytes");
@@ -225,7 +225,7 @@ final class DoctorTest {
     }
 
     @Test
-    void certificatesThatDoNotFitTheirKeyOrAddressAreProblems() throws IOException {
+    void certificatesThatDoNotMatchTheirKeyOrAddressAreProblems() throws IOException {
         Path tls = directory.resolve("tls");
         Run.of("tls", "init", "--hosts=127.0.0.1,other", "--out", tls.toString());
         String pair = "client: {tlsCertificate: " + tls + "/server-%s.pem, tlsKey: " + tls + "/server-%s.key}";

@@ -44,8 +44,8 @@ final class SupportBundleTest {
     void start() throws IOException {
         cluster = TestClusters.start(directory.resolve("data"), DevPorts::alone);
         userSecretFile = Files.writeString(directory.resolve("user.secret"), USER_SECRET);
-        ok("user", "create", "shop", "--secret-from", userSecretFile.toString());
-        ok("topic", "create", "orders", "--queues", "1");
+        runOk("user", "create", "shop", "--secret-from", userSecretFile.toString());
+        runOk("topic", "create", "orders", "--queues", "1");
     }
 
     @AfterAll
@@ -53,18 +53,18 @@ final class SupportBundleTest {
         cluster.close();
     }
 
-    private Run ok(String... words) {
+    private Run runOk(String... words) {
         return Run.asOperator(cluster, words).assertSucceeded();
     }
 
     @Test
-    void plantedSecretsAndBodiesAreAbsent() throws Exception {
+    void bundleContainsNoSecretsOrMessageBodies() throws Exception {
         String clusterSecret = Files.readString(cluster.secretFile()).strip();
         String secrets = clusterSecret + " " + USER_SECRET;
-        ok("raft", "log-level", "trace", "--replica", "1");
+        runOk("raft", "log-level", "trace", "--replica", "1");
         failOnAMessageAndQuoteIt();
-        ok("raft", "log-level", "info", "--replica", "1");
-        ok("group", "pause", "billing", "--for", "1h", "--reason", "marker " + secrets);
+        runOk("raft", "log-level", "info", "--replica", "1");
+        runOk("group", "pause", "billing", "--for", "1h", "--reason", "marker " + secrets);
         LoggerFactory.getLogger("io.argosy.broker.Planted").error("marker " + secrets, new IOException(secrets));
         LoggerFactory.getLogger("io.grpc.Planted").error(BODY);
         plantEvidence(secrets);
@@ -73,7 +73,7 @@ final class SupportBundleTest {
         String threadName = Thread.currentThread().getName();
         Thread.currentThread().setName("marker " + secrets);
         try {
-            ok("support-bundle", "--out", out.toString());
+            runOk("support-bundle", "--out", out.toString());
         } finally {
             Thread.currentThread().setName(threadName);
         }
@@ -86,7 +86,7 @@ final class SupportBundleTest {
         assertThat(files.get("g1/replica-1/metrics.txt")).contains("argosy_raft_leader");
         assertThat(files.get("g1/replica-1/audit.txt")).contains("create topic", "marker [redacted]");
         assertThat(files.get("status.json")).contains("\"ClusterStatus\"");
-        assertThat(files.get("export.yaml")).isEqualTo(ok("export").out()).contains("orders", "billing", "shop");
+        assertThat(files.get("export.yaml")).isEqualTo(runOk("export").out()).contains("orders", "billing", "shop");
         assertThat(files.get("README.txt")).contains("missing parts: 0");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(out)))
                 .isEqualTo("rw-------");
@@ -95,7 +95,7 @@ final class SupportBundleTest {
     /** Makes the broker hold a consumer's error text that quotes a message body. */
     @SuppressWarnings("try") // The consumer works in the background.
     private void failOnAMessageAndQuoteIt() {
-        ok("produce", "orders", "-m", BODY);
+        runOk("produce", "orders", "-m", BODY);
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 PushConsumer consumer = client.pushConsumer("billing")
                         .subscribe("orders")
@@ -126,7 +126,7 @@ final class SupportBundleTest {
     }
 
     @Test
-    void hyphenWritesOnlyTheZipFileToStandardOutput() throws Exception {
+    void dashAsOutputPathWritesOnlyTheZipToStandardOutput() throws Exception {
         Path out = directory.resolve("piped.zip");
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -172,7 +172,7 @@ final class SupportBundleTest {
     }
 
     @Test
-    void existingFileIsKept() {
+    void existingFileIsNotOverwritten() {
         Run run = Run.asOperator(cluster, "support-bundle", "--out", userSecretFile.toString());
 
         assertThat(run.code()).isEqualTo(CliExitCodes.USAGE);

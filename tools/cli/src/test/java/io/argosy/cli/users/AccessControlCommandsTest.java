@@ -70,41 +70,41 @@ final class AccessControlCommandsTest {
 
     @Test
     void accessControlIsEnabledLiveWithoutRejectingARequest() throws IOException {
-        assertThat(cluster.done("cluster", "access").out()).startsWith("off: ");
+        assertThat(cluster.runOk("cluster", "access").out()).startsWith("off: ");
         assertThat(cluster.run("cluster", "access", "on").err()).contains("argosy cluster access log");
         assertThat(cluster.run("cluster", "access", "on", "--yes").err()).contains("superuser");
-        cluster.done("user", "create", "root", "--superuser");
-        String secret = cluster.done("user", "create", "shop", "-o", "json").text("secret");
+        cluster.runOk("user", "create", "root", "--superuser");
+        String secret = cluster.runOk("user", "create", "shop", "-o", "json").text("secret");
         assertThat(cluster.run("user", "create", "shop").code()).isEqualTo(CliExitCodes.REJECTED);
-        cluster.done("cluster", "access", "log");
+        cluster.runOk("cluster", "access", "log");
 
         try (ArgosyClient shop = client("shop", secret);
                 ArgosyClient anonymous = TestClusters.client(cluster.endpoints());
                 ArgosyClient forger = client("shop", "wrong")) {
             sendAndReceive(shop);
             JsonNode missing =
-                    cluster.done("acl", "missing", "-o", "json").json().get("items");
+                    cluster.runOk("acl", "missing", "-o", "json").json().get("items");
             assertThat(missing)
                     .extracting(permission -> permission.get("resource").asText())
                     .contains("topic:orders", "group:billing");
             assertThat(cluster.run("cluster", "access", "on").err()).contains("argosy acl missing");
             for (JsonNode permission : missing) {
                 // As an operator does: the command that is printed.
-                cluster.done(permission
+                cluster.runOk(permission
                         .get("command")
                         .asText()
                         .replace("'", "")
                         .substring("argosy ".length())
                         .split(" ", -1));
             }
-            assertThat(cluster.done("acl", "missing", "-o", "json").json().get("items"))
+            assertThat(cluster.runOk("acl", "missing", "-o", "json").json().get("items"))
                     .isEmpty();
             sendAndReceive(forger);
-            assertThat(cluster.done("acl", "missing", "-o", "json").json().get("items"))
+            assertThat(cluster.runOk("acl", "missing", "-o", "json").json().get("items"))
                     .singleElement()
                     .satisfies(
                             key -> assertThat(key.get("problem").asText()).contains("no user 'shop' with this secret"));
-            assertThat(cluster.done("cluster", "access", "on"))
+            assertThat(cluster.runOk("cluster", "access", "on"))
                     .satisfies(on -> assertThat(on.out()).startsWith("on: "))
                     .satisfies(on -> assertThat(on.err()).contains("access keys that belong to no user"));
 
@@ -117,45 +117,45 @@ final class AccessControlCommandsTest {
                         "argosy acl grant shop publish topic:payments",
                         () -> producer.send(Message.of("payments", new byte[1])));
                 producer.send(Message.of("orders", new byte[1]));
-                await().untilAsserted(() -> assertThat(cluster.done("user", "list", "-o", "json")
+                await().untilAsserted(() -> assertThat(cluster.runOk("user", "list", "-o", "json")
                                 .json()
                                 .get("items"))
                         .anySatisfy(user -> {
                             assertThat(user.get("name").asText()).isEqualTo("shop");
                             assertThat(user.get("addresses").asInt()).isEqualTo(1);
                         }));
-                cluster.done("acl", "revoke", "shop", "publish", "topic:orders");
+                cluster.runOk("acl", "revoke", "shop", "publish", "topic:orders");
                 await().untilAsserted(() -> assertRejected(
                         Code.FORBIDDEN,
                         "lacks the permission",
                         () -> producer.send(Message.of("orders", new byte[1]))));
             }
 
-            cluster.done("cluster", "access", "off");
+            cluster.runOk("cluster", "access", "off");
             sendAndReceive(anonymous);
         }
     }
 
     @Test
-    void browsingNeedsOnlyThePermissionForWhatIsRead() throws IOException {
-        cluster.done("user", "create", "root", "--superuser");
-        String secret = cluster.done("user", "create", "shop", "-o", "json").text("secret");
+    void browsingRequiresPermissionOnlyOnTheBrowsedResource() throws IOException {
+        cluster.runOk("user", "create", "root", "--superuser");
+        String secret = cluster.runOk("user", "create", "shop", "-o", "json").text("secret");
         String secretFile =
                 Files.writeString(directory.resolve("shop.secret"), secret).toString();
-        cluster.done("acl", "grant", "shop", "subscribe", "topic:orders");
-        cluster.done("acl", "grant", "shop", "subscribe", "group:billing");
+        cluster.runOk("acl", "grant", "shop", "subscribe", "topic:orders");
+        cluster.runOk("acl", "grant", "shop", "subscribe", "group:billing");
         for (String topic : List.of("orders", "salaries")) {
-            cluster.done("topic", "create", topic, "--queues", "1");
-            cluster.done("produce", topic, "-m", "one of " + topic);
+            cluster.runOk("topic", "create", topic, "--queues", "1");
+            cluster.runOk("produce", topic, "-m", "one of " + topic);
         }
-        cluster.done("cluster", "access", "log");
-        cluster.done("consume", "orders", "--until-end", "--user", "shop", "--user-secret-file", secretFile);
-        assertThat(cluster.done("acl", "missing", "-o", "json").json().get("items"))
+        cluster.runOk("cluster", "access", "log");
+        cluster.runOk("consume", "orders", "--until-end", "--user", "shop", "--user-secret-file", secretFile);
+        assertThat(cluster.runOk("acl", "missing", "-o", "json").json().get("items"))
                 .isEmpty();
 
-        cluster.done("cluster", "access", "on");
+        cluster.runOk("cluster", "access", "on");
 
-        assertThat(cluster.done("consume", "orders", "--until-end", "--user", "shop", "--user-secret-file", secretFile)
+        assertThat(cluster.runOk("consume", "orders", "--until-end", "--user", "shop", "--user-secret-file", secretFile)
                         .out())
                 .contains("one of orders");
         assertThat(cluster.run("consume", "salaries", "--until-end", "--user", "shop", "--user-secret-file", secretFile)
@@ -166,22 +166,22 @@ final class AccessControlCommandsTest {
     @Test
     void secretRotatesWithoutOutageAndTheCliCanLogInAsAUser() throws IOException {
         Path given = Files.writeString(directory.resolve("given"), "what its clients have\n");
-        cluster.done("user", "create", "root", "--superuser", "--secret-from", given.toString());
-        cluster.done("user", "create", "second", "--superuser");
-        cluster.done("cluster", "access", "on", "--yes");
-        String next = cluster.done("user", "secret", "root", "-o", "json").text("secret");
+        cluster.runOk("user", "create", "root", "--superuser", "--secret-from", given.toString());
+        cluster.runOk("user", "create", "second", "--superuser");
+        cluster.runOk("cluster", "access", "on", "--yes");
+        String next = cluster.runOk("user", "secret", "root", "-o", "json").text("secret");
         Path file = Files.writeString(directory.resolve("next"), next);
 
         for (Path secret : List.of(given, file)) {
-            cluster.done("produce", "orders", "-m", "a", "--user", "root", "--user-secret-file", secret.toString());
+            cluster.runOk("produce", "orders", "-m", "a", "--user", "root", "--user-secret-file", secret.toString());
         }
-        assertThat(cluster.done("user", "list").out()).containsPattern("(?m)^root .* 2, old one used \\S+ ago");
-        cluster.done("user", "secret", "root", "--end");
-        assertThat(cluster.done("user", "list").out()).doesNotContain("old one used");
+        assertThat(cluster.runOk("user", "list").out()).containsPattern("(?m)^root .* 2, old one used \\S+ ago");
+        cluster.runOk("user", "secret", "root", "--end");
+        assertThat(cluster.runOk("user", "list").out()).doesNotContain("old one used");
         assertThat(cluster.run("produce", "orders", "-m", "a", "--user", "root", "--user-secret-file", given.toString())
                         .err())
                 .contains("there is no user 'root' with this secret");
-        cluster.done("produce", "orders", "-m", "a", "--user", "root", "--user-secret-file", file.toString());
+        cluster.runOk("produce", "orders", "-m", "a", "--user", "root", "--user-secret-file", file.toString());
         assertThat(cluster.run("produce", "orders", "-m", "a").err()).contains("it sends no access key");
         List<String> bench =
                 List.of("bench", "produce", "--rate", "50", "--warm-up", "0", "--seconds", "0.5", "--slice", "0.5");
@@ -190,15 +190,15 @@ final class AccessControlCommandsTest {
                 .satisfies(rejected -> assertThat(rejected.err()).contains("it sends no access key"));
         List<String> withUser = new ArrayList<>(bench);
         withUser.addAll(List.of("--user", "root", "--user-secret-file", file.toString()));
-        cluster.done(withUser.toArray(String[]::new));
+        cluster.runOk(withUser.toArray(String[]::new));
 
-        assertThat(cluster.done("user", "alter", "root", "--messages-in", "100", "--connections", "50", "-o", "json")
+        assertThat(cluster.runOk("user", "alter", "root", "--messages-in", "100", "--connections", "50", "-o", "json")
                         .json()
                         .get("quotas")
                         .toString())
                 .isEqualTo("{\"messagesIn\":100,\"connections\":50}");
-        cluster.done("user", "alter", "root", "--connections", "none");
-        assertThat(cluster.done("user", "list", "-o", "json")
+        cluster.runOk("user", "alter", "root", "--connections", "none");
+        assertThat(cluster.runOk("user", "list", "-o", "json")
                         .json()
                         .get("items")
                         .findValues("quotas")
@@ -209,10 +209,10 @@ final class AccessControlCommandsTest {
                 .satisfies(rejected -> assertThat(rejected.code()).isEqualTo(CliExitCodes.USAGE))
                 .satisfies(rejected -> assertThat(rejected.err()).contains("use a number above 0, or 'none'"));
 
-        assertThat(cluster.done("acl", "test", "root", "publish", "topic:orders")
+        assertThat(cluster.runOk("acl", "test", "root", "publish", "topic:orders")
                         .out())
                 .contains("root is a superuser");
-        cluster.done("user", "alter", "root", "--disabled", "true");
+        cluster.runOk("user", "alter", "root", "--disabled", "true");
         assertThat(cluster.run("acl", "test", "root", "publish", "topic:orders").code())
                 .isEqualTo(CliExitCodes.REJECTED);
         assertThat(cluster.run("user", "delete", "second", "--yes").err()).contains("superuser");

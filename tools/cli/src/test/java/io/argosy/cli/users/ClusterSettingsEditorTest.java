@@ -30,7 +30,7 @@ final class ClusterSettingsEditorTest {
         groups = new ClusterSettingsGroups(directory, "a", "b");
     }
 
-    private Run done(String... words) {
+    private Run runOk(String... words) {
         return groups.run(words).assertSucceeded();
     }
 
@@ -48,8 +48,8 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void reserveOfANamespaceIsRejectedWhileABrokerGroupWouldIgnoreIt() {
-        done("namespace", "create", "shop");
+    void namespaceReserveIsRejectedUnlessAllBrokerGroupsEnforceIt() {
+        runOk("namespace", "create", "shop");
 
         assertThat(groups.run("namespace", "alter", "shop", "--reserve", "1MiB").err())
                 .contains("nothing was changed", "feature level 16");
@@ -58,17 +58,17 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void quotaOnQueuesIsRejectedWhileABrokerGroupWouldIgnoreIt() {
-        done("user", "create", "shop");
+    void queueQuotaIsRejectedUnlessAllBrokerGroupsEnforceIt() {
+        runOk("user", "create", "shop");
 
         assertThat(groups.run("user", "alter", "shop", "--queues", "5").err())
                 .contains("nothing was changed", "feature level 17");
     }
 
     @Test
-    void tenantLimitsAreRejectedWhileAnyBrokerGroupWouldIgnoreThem() {
-        done("user", "create", "shop");
-        done("user", "alter", "shop", "--topics", "5");
+    void tenantLimitsAreRejectedUnlessAllBrokerGroupsEnforceThem() {
+        runOk("user", "create", "shop");
+        runOk("user", "alter", "shop", "--topics", "5");
         groups.group("b").ignoreTenantLimits();
         ClusterSettings before = groups.group("a").settings();
 
@@ -82,18 +82,18 @@ final class ClusterSettingsEditorTest {
         }
 
         assertThat(groups.group("a").settings()).isEqualTo(before);
-        done("user", "alter", "shop", "--connections", "5");
-        done("user", "alter", "shop", "--topics", "none");
+        runOk("user", "alter", "shop", "--connections", "5");
+        runOk("user", "alter", "shop", "--topics", "none");
     }
 
     @Test
     void secretIsPrintedAlthoughTheLeaderDiedBeforeItCouldAnswer() {
         groups.group("a").loseLeaderInNextChange(settings -> settings);
-        assertThat(done("user", "create", "shop").out()).contains("secret key");
+        assertThat(runOk("user", "create", "shop").out()).contains("secret key");
         assertSecretsOfShop(1);
 
         groups.group("a").loseLeaderInNextChange(settings -> settings);
-        assertThat(done("user", "secret", "shop").out()).contains("secret key");
+        assertThat(runOk("user", "secret", "shop").out()).contains("secret key");
         assertSecretsOfShop(2);
     }
 
@@ -102,7 +102,7 @@ final class ClusterSettingsEditorTest {
     void shortSecretIsAcceptedWithAWarning() throws IOException {
         Path file = Files.writeString(directory.resolve("given"), "12345678");
 
-        Run created = done("user", "create", "shop", "--secret-from", file.toString());
+        Run created = runOk("user", "create", "shop", "--secret-from", file.toString());
 
         assertThat(created.err()).contains("warning: a secret of 8 characters can be guessed");
         assertSecretsOfShop(1);
@@ -114,28 +114,28 @@ final class ClusterSettingsEditorTest {
 
     @Test
     void unknownUserIsReported() {
-        done("user", "create", "shop");
+        runOk("user", "create", "shop");
 
         assertThat(groups.run("acl", "test", "shopp", "publish", "topic:orders").err())
                 .contains("there is no user 'shopp'");
         assertThat(groups.run("acl", "list", "shopp").err()).contains("there is no user 'shopp'");
-        assertThat(done("acl", "list", "shop").err()).isEmpty();
+        assertThat(runOk("acl", "list", "shop").err()).isEmpty();
     }
 
     @Test
-    void secretIsPrintedAlthoughAnotherChangeCameAfterIt() {
+    void newSecretIsPrintedDespiteAConcurrentSettingsChange() {
         groups.group("a").loseLeaderInNextChange(ClusterSettingsEditorTest::withAnotherUser);
-        assertThat(done("user", "create", "shop").out()).contains("secret key");
+        assertThat(runOk("user", "create", "shop").out()).contains("secret key");
 
-        done("user", "delete", "another", "--yes");
+        runOk("user", "delete", "another", "--yes");
         groups.group("a").loseLeaderInNextChange(ClusterSettingsEditorTest::withAnotherUser);
-        assertThat(done("user", "secret", "shop").out()).contains("secret key");
+        assertThat(runOk("user", "secret", "shop").out()).contains("secret key");
         assertSecretsOfShop(2);
     }
 
     /** Each command waits for a leader as long as it may, so they run side by side, each on a cluster of its own. */
     @Test
-    void leaderlessHomeGroupRejectsChangesUntilAnotherTakesOver() throws IOException {
+    void settingsChangesFailWhileTheOwningGroupIsLeaderlessButOwnershipCanMove() throws IOException {
         try (ClusterSettingsGroups moving =
                         new ClusterSettingsGroups(Files.createDirectory(directory.resolve("moving")), "a", "b");
                 ClusterSettingsGroups replacing =
@@ -154,16 +154,16 @@ final class ClusterSettingsEditorTest {
                     .contains("argosy cluster home GROUP")
                     .contains("The change may still take effect; in that case, the new secret key is ");
             assertThat(runs.get(1).code()).as(runs.get(1).err()).isZero();
-            assertThat(moving.group("b").home()).isEqualTo("b");
+            assertThat(moving.group("b").homeGroupName()).isEqualTo("b");
             assertThat(runs.get(2).code()).as(runs.get(2).err()).isZero();
             assertThat(runs.get(2).err()).contains("warning: broker group a may still have");
-            assertThat(replacing.group("b").home()).isEqualTo("b");
+            assertThat(replacing.group("b").homeGroupName()).isEqualTo("b");
         }
     }
 
     @Test
     void usersOfAnUnreachableGroupAreNotReportedMissing() {
-        done("user", "create", "shop");
+        runOk("user", "create", "shop");
         groups.group("b").stop();
 
         groups.run("cluster", "home", "b", "--replace")
@@ -171,16 +171,16 @@ final class ClusterSettingsEditorTest {
     }
 
     @Test
-    void accessControlIsNotEnabledIfMissingPermissionsWereTruncated() {
-        done("user", "create", "root", "--superuser");
-        done("cluster", "access", "log");
+    void accessControlIsNotEnabledIfTheMissingPermissionListIsTruncated() {
+        runOk("user", "create", "root", "--superuser");
+        runOk("cluster", "access", "log");
         groups.group("b").overflowMissingCount();
 
         assertThat(groups.run("cluster", "access", "on").err()).contains("argosy acl missing --clear");
-        assertThat(done("acl", "missing").err()).contains("the list is incomplete");
-        done("acl", "missing", "--clear");
+        assertThat(runOk("acl", "missing").err()).contains("the list is incomplete");
+        runOk("acl", "missing", "--clear");
 
-        assertThat(done("acl", "missing").err()).doesNotContain("incomplete");
-        done("cluster", "access", "on");
+        assertThat(runOk("acl", "missing").err()).doesNotContain("incomplete");
+        runOk("cluster", "access", "on");
     }
 }

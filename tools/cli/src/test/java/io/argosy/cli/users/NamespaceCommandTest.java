@@ -36,14 +36,14 @@ final class NamespaceCommandTest {
     }
 
     private JsonNode singleItem(String... list) throws IOException {
-        JsonNode items = cluster.done(list).json().get("items");
+        JsonNode items = cluster.runOk(list).json().get("items");
         assertThat(items).hasSize(1);
         return items.get(0);
     }
 
     @Test
     void namespaceCanBeIsolatedOnceItsClientsAreGone() throws IOException {
-        cluster.done("produce", "orders", "-m", "of all", "--namespace", "shop");
+        cluster.runOk("produce", "orders", "-m", "of all", "--namespace", "shop");
         try (ArgosyClient shop = TestClusters.clientBuilder(cluster.endpoints())
                         .namespace("shop")
                         .build();
@@ -51,7 +51,7 @@ final class NamespaceCommandTest {
                         shop.simpleConsumer("billing").subscribe("orders").build()) {
             assertThat(consumer.receive(1, Duration.ofSeconds(30))).hasSize(1);
             await().until(() ->
-                    cluster.done("namespace", "list", "-o", "json").out().contains("\"shop\""));
+                    cluster.runOk("namespace", "list", "-o", "json").out().contains("\"shop\""));
 
             assertThat(cluster.run("namespace", "create", "shop"))
                     .satisfies(rejected -> assertThat(rejected.code()).isEqualTo(CliExitCodes.REJECTED))
@@ -64,18 +64,18 @@ final class NamespaceCommandTest {
         await().until(() -> cluster.run("namespace", "create", "shop").code() == CliExitCodes.OK);
         assertThat(cluster.run("namespace", "create", "a%b").code()).isEqualTo(CliExitCodes.USAGE);
 
-        cluster.done("produce", "orders", "-m", "of the shop", "--namespace", "shop");
-        assertThat(cluster.done("consume", "orders", "--until-end", "--namespace", "shop")
+        cluster.runOk("produce", "orders", "-m", "of the shop", "--namespace", "shop");
+        assertThat(cluster.runOk("consume", "orders", "--until-end", "--namespace", "shop")
                         .out())
                 .contains("of the shop")
                 .doesNotContain("of all");
-        assertThat(cluster.done("consume", "shop%orders", "--until-end").out()).contains("of the shop");
-        assertThat(cluster.done("consume", "orders", "--until-end").out())
+        assertThat(cluster.runOk("consume", "shop%orders", "--until-end").out()).contains("of the shop");
+        assertThat(cluster.runOk("consume", "orders", "--until-end").out())
                 .contains("of all")
                 .doesNotContain("of the shop");
 
-        cluster.done("namespace", "delete", "shop", "--yes");
-        assertThat(cluster.done("consume", "orders", "--until-end", "--namespace", "shop")
+        cluster.runOk("namespace", "delete", "shop", "--yes");
+        assertThat(cluster.runOk("consume", "orders", "--until-end", "--namespace", "shop")
                         .out())
                 .contains("of all");
         assertThat(cluster.run("namespace", "delete", "shop").code()).isEqualTo(CliExitCodes.REJECTED);
@@ -84,16 +84,16 @@ final class NamespaceCommandTest {
     @Test
     void permissionsOnQualifiedNamesGrantOnlyThatNamespace() throws IOException {
         Path secret = Files.writeString(directory.resolve("secret"), "the same for all users");
-        cluster.done("namespace", "create", "shop");
-        cluster.done("user", "create", "root", "--superuser");
+        cluster.runOk("namespace", "create", "shop");
+        cluster.runOk("user", "create", "root", "--superuser");
         for (String user : List.of("shop", "stock")) {
-            cluster.done("user", "create", user, "--secret-from", secret.toString());
-            cluster.done("acl", "grant", user, "publish", "topic:" + user + "%*");
+            cluster.runOk("user", "create", user, "--secret-from", secret.toString());
+            cluster.runOk("acl", "grant", user, "publish", "topic:" + user + "%*");
         }
-        cluster.done("cluster", "access", "on", "--yes");
+        cluster.runOk("cluster", "access", "on", "--yes");
 
-        cluster.done(argsAs("shop", secret, "produce", "orders", "-m", "an order", "--namespace", "shop"));
-        cluster.done(argsAs("shop", secret, "produce", "shop%orders", "-m", "an order"));
+        cluster.runOk(argsAs("shop", secret, "produce", "orders", "-m", "an order", "--namespace", "shop"));
+        cluster.runOk(argsAs("shop", secret, "produce", "shop%orders", "-m", "an order"));
         assertThat(cluster.run(argsAs("stock", secret, "produce", "shop%orders", "-m", "an order"))
                         .err())
                 .contains("user 'stock' has no permission on topic:shop%orders");

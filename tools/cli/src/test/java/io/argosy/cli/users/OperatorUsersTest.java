@@ -54,7 +54,7 @@ final class OperatorUsersTest {
         return Run.of(Stream.concat(Stream.of(login), Stream.of(args)).toArray(String[]::new));
     }
 
-    private static Run done(String user, String... args) {
+    private static Run runOk(String user, String... args) {
         return runAs(user, args).assertSucceeded();
     }
 
@@ -68,8 +68,8 @@ final class OperatorUsersTest {
         return list.json().get("items").findValuesAsText("name");
     }
 
-    private static List<String> topicsWith(String user, String key) throws IOException {
-        return done(user, "message", "query", "--key", key, "-o", "json")
+    private static List<String> topicsWithKey(String user, String key) throws IOException {
+        return runOk(user, "message", "query", "--key", key, "-o", "json")
                 .json()
                 .get("items")
                 .findValuesAsText("topic");
@@ -77,43 +77,43 @@ final class OperatorUsersTest {
 
     @Test
     void superuserManagesUsersAndPermissionsWithoutClusterSecret() throws IOException {
-        saveSecret("lead", done("root", "user", "create", "lead", "--superuser", "-o", "json"));
+        saveSecret("lead", runOk("root", "user", "create", "lead", "--superuser", "-o", "json"));
         // All that the command prints, as a shell writes it into a file.
         Files.writeString(
                 directory.resolve("lead"),
-                done("lead", "user", "secret", "lead").out());
-        done("lead", "user", "secret", "lead", "--end");
+                runOk("lead", "user", "secret", "lead").out());
+        runOk("lead", "user", "secret", "lead", "--end");
 
-        assertThat(names(done("lead", "user", "list", "-o", "json"))).contains("root", "lead");
-        assertThat(done("lead", "user", "whoami").out()).contains("lead is a superuser");
-        assertThat(done("lead", "acl", "test", "lead", "manage", "cluster").out())
+        assertThat(names(runOk("lead", "user", "list", "-o", "json"))).contains("root", "lead");
+        assertThat(runOk("lead", "user", "whoami").out()).contains("lead is a superuser");
+        assertThat(runOk("lead", "acl", "test", "lead", "manage", "cluster").out())
                 .contains("yes");
-        done("lead", "cluster", "status");
-        done("lead", "raft", "status");
+        runOk("lead", "cluster", "status");
+        runOk("lead", "raft", "status");
         runAs("lead", "raft", "transfer").assertFailed(CliExitCodes.REJECTED, "ARGOSY_SECRET_FILE");
     }
 
     @Test
-    void userSeesAndReadsOnlyWhatItMayDescribeAndSubscribeTo() throws IOException {
-        saveSecret("clerk", done("root", "user", "create", "clerk", "-o", "json"));
+    void listingRequiresDescribePermissionAndReadingRequiresSubscribePermission() throws IOException {
+        saveSecret("clerk", runOk("root", "user", "create", "clerk", "-o", "json"));
         for (String topic : List.of("clerk-a", "clerk-b")) {
-            done("root", "topic", "create", topic);
+            runOk("root", "topic", "create", topic);
             cluster.run("produce", topic, "-m", "a secret text", "-k", "key-7");
         }
-        assertThat(names(done("clerk", "topic", "list", "-o", "json"))).isEmpty();
-        assertThat(done("clerk", "topic", "list").err())
+        assertThat(names(runOk("clerk", "topic", "list", "-o", "json"))).isEmpty();
+        assertThat(runOk("clerk", "topic", "list").err())
                 .contains("only resources for which this user has the describe permission");
         assertRejected("describe topic:clerk-a", "clerk", "topic", "describe", "clerk-a");
         assertRejected("describe cluster", "clerk", "raft", "status");
-        assertThat(done("clerk", "cluster", "status").err()).contains("describe cluster");
+        assertThat(runOk("clerk", "cluster", "status").err()).contains("describe cluster");
 
-        done("root", "acl", "grant", "clerk", "describe", "topic:clerk-a");
-        assertThat(names(done("clerk", "topic", "list", "-o", "json"))).containsExactly("clerk-a");
-        assertThat(done("clerk", "topic", "list").out()).contains("STORED").doesNotContain("LOG FREE");
-        assertThat(done("clerk", "topic", "describe", "clerk-a").out())
+        runOk("root", "acl", "grant", "clerk", "describe", "topic:clerk-a");
+        assertThat(names(runOk("clerk", "topic", "list", "-o", "json"))).containsExactly("clerk-a");
+        assertThat(runOk("clerk", "topic", "list").out()).contains("STORED").doesNotContain("LOG FREE");
+        assertThat(runOk("clerk", "topic", "describe", "clerk-a").out())
                 .contains("STORED")
                 .doesNotContain("LOG FREE");
-        JsonNode found = done("clerk", "message", "list", "clerk-a", "-o", "json")
+        JsonNode found = runOk("clerk", "message", "list", "clerk-a", "-o", "json")
                 .json()
                 .get("items")
                 .get(0);
@@ -121,58 +121,58 @@ final class OperatorUsersTest {
                 .contains("\"lacks\":\"subscribe topic:clerk-a\"")
                 .doesNotContain("secret text", "key-7");
         assertRejected("subscribe topic:clerk-a", "clerk", "message", "query", "clerk-a", "--key", "key-7");
-        assertThat(topicsWith("clerk", "key-7")).isEmpty();
+        assertThat(topicsWithKey("clerk", "key-7")).isEmpty();
         String id = found.get("messageId").asText();
-        assertThat(done("clerk", "message", "explain", id, "-o", "json").out())
+        assertThat(runOk("clerk", "message", "explain", id, "-o", "json").out())
                 .contains("stored in clerk-a")
                 .doesNotContain("secret text", "key-7");
         assertRejected("manage topic:clerk-a", "clerk", "topic", "alter", "clerk-a", "--retention", "2h");
 
-        done("root", "acl", "grant", "clerk", "subscribe", "topic:clerk-a");
-        assertThat(done("clerk", "message", "get", id).out()).contains("a secret text", "key-7");
-        assertThat(topicsWith("clerk", "key-7")).containsExactly("clerk-a");
-        assertThat(topicsWith("root", "key-7")).containsExactly("clerk-b", "clerk-a");
-        done("root", "acl", "grant", "clerk", "manage", "topic:clerk-*");
-        done("clerk", "topic", "alter", "clerk-b", "--retention", "2h");
-        done("clerk", "topic", "delete", "clerk-b", "--yes");
+        runOk("root", "acl", "grant", "clerk", "subscribe", "topic:clerk-a");
+        assertThat(runOk("clerk", "message", "get", id).out()).contains("a secret text", "key-7");
+        assertThat(topicsWithKey("clerk", "key-7")).containsExactly("clerk-a");
+        assertThat(topicsWithKey("root", "key-7")).containsExactly("clerk-b", "clerk-a");
+        runOk("root", "acl", "grant", "clerk", "manage", "topic:clerk-*");
+        runOk("clerk", "topic", "alter", "clerk-b", "--retention", "2h");
+        runOk("clerk", "topic", "delete", "clerk-b", "--yes");
 
-        done("root", "topic", "create", "vault");
-        done("root", "topic", "delete", "vault", "--yes");
-        assertThat(done("clerk", "topic", "list", "--deleted").out())
+        runOk("root", "topic", "create", "vault");
+        runOk("root", "topic", "delete", "vault", "--yes");
+        assertThat(runOk("clerk", "topic", "list", "--deleted").out())
                 .contains("clerk-b")
                 .doesNotContain("vault");
         assertThat(runAs("clerk", "topic", "undelete", "vault", "--as", "clerk-c")
                         .err())
                 .contains("no deleted topic vault");
-        done("root", "acl", "grant", "clerk", "describe", "topic:vault");
+        runOk("root", "acl", "grant", "clerk", "describe", "topic:vault");
         assertRejected("manage topic:vault", "clerk", "topic", "undelete", "vault", "--as", "clerk-c");
         assertRejected("manage topic:vault", "clerk", "topic", "undelete", "clerk-b", "--as", "vault");
         assertRejected("subscribe topic:clerk-b", "clerk", "topic", "undelete", "clerk-b", "--as", "clerk-c");
-        done("root", "acl", "grant", "clerk", "subscribe", "topic:clerk-b");
+        runOk("root", "acl", "grant", "clerk", "subscribe", "topic:clerk-b");
         assertRejected(
                 "publish topic:clerk-a", "clerk", "topic", "undelete", "clerk-b", "--as", "clerk-a", "--replace");
-        done("root", "acl", "grant", "clerk", "publish", "topic:clerk-c");
-        done("clerk", "topic", "undelete", "clerk-b", "--as", "clerk-c");
+        runOk("root", "acl", "grant", "clerk", "publish", "topic:clerk-c");
+        runOk("clerk", "topic", "undelete", "clerk-b", "--as", "clerk-c");
         await().untilAsserted(() -> assertThat(changes()).contains("'clerk' undelete topic topic:clerk-b done"));
-        done("clerk", "topic", "delete", "clerk-c", "--yes");
-        done("clerk", "topic", "undelete", "clerk-c"); // Its own name needs no right to read.
-        done("clerk", "topic", "delete", "clerk-c", "--permanent", "--yes");
+        runOk("clerk", "topic", "delete", "clerk-c", "--yes");
+        runOk("clerk", "topic", "undelete", "clerk-c"); // Its own name needs no right to read.
+        runOk("clerk", "topic", "delete", "clerk-c", "--permanent", "--yes");
 
-        done("root", "acl", "grant", "clerk", "manage", "group:clerk-*");
-        done("clerk", "group", "create", "clerk-g");
-        done("clerk", "group", "delete", "clerk-g", "--yes");
+        runOk("root", "acl", "grant", "clerk", "manage", "group:clerk-*");
+        runOk("clerk", "group", "create", "clerk-g");
+        runOk("clerk", "group", "delete", "clerk-g", "--yes");
         for (String group : List.of("group:clerk-g", "group:clerk-h")) {
             assertRejected("subscribe " + group, "clerk", "group", "undelete", "clerk-g", "--as", "clerk-h");
-            done("root", "acl", "grant", "clerk", "subscribe", group);
+            runOk("root", "acl", "grant", "clerk", "subscribe", group);
         }
-        done("clerk", "group", "undelete", "clerk-g", "--as", "clerk-h");
-        done("clerk", "group", "delete", "clerk-h", "--permanent", "--yes");
+        runOk("clerk", "group", "undelete", "clerk-g", "--as", "clerk-h");
+        runOk("clerk", "group", "delete", "clerk-h", "--permanent", "--yes");
     }
 
     @Test
     void consumerFailureTextRequiresPermissionsOnItsTopicAndGroup() throws IOException {
-        done("root", "topic", "create", "loans");
-        done("root", "group", "create", "lenders", "--delays", "1h");
+        runOk("root", "topic", "create", "loans");
+        runOk("root", "group", "create", "lenders", "--delays", "1h");
         List<String> ids = new ArrayList<>();
         for (String key : List.of("loan-1", "loan-22")) {
             ids.add(cluster.run("produce", "loans", "-m", "x", "-k", key, "-o", "json")
@@ -184,27 +184,27 @@ final class OperatorUsersTest {
             });
             try (lenders) {
                 await().atMost(Duration.ofSeconds(90))
-                        .until(() -> done("root", "group", "describe", "lenders")
+                        .until(() -> runOk("root", "group", "describe", "lenders")
                                 .out()
                                 .contains("retry: 2, last failure: java.lang.IllegalStateException: broke: [loan-#]"));
             }
         }
 
-        assertThat(done("root", "group", "describe", "lenders", "-o", "json")
+        assertThat(runOk("root", "group", "describe", "lenders", "-o", "json")
                         .json()
                         .get("clients"))
                 .noneMatch(client -> client.asText().isEmpty());
         for (List<String> rights :
                 List.of(List.of("topic:loans"), List.of("group:lenders"), List.of("topic:loans", "group:lenders"))) {
             String user = "reads-" + String.join("-", rights).replace(':', '-');
-            saveSecret(user, done("root", "user", "create", user, "-o", "json"));
-            done("root", "acl", "grant", user, "describe", "topic:loans");
-            done("root", "acl", "grant", user, "describe", "group:lenders");
-            rights.forEach(right -> done("root", "acl", "grant", user, "subscribe", right));
+            saveSecret(user, runOk("root", "user", "create", user, "-o", "json"));
+            runOk("root", "acl", "grant", user, "describe", "topic:loans");
+            runOk("root", "acl", "grant", user, "describe", "group:lenders");
+            rights.forEach(right -> runOk("root", "acl", "grant", user, "subscribe", right));
 
             for (Run told : List.of(
-                    done(user, "group", "describe", "lenders", "-o", "json"),
-                    done(user, "message", "explain", ids.get(0), "-o", "json"))) {
+                    runOk(user, "group", "describe", "lenders", "-o", "json"),
+                    runOk(user, "message", "explain", ids.get(0), "-o", "json"))) {
                 assertThat(told.out().contains("broke: "))
                         .as(user + ": " + told.out())
                         .isEqualTo(rights.size() == 2);
@@ -213,9 +213,9 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void idsAndHandlesTellNothingOfTopicsThatTheUserMayNotSee() throws IOException {
-        saveSecret("nosy", done("root", "user", "create", "nosy", "-o", "json"));
-        done("root", "topic", "create", "hidden");
+    void idsAndHandlesLeakNothingAboutUnauthorizedTopics() throws IOException {
+        saveSecret("nosy", runOk("root", "user", "create", "nosy", "-o", "json"));
+        runOk("root", "topic", "create", "hidden");
         String id = cluster.run("produce", "hidden", "-m", "a", "-o", "json").text("messageId");
         String unknown = id.substring(0, id.length() - 1) + (id.endsWith("0") ? "1" : "0");
 
@@ -237,9 +237,9 @@ final class OperatorUsersTest {
 
     @Test
     void changesAreAuditedWithTheOperatorsNameAndWithoutSecrets() throws IOException {
-        Run created = done("root", "user", "create", "noted", "-o", "json");
+        Run created = runOk("root", "user", "create", "noted", "-o", "json");
         saveSecret("noted", created);
-        done("root", "topic", "create", "noted");
+        runOk("root", "topic", "create", "noted");
         assertThat(runAs("root", "topic", "create", "noted").code()).isNotZero();
         cluster.run("topic", "alter", "noted", "--retention", "2h");
 
@@ -249,10 +249,10 @@ final class OperatorUsersTest {
                         "'root' create topic topic:noted refused",
                         "'root' create topic topic:noted done",
                         "'root' change cluster settings  done"));
-        assertThat(done("root", "audit", "list").out())
+        assertThat(runOk("root", "audit", "list").out())
                 .contains("create user noted", "(cluster secret)")
                 .doesNotContain(created.text("secret"));
-        assertThat(done("root", "audit", "list", "-n", "1", "--since", "1h", "-o", "json")
+        assertThat(runOk("root", "audit", "list", "-n", "1", "--since", "1h", "-o", "json")
                         .json()
                         .get("items"))
                 .hasSize(1);
@@ -261,14 +261,14 @@ final class OperatorUsersTest {
 
     @Test
     void readsRejectionsAndFailedLoginsAreAudited() throws IOException {
-        saveSecret("reader", done("root", "user", "create", "reader", "-o", "json"));
-        done("root", "topic", "create", "letters");
+        saveSecret("reader", runOk("root", "user", "create", "reader", "-o", "json"));
+        runOk("root", "topic", "create", "letters");
         cluster.run("produce", "letters", "-m", "a secret text");
-        done("root", "acl", "grant", "reader", "subscribe", "topic:letters");
+        runOk("root", "acl", "grant", "reader", "subscribe", "topic:letters");
         assertRejected("describe topic:letters", "reader", "message", "list", "letters");
-        done("root", "acl", "grant", "reader", "describe", "topic:letters");
-        done("reader", "message", "list", "letters");
-        done("reader", "message", "list", "letters");
+        runOk("root", "acl", "grant", "reader", "describe", "topic:letters");
+        runOk("reader", "message", "list", "letters");
+        runOk("reader", "message", "list", "letters");
         Files.writeString(directory.resolve("guest"), "guessed");
         for (int i = 0; i < 5; i++) {
             assertThat(runAs("guest", "user", "whoami").err()).contains("there is no user 'guest' with this secret");
@@ -286,15 +286,15 @@ final class OperatorUsersTest {
                         || change.startsWith("'lead' change cluster settings")
                         || change.startsWith("'' change cluster settings"));
         assertThat(changes("changes")).noneMatch(change -> change.contains("read messages"));
-        assertThat(done("root", "audit", "list", "--kind", "all").out())
+        assertThat(runOk("root", "audit", "list", "--kind", "all").out())
                 .contains("read messages topic:letters", "log in user:guest", "create user reader");
     }
 
     @Test
     void eachRejectedCommandIsAuditedPerTopic() throws IOException {
-        saveSecret("rival", done("root", "user", "create", "rival", "-o", "json"));
+        saveSecret("rival", runOk("root", "user", "create", "rival", "-o", "json"));
         for (String topic : List.of("rival-a", "rival-b")) {
-            done("root", "topic", "create", topic);
+            runOk("root", "topic", "create", topic);
             assertRejected("manage topic:" + topic, "rival", "topic", "alter", topic, "--retention", "2h");
             assertRejected("manage topic:" + topic, "rival", "topic", "delete", topic, "--yes");
         }
@@ -313,7 +313,7 @@ final class OperatorUsersTest {
 
     private static List<String> changes(String kind) throws IOException {
         List<String> changes = new ArrayList<>();
-        for (JsonNode change : done("root", "audit", "list", "--kind", kind, "-o", "json")
+        for (JsonNode change : runOk("root", "audit", "list", "--kind", kind, "-o", "json")
                 .json()
                 .get("items")) {
             changes.add("'" + change.get("user").asText() + "' "
@@ -325,8 +325,8 @@ final class OperatorUsersTest {
     }
 
     @Test
-    void superuserOnlyCommandSaysWhoMayRunIt() throws IOException {
-        saveSecret("plain", done("root", "user", "create", "plain", "-o", "json"));
+    void rejectedSuperuserCommandNamesTheRequiredRole() throws IOException {
+        saveSecret("plain", runOk("root", "user", "create", "plain", "-o", "json"));
 
         for (String[] args : new String[][] {
             {"acl", "missing"}, {"namespace", "list"}, {"user", "secret", "plain"}, {"audit", "list"}, {"user", "list"}
@@ -343,17 +343,17 @@ final class OperatorUsersTest {
 
     @Test
     void remotingAdminAccessAndCreationQuotasAreSettingsOfAUser() throws IOException {
-        done("root", "user", "create", "tenant", "--remoting-admin", "false");
+        runOk("root", "user", "create", "tenant", "--remoting-admin", "false");
 
-        JsonNode limited = done("root", "user", "alter", "tenant", "--topics", "5", "--groups", "7", "-o", "json")
+        JsonNode limited = runOk("root", "user", "alter", "tenant", "--topics", "5", "--groups", "7", "-o", "json")
                 .json();
-        JsonNode enabled = done("root", "user", "alter", "tenant", "--remoting-admin", "true", "-o", "json")
+        JsonNode enabled = runOk("root", "user", "alter", "tenant", "--remoting-admin", "true", "-o", "json")
                 .json();
 
         assertThat(limited.get("quotas").toString()).isEqualTo("{\"topics\":5,\"groups\":7}");
         assertThat(limited.get("remotingAdmin").asBoolean()).isFalse();
         assertThat(enabled.get("remotingAdmin").asBoolean()).isTrue();
-        assertThat(done("root", "audit", "list", "--kind", "rights", "-o", "json")
+        assertThat(runOk("root", "audit", "list", "--kind", "rights", "-o", "json")
                         .out())
                 .contains("user tenant remoting-admin false", "user tenant topics 5");
     }

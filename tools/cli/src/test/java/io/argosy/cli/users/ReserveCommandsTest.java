@@ -39,7 +39,7 @@ final class ReserveCommandsTest {
     void start(@TempDir Path directory) throws IOException {
         secret = Files.writeString(directory.resolve("secret"), SECRET);
         cluster = OperatedCluster.start(directory);
-        cluster.done("user", "create", "root", "--superuser", "--secret-from", secret.toString());
+        cluster.runOk("user", "create", "root", "--superuser", "--secret-from", secret.toString());
     }
 
     @AfterAll
@@ -47,8 +47,8 @@ final class ReserveCommandsTest {
         cluster.close();
     }
 
-    private Run done(String line) {
-        return cluster.done(line.split(" ", -1));
+    private Run runOk(String line) {
+        return cluster.runOk(line.split(" ", -1));
     }
 
     private String runRejected(int exitCode, String line) {
@@ -58,14 +58,17 @@ final class ReserveCommandsTest {
     }
 
     private String reserveOf(String topic) throws IOException {
-        return done("export -o json").json().at("/topics/" + topic + "/reserve").asText();
+        return runOk("export -o json")
+                .json()
+                .at("/topics/" + topic + "/reserve")
+                .asText();
     }
 
     @Test
     @Order(1)
-    void reserveMustFitThePoolAndStaysUntilItIsRemoved() throws IOException {
-        done("topic create payments --reserve 2MiB");
-        done("topic alter payments --retention 7d");
+    void reservedSpaceMustFitThePoolAndPersistsUntilRemoved() throws IOException {
+        runOk("topic create payments --reserve 2MiB");
+        runOk("topic alter payments --retention 7d");
         assertThat(reserveOf("payments")).isEqualTo("2MiB");
 
         assertThat(runRejected(CliExitCodes.REJECTED, "topic create large --reserve 16GiB"))
@@ -76,17 +79,17 @@ final class ReserveCommandsTest {
                     .contains("up to 16GiB, or none");
         }
 
-        assertThat(done("topic alter payments --reserve 1023KiB").err()).contains("is only 1023KiB", "at least 1MiB");
-        assertThat(done("topic alter payments --reserve 1MiB").err()).doesNotContain("warning");
+        assertThat(runOk("topic alter payments --reserve 1023KiB").err()).contains("is only 1023KiB", "at least 1MiB");
+        assertThat(runOk("topic alter payments --reserve 1MiB").err()).doesNotContain("warning");
 
-        assertThat(done("topic alter payments --reserve none").err()).doesNotContain("warning");
+        assertThat(runOk("topic alter payments --reserve none").err()).doesNotContain("warning");
         assertThat(reserveOf("payments")).isEqualTo("none");
-        assertThat(done("audit list -o json").out()).contains("reserve bytes 2097152", "reserve bytes 0");
+        assertThat(runOk("audit list -o json").out()).contains("reserve bytes 2097152", "reserve bytes 0");
     }
 
     @Test
     @Order(2)
-    void javaAdminSetsAndRemovesAReserve() {
+    void javaAdminApiSetsAndRemovesReservedSpace() {
         try (ArgosyClient client = TestClusters.clientBuilder(cluster.endpoints())
                 .accessKey("root", SECRET)
                 .build()) {
@@ -107,16 +110,16 @@ final class ReserveCommandsTest {
 
     @Test
     @Order(3)
-    void fullReserveRejectsSendsAtOnceAlsoAtANewLeaderUntilTheMessagesAreRead() {
-        assertThat(done("topic create ledger --queues 1 --when-full refuse --reserve 10KiB")
+    void exhaustedReservedSpaceRejectsSendsAcrossFailoverUntilMessagesAreConsumed() {
+        assertThat(runOk("topic create ledger --queues 1 --when-full refuse --reserve 10KiB")
                         .err())
                 .contains("warning: the reserve of topic ledger is only 10KiB", "at least 1MiB");
-        done("produce ledger --count 1 --size 9KiB");
+        runOk("produce ledger --count 1 --size 9KiB");
         await().untilAsserted(() -> assertThat(cluster.run("cluster", "status").out())
                 .contains("topic ledger will reject new messages when its reserve is full"));
-        done("produce ledger --count 1 --size 1KiB");
+        runOk("produce ledger --count 1 --size 1KiB");
 
-        done("raft transfer");
+        runOk("raft transfer");
 
         try (ArgosyClient client = TestClusters.client(cluster.endpoints());
                 Producer producer =
@@ -125,87 +128,87 @@ final class ReserveCommandsTest {
             await().untilAsserted(() -> assertThatThrownBy(() -> producer.send(message))
                     .hasMessageContainingAll("topic ledger rejects new messages", "reserve of 10KiB"));
         }
-        assertThat(done("topic describe ledger -o json").out()).containsPattern("\"maxOffset\" ?: ?2\\b");
+        assertThat(runOk("topic describe ledger -o json").out()).containsPattern("\"maxOffset\" ?: ?2\\b");
         assertThat(cluster.run("cluster", "status").out()).contains("fill its reserve of 10KiB");
 
-        done("consume ledger --group books --count 2");
+        runOk("consume ledger --group books --count 2");
 
-        await().untilAsserted(() -> done("produce ledger -m accepted"));
+        await().untilAsserted(() -> runOk("produce ledger -m accepted"));
     }
 
     @Test
     @Order(4)
     void tenantCanReserveOnlyWithinTheLimitOfItsNamespace() {
-        done("namespace create shop");
-        cluster.done("user", "create", "shop", "--secret-from", secret.toString());
-        done("acl grant shop manage topic:shop%*");
-        done("cluster access on --yes");
+        runOk("namespace create shop");
+        cluster.runOk("user", "create", "shop", "--secret-from", secret.toString());
+        runOk("acl grant shop manage topic:shop%*");
+        runOk("cluster access on --yes");
         String tenant = " --user shop --user-secret-file " + secret;
 
-        assertThat(asUser("topic create shop%orders --reserve 3MiB" + tenant).err())
+        assertThat(runAsUser("topic create shop%orders --reserve 3MiB" + tenant).err())
                 .contains("lacks the permission to manage cluster");
 
-        done("namespace alter shop --reserve 4MiB");
-        assertThat(asUser("topic create shop%orders --reserve 3MiB" + tenant).code())
+        runOk("namespace alter shop --reserve 4MiB");
+        assertThat(runAsUser("topic create shop%orders --reserve 3MiB" + tenant).code())
                 .isZero();
-        assertThat(asUser("topic create shop%mail --reserve 2MiB" + tenant).err())
+        assertThat(runAsUser("topic create shop%mail --reserve 2MiB" + tenant).err())
                 .contains("the reserve of namespace shop is 4MiB", "reserved 3MiB, which leaves 1MiB");
         assertThat(runRejected(CliExitCodes.REJECTED, "namespace alter shop --reserve 2MiB"))
                 .contains("have reserved 3MiB");
-        assertThat(done("namespace list").out()).contains("4MiB");
+        assertThat(runOk("namespace list").out()).contains("4MiB");
 
-        done("namespace alter shop --reserve none");
-        assertThat(asUser("topic alter shop%orders --reserve 4MiB" + tenant).err())
+        runOk("namespace alter shop --reserve none");
+        assertThat(runAsUser("topic alter shop%orders --reserve 4MiB" + tenant).err())
                 .contains("manage cluster");
-        assertThat(asUser("topic alter shop%orders --reserve 1MiB" + tenant).code())
+        assertThat(runAsUser("topic alter shop%orders --reserve 1MiB" + tenant).code())
                 .isZero();
         assertThat(runRejected(CliExitCodes.REJECTED, "namespace alter other --reserve 1MiB"))
                 .contains("no isolated namespace");
-        assertThat(done("audit list -o json").out()).contains("namespace shop reserve bytes 4194304");
+        assertThat(runOk("audit list -o json").out()).contains("namespace shop reserve bytes 4194304");
     }
 
     @Test
     @Order(5)
-    void undeleteTakesNoReserveFromOtherNamespaces() {
+    void undeleteTakesNoReservedSpaceFromOtherNamespaces() {
         String tenant = " --user shop --user-secret-file " + secret;
-        done("namespace alter shop --reserve 3MiB");
-        done("topic create shop%old --queues 1 --reserve 2MiB");
-        done("topic delete shop%old --yes");
-        done("topic alter shop%orders --reserve 3MiB");
-        done("topic alter ledger --reserve none");
+        runOk("namespace alter shop --reserve 3MiB");
+        runOk("topic create shop%old --queues 1 --reserve 2MiB");
+        runOk("topic delete shop%old --yes");
+        runOk("topic alter shop%orders --reserve 3MiB");
+        runOk("topic alter ledger --reserve none");
 
-        assertThat(asUser("topic undelete shop%old" + tenant).err())
+        assertThat(runAsUser("topic undelete shop%old" + tenant).err())
                 .contains("cannot be restored", "the reserve of namespace shop is 3MiB");
 
-        done("topic undelete shop%old");
+        runOk("topic undelete shop%old");
         assertThat(runRejected(CliExitCodes.REJECTED, "topic create large --reserve 16GiB"))
                 .contains("other topics have reserved 3MiB");
     }
 
     @Test
     @Order(6)
-    void everyWayToAddQueuesIsLimitedByTheQuotaAndDeletedTopicsCount() {
-        cluster.done("user", "create", "bank", "--secret-from", secret.toString());
-        done("acl grant bank manage topic:bank-*");
-        done("acl grant bank publish topic:bank-*");
-        done("user alter bank --queues 10");
-        done("topic create bank-deleted --queues 4");
-        done("topic delete bank-deleted --yes");
+    void queueQuotaAppliesToAllOperationsAndCountsDeletedTopics() {
+        cluster.runOk("user", "create", "bank", "--secret-from", secret.toString());
+        runOk("acl grant bank manage topic:bank-*");
+        runOk("acl grant bank publish topic:bank-*");
+        runOk("user alter bank --queues 10");
+        runOk("topic create bank-deleted --queues 4");
+        runOk("topic delete bank-deleted --yes");
         String tenant = " --user bank --user-secret-file " + secret;
 
         await().untilAsserted(() -> assertThat(
-                        asUser("topic create bank-a --queues 4" + tenant).code())
+                        runAsUser("topic create bank-a --queues 4" + tenant).code())
                 .isZero());
-        assertThat(asUser("topic alter bank-a --queues 6" + tenant).code()).isZero();
+        assertThat(runAsUser("topic alter bank-a --queues 6" + tenant).code()).isZero();
 
         for (String line :
                 new String[] {"topic create bank-b --queues 1", "topic alter bank-a --queues 7", "produce bank-c -m x"
                 }) {
-            assertThat(asUser(line + tenant).err()).contains("quota queues: 10", "--queues N");
+            assertThat(runAsUser(line + tenant).err()).contains("quota queues: 10", "--queues N");
         }
     }
 
-    private Run asUser(String line) {
+    private Run runAsUser(String line) {
         return Run.of((line + " -e " + cluster.endpoints()).split(" ", -1));
     }
 }

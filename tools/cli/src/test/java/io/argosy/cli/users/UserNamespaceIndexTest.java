@@ -16,23 +16,23 @@ final class UserNamespaceIndexTest {
             .addGrants(Grant.newBuilder().setUser("bob").setResource("topic:orders"))
             .build());
 
-    private boolean has(String user, String resource) {
-        return index.has(
+    private boolean isInUserNamespace(String user, String resource) {
+        return index.isInUserNamespace(
                 MissingRight.newBuilder().setUser(user).setResource(resource).build());
     }
 
     @Test
-    void permissionsInOtherNamespacesAreDistinguishedFromOwnOnes() {
-        assertThat(has("anna", "group:teama%billing")).isTrue();
-        assertThat(has("anna", "topic:teamb%orders")).isFalse();
-        assertThat(has("anna", "topic:orders")).isFalse();
-        assertThat(has("bob", "topic:payments")).isTrue();
-        assertThat(has("bob", "topic:teamb%orders")).isFalse();
+    void permissionsInOwnAndForeignNamespacesAreDistinguished() {
+        assertThat(isInUserNamespace("anna", "group:teama%billing")).isTrue();
+        assertThat(isInUserNamespace("anna", "topic:teamb%orders")).isFalse();
+        assertThat(isInUserNamespace("anna", "topic:orders")).isFalse();
+        assertThat(isInUserNamespace("bob", "topic:payments")).isTrue();
+        assertThat(isInUserNamespace("bob", "topic:teamb%orders")).isFalse();
     }
 
     /** While a cluster gets its first rights, nothing is known of its users. */
     @Test
     void userWithoutPermissionsHasNoKnownNamespace() {
-        assertThat(has("new", "topic:teamb%orders")).isTrue();
+        assertThat(isInUserNamespace("new", "topic:teamb%orders")).isTrue();
     }
 }

@@ -63,8 +63,9 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
         List<Group> groups = fanOut.groups(admin);
         Map<Group, AlterTopicRequest> requests = groups.size() == 1 && !addsQueues
                 ? Map.of(groups.get(0), request)
-                : requests(currentSettings(admin, fanOut, groups), request, addsQueues, System.currentTimeMillis());
-        TopicChangePlanner.reserveCheck(request)
+                : requestsByGroup(
+                        currentSettings(admin, fanOut, groups), request, addsQueues, System.currentTimeMillis());
+        TopicChangePlanner.reserveCheckRequest(request)
                 .ifPresent(
                         check -> requests.keySet().forEach(brokerGroup -> requireAccepted(admin, brokerGroup, check)));
         List<GroupResult<AlterTopicResponse>> replies = fanOut.change(
@@ -72,8 +73,8 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 List.copyOf(requests.keySet()),
                 brokerGroup -> admin.request(brokerGroup, stub -> stub.alterTopic(requests.get(brokerGroup))));
         TopicSettingsByBrokerGroup after = TopicSettingsByBrokerGroup.of(replies, AlterTopicResponse::getTopic);
-        if (TopicChangePlanner.isCopied(request)) {
-            fanOut.deferUnreachable(after.newest().getChangedMillis());
+        if (TopicChangePlanner.toleratesDownGroups(request)) {
+            fanOut.deferUnreachable(after.newestSettings().getChangedMillis());
         }
         var responses = replies.stream().map(GroupResult::response).toList();
         List<String> notes = new ArrayList<>(SmallReserveWarning.of(request.getName(), request.getReserveBytes()));
@@ -86,8 +87,9 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
     private static void requireAccepted(AdminClient admin, Group brokerGroup, AlterTopicRequest check) {
         TopicInfo result =
                 admin.request(brokerGroup, stub -> stub.alterTopic(check)).getTopic();
-        CommandFailure.rejectIf(TopicChangePlanner.ignoredReserve(check.getReserveBytes(), brokerGroup.name(), result)
-                .map(problem -> "nothing was changed: " + problem));
+        CommandFailure.rejectIf(
+                TopicChangePlanner.ignoredReserveError(check.getReserveBytes(), brokerGroup.name(), result)
+                        .map(problem -> "nothing was changed: " + problem));
     }
 
     private List<String> retentionNote(List<AlterTopicResponse> responses) {
@@ -105,7 +107,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                         DeletedResource.time(topic.getOldRetentionUntilMillis()),
                         tooOld,
                         Durations.format(topic.getOldRetentionMillis()),
-                        ShellQuoting.quoteLast(request.getName())))
+                        ShellQuoting.quoteLastArgument(request.getName())))
                 .stream()
                 .toList();
     }
@@ -118,8 +120,8 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
                 brokerGroup -> admin.forGroup(brokerGroup)
                         .describeTopic(request.getName(), false)
                         .getTopic());
-        if (!TopicChangePlanner.isCopied(request)) {
-            fanOut.requireAll("may have queues of topic " + request.getName() + ", so nothing was changed");
+        if (!TopicChangePlanner.toleratesDownGroups(request)) {
+            fanOut.requireAllAvailable("may have queues of topic " + request.getName() + ", so nothing was changed");
         }
         return new TopicSettingsByBrokerGroup(places);
     }
@@ -129,7 +131,7 @@ public record AlterTopic(AlterTopicRequest request, boolean addsQueues) implemen
      *
      * @param more whether the queue count is added to the current count instead of replacing it
      */
-    static Map<Group, AlterTopicRequest> requests(
+    static Map<Group, AlterTopicRequest> requestsByGroup(
             TopicSettingsByBrokerGroup topic, AlterTopicRequest change, boolean more, long nowMillis) {
         SortedMap<String, TopicInfo> places = new TreeMap<>();
         topic.results().forEach(place -> places.put(place.group().name(), place.response()));

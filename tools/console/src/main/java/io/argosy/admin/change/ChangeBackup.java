@@ -43,7 +43,7 @@ public record ChangeBackup(Action action, Optional<Duration> window, boolean acc
         return new ChangeResult(
                 "BackupChanged",
                 new ListResult<>("Backup", rows, DescribeBackup.FIELDS).json(),
-                summary(names, first) + expiry(rows),
+                summary(names, first) + expiryText(rows),
                 action == Action.ENABLE ? List.of(secretsNote(first)) : List.of());
     }
 
@@ -65,7 +65,7 @@ public record ChangeBackup(Action action, Optional<Duration> window, boolean acc
     }
 
     /** Says when the window begins to delete history, which differs between feature levels. */
-    private String expiry(List<DescribeBackup.Row> rows) {
+    private String expiryText(List<DescribeBackup.Row> rows) {
         if (action != Action.ALTER && action != Action.ENABLE) {
             return "";
         }

@@ -64,7 +64,8 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
             warnIfAttemptsEndBeforeBackoff(fanOut, settings);
         }
         if (request.hasStartsAtEnd()) {
-            fanOut.note("note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
+            fanOut.printNote(
+                    "note: --from has no effect on RocketMQ broadcast consumers, which use setConsumeFromWhere()");
         }
         ObjectNode body = GroupSettingsFormat.FIELDS.addTo(
                 JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(done)), settings);
@@ -78,14 +79,14 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
 
     private void warnIfAttemptsEndBeforeBackoff(BrokerGroupFanOut fanOut, GroupSettingsInfo settings) {
         List<Long> delays = settings.getDelaysMillisList();
-        if (!GroupSettingsFormat.backsOff(settings) || delays.isEmpty()) {
+        if (!GroupSettingsFormat.isBackoffEnabled(settings) || delays.isEmpty()) {
             return;
         }
         long totalMillis = IntStream.range(0, settings.getAttempts() - 1)
                 .mapToLong(retry -> delays.get(Math.min(retry, delays.size() - 1)))
                 .sum();
         if (totalMillis <= BACKOFF_AFTER.toMillis()) {
-            fanOut.note("warning: the first messages of an outage will move to the dead-letter queue. A message"
+            fanOut.printNote("warning: the first messages of an outage will move to the dead-letter queue. A message"
                     + " can use up all its delivery attempts within "
                     + Durations.format(totalMillis)
                     + ", but the consumer group backs off only after every delivery has failed for "
@@ -106,7 +107,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
                     exists,
                     "consumer group " + name + " already exists; use 'argosy group alter' to change its settings");
         } else if (!exists) {
-            fanOut.requireAll("no other broker group has consumer group " + name);
+            fanOut.requireAllAvailable("no other broker group has consumer group " + name);
         }
         return current.change(admin, fanOut, current.respondingGroups(), request);
     }
@@ -133,7 +134,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
         String delays = settings.getDelaysMillisList().stream()
                 .map(millis -> Durations.format(millis))
                 .collect(Collectors.joining(","));
-        String pause = GroupSettingsFormat.paused(settings)
+        String pause = GroupSettingsFormat.settingsIfPaused(settings)
                 .map(now -> System.lineSeparator() + "paused until " + GroupSettingsFormat.pausedUntil(now)
                         + (now.getPauseReason().isEmpty()
                                 ? ""
@@ -142,7 +143,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
         return settings.getAttempts() + " attempts, delays " + delays + ", new topics from "
                 + (settings.getStartsAtEnd() ? "latest" : "earliest") + filterRetentionText(settings)
                 + System.lineSeparator()
-                + (GroupSettingsFormat.backsOff(settings) ? "waits" : "keeps retrying") + " if everything fails"
+                + (GroupSettingsFormat.isBackoffEnabled(settings) ? "waits" : "keeps retrying") + " if everything fails"
                 + ackTimeoutLine(settings)
                 + pause;
     }

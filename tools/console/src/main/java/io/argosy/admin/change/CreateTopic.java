@@ -45,7 +45,7 @@ public record CreateTopic(
 
     /** Returns the topic's settings, or empty if the broker group does not host the topic. */
     public static Optional<TopicInfo> find(AdminClient admin, Group brokerGroup, String name) {
-        return CommandFailure.unlessMissing(
+        return CommandFailure.emptyIfNotFound(
                 () -> admin.forGroup(brokerGroup).describeTopic(name, false).getTopic());
     }
 
@@ -60,27 +60,27 @@ public record CreateTopic(
         TopicSettingsByBrokerGroup topic = TopicSettingsByBrokerGroup.of(responses, CreateTopicResponse::getTopic);
         if (responses.stream().map(GroupResult::response).allMatch(this::existsAsRequested)) {
             if (queues != null && queues != topic.queues()) {
-                fanOut.note(
+                fanOut.printNote(
                         "argosy: topic " + name + " already exists with " + topic.queues() + " queues, not " + queues);
             }
             return ChangeResult.of(topic, List.of());
         }
         for (GroupResult<TopicInfo> part : topic.results()) {
-            checkWhenFull(part.response());
-            CommandFailure.rejectIf(
-                    TopicChangePlanner.ignoredReserve(reserveBytes, part.group().name(), part.response())
-                            .map(problem -> "the topic was created without a reserve: " + problem));
+            checkWhenFullPolicy(part.response());
+            CommandFailure.rejectIf(TopicChangePlanner.ignoredReserveError(
+                            reserveBytes, part.group().name(), part.response())
+                    .map(problem -> "the topic was created without a reserve: " + problem));
             CommandFailure.rejectIf(
                     type == TopicType.TOPIC_TYPE_FIFO && part.response().getType() != type,
                     "topic " + name
                             + " was created as a normal topic instead of a FIFO topic, because the brokers run an older"
                             + " version. Upgrade the brokers, then run 'argosy topic alter --type fifo "
-                            + ShellQuoting.quoteLast(name) + "'");
+                            + ShellQuoting.quoteLastArgument(name) + "'");
             TopicRouteWaiter.awaitRoute(admin.config(), name, part);
         }
         List<String> notes = new ArrayList<>(SmallReserveWarning.of(name, reserveBytes));
-        List<Group> all = fanOut.isSelective() ? BrokerGroupChooser.up(admin.groups()) : candidates;
-        notes.addAll(DeletedResource.Kind.TOPIC.recreationWarnings(admin, fanOut.available(all), List.of(name)));
+        List<Group> all = fanOut.hasGroupSelection() ? BrokerGroupChooser.availableGroups(admin.groups()) : candidates;
+        notes.addAll(DeletedResource.Kind.TOPIC.recreationWarnings(admin, fanOut.availableGroups(all), List.of(name)));
         return ChangeResult.of(topic, notes);
     }
 
@@ -89,7 +89,7 @@ public record CreateTopic(
      * which will respond that it already exists. Otherwise they are the hosts chosen for the new topic.
      */
     private List<Group> targetGroups(AdminClient admin, BrokerGroupFanOut fanOut, List<Group> candidates) {
-        int count = groups != null ? groups : fanOut.isSelective() ? candidates.size() : 1;
+        int count = groups != null ? groups : fanOut.hasGroupSelection() ? candidates.size() : 1;
         boolean fifo = type == TopicType.TOPIC_TYPE_FIFO;
         CommandFailure.rejectIf(fifo && count > 1, "a topic of type fifo " + TopicChangePlanner.FIFO_IN_ONE);
         CommandFailure.usageIf(
@@ -107,10 +107,10 @@ public record CreateTopic(
         if (!hosts.isEmpty()) {
             return hosts;
         }
-        List<Group> takers = BrokerGroupChooser.hostsFor(
+        List<Group> takers = BrokerGroupChooser.candidatesForTopic(
                 name, found.stream().map(GroupResult::group).toList());
         if (fifo || takers.size() < count) {
-            fanOut.requireAll(
+            fanOut.requireAllAvailable(
                     fifo
                             ? "may already have the topic, and a FIFO topic in two broker groups would lose its ordering"
                             : "too few other broker groups are available");
@@ -149,12 +149,13 @@ public record CreateTopic(
      * Fails if the topic was created without the requested {@code --when-full} policy, which older brokers silently
      * ignore.
      */
-    private void checkWhenFull(TopicInfo topic) {
+    private void checkWhenFullPolicy(TopicInfo topic) {
         if (whenFull == WhenFull.WHEN_FULL_REFUSE && topic.getWhenFull() != whenFull) {
             throw CommandFailure.rejected("topic " + topic.getName()
                     + " was created, but --when-full was ignored because the brokers run an older version. When"
                     + " the log is full, the topic deletes its oldest messages. Upgrade the brokers, then run"
-                    + " 'argosy topic alter --when-full refuse " + ShellQuoting.quoteLast(topic.getName()) + "'");
+                    + " 'argosy topic alter --when-full refuse " + ShellQuoting.quoteLastArgument(topic.getName())
+                    + "'");
         }
     }
 }

@@ -31,7 +31,7 @@ public final class GroupSettingsByBrokerGroup {
         return new GroupSettingsByBrokerGroup(fanOut.query(
                 admin,
                 groups,
-                brokerGroup -> CommandFailure.unlessMissing(() -> admin.forGroup(brokerGroup)
+                brokerGroup -> CommandFailure.emptyIfNotFound(() -> admin.forGroup(brokerGroup)
                         .describeGroup(name)
                         .getSettings()
                         .getOwn())));
@@ -63,7 +63,7 @@ public final class GroupSettingsByBrokerGroup {
     ConfigureGroupRequest request(Group brokerGroup, ConfigureGroupRequest change, long nowMillis) {
         List<ConfigureGroupRequest> all =
                 settings.values().stream().flatMap(Optional::stream).toList();
-        return SettingsRequestBuilder.ofGroup(change, settingsIn(brokerGroup), all, nowMillis).toBuilder()
+        return SettingsRequestBuilder.configureGroupRequest(change, settingsIn(brokerGroup), all, nowMillis).toBuilder()
                 .setCreate(change.getCreate() || (settingsIn(brokerGroup).isEmpty() && !all.isEmpty()))
                 .build();
     }
@@ -100,7 +100,7 @@ public final class GroupSettingsByBrokerGroup {
                         .map(client -> ControlCharEscaper.escape(client.getClientId()))
                         .distinct()
                         .toList();
-        fanOut.requireAll(consequence);
+        fanOut.requireAllAvailable(consequence);
         CommandFailure.rejectIf(
                 !consumers.isEmpty(),
                 "cannot delete consumer group " + name + " because its consumers are connected: "

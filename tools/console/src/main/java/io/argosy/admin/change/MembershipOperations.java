@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 public final class MembershipOperations {
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(200);
-    private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long REPORT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * Rejection reasons that usually clear within moments: a new leader has not contacted its followers yet, or the
@@ -52,7 +52,7 @@ public final class MembershipOperations {
     private static final List<String> MAY_HIDE_UNKNOWN =
             List.of("", "UNKNOWN_REPLICA", "TERM_NOT_OPEN", "CHANGE_UNDER_WAY", "TRANSFER_UNDER_WAY");
 
-    private static final List<String> CATCHING_UP = List.of(
+    private static final List<String> CATCH_UP_REASONS = List.of(
             "NOT_CAUGHT_UP",
             "HOLLOW",
             "UNREACHABLE",
@@ -88,13 +88,13 @@ public final class MembershipOperations {
      * A membership or leadership request, with functions that extract the status and rejection reason from its
      * response.
      *
-     * @param done the rejection reason that a retry gets if an earlier attempt has already applied the change
+     * @param alreadyDoneReason the rejection reason that a retry gets if an earlier attempt has already applied the change
      */
     private record ChangeRequest<T>(
             Function<AdminBlockingStub, T> call,
             Function<T, AdminStatus> status,
             Function<T, String> reason,
-            String done) {}
+            String alreadyDoneReason) {}
 
     /**
      * Which rejections to retry, and for how long.
@@ -112,7 +112,7 @@ public final class MembershipOperations {
         private AdminCode code = AdminCode.ADMIN_CODE_OK;
         private String reason = "";
         /** Whether an attempt ended with an unknown outcome, so that the change may have been applied. */
-        private boolean maybeDone;
+        private boolean outcomeUnknown;
 
         RetryingRequest(ChangeRequest<T> request, RetryPolicy policy) {
             this.request = request;
@@ -124,7 +124,7 @@ public final class MembershipOperations {
             // Normally all attempts together must finish within one request timeout. A retry policy with its own time
             // limit, such as waiting for a replica to catch up, instead gives each attempt a full request timeout.
             return policy.timeout.equals(admin.timeout())
-                    ? admin.inOneTimeout(() -> retryLoop(admin, group))
+                    ? admin.withSharedTimeout(() -> retryLoop(admin, group))
                     : retryLoop(admin, group);
         }
 
@@ -138,7 +138,7 @@ public final class MembershipOperations {
                 try {
                     return Optional.of(admin.requestOnce(group, this::attempt, request.status));
                 } catch (CommandFailure e) {
-                    if (maybeDone && !reason.isEmpty() && reason.equals(request.done)) {
+                    if (outcomeUnknown && !reason.isEmpty() && reason.equals(request.alreadyDoneReason)) {
                         return Optional.empty();
                     }
                     long now = policy.nanoClock.getAsLong();
@@ -155,7 +155,7 @@ public final class MembershipOperations {
                     // is printed once, as the final error.
                     if (policy.retryableReasons.contains(reason)
                             && !problem.equals(reported)
-                            && now - reportedNanos >= REPORT_NANOS) {
+                            && now - reportedNanos >= REPORT_INTERVAL_NANOS) {
                         policy.progress.accept(problem);
                         reported = problem;
                         reportedNanos = now;
@@ -170,11 +170,11 @@ public final class MembershipOperations {
                 T response = request.call.apply(stub);
                 code = request.status.apply(response).getCode();
                 reason = request.reason.apply(response);
-                maybeDone |= code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
+                outcomeUnknown |= code == AdminCode.ADMIN_CODE_UNKNOWN_OUTCOME;
                 return response;
             } catch (StatusRuntimeException e) {
                 // The request may have arrived before the connection broke or the deadline passed.
-                maybeDone = true;
+                outcomeUnknown = true;
                 throw e;
             }
         }
@@ -189,7 +189,7 @@ public final class MembershipOperations {
     /** Returns an error that explains why there is no leader, or empty if there is a leader or no replica responds. */
     private static Optional<CommandFailure> noLeaderFailure(AdminClient admin, Group group) {
         List<DescribeReplicaResponse> responses = admin.describeAll(group);
-        return NoLeaderDiagnosis.mostCurrent(responses)
+        return NoLeaderDiagnosis.mostReliableStatus(responses)
                 .filter(status -> !NoLeaderDiagnosis.isLeader(status))
                 .map(status -> CommandFailure.unreachable(
                         "broker group " + group.name() + " has " + NoLeaderDiagnosis.problem(status, responses)));
@@ -205,7 +205,7 @@ public final class MembershipOperations {
             AdminClient admin, Group group, AddLearner learner, boolean adminGiven, Supplier<String> defaultPeer) {
         // Check that the right replica listens at the admin address, because the leader verifies only the peer address.
         if (adminGiven) {
-            checkAdmin(admin, learner.getReplicaId(), learner.getAdminAddress());
+            checkAdminAddress(admin, learner.getReplicaId(), learner.getAdminAddress());
         }
         ChangeMembershipRequest request =
                 ChangeMembershipRequest.newBuilder().setAddLearner(learner).build();
@@ -219,7 +219,7 @@ public final class MembershipOperations {
             }
             // The leader could not reach the peer address. Find out whether the operator passed an admin port by
             // mistake; if not, rethrow the leader's error.
-            Optional<Integer> who = CommandFailure.tolerating(
+            Optional<Integer> who = CommandFailure.emptyOnFailure(
                     any -> true,
                     () -> admin.describeAt(learner.getPeerAddress()).getReplicaId());
             if (who.isPresent()) {
@@ -231,7 +231,7 @@ public final class MembershipOperations {
         }
     }
 
-    private static void checkAdmin(AdminClient admin, int id, String address) {
+    private static void checkAdminAddress(AdminClient admin, int id, String address) {
         int found;
         try {
             found = admin.describeAt(address).getReplicaId();
@@ -309,7 +309,7 @@ public final class MembershipOperations {
         } catch (CommandFailure e) {
             // Treat the rejection "the target is already the leader" as success. Otherwise a script that retries the
             // leadership transfer until it succeeds would never end.
-            if (!retrying.reason.equals(asked.done())) {
+            if (!retrying.reason.equals(asked.alreadyDoneReason())) {
                 throw e;
             }
         }
@@ -325,7 +325,7 @@ public final class MembershipOperations {
         ChangeMembershipRequest request =
                 ChangeMembershipRequest.newBuilder().setPromoteId(id).build();
         RetryPolicy policy =
-                wait.isZero() ? defaultRetry(admin) : new RetryPolicy(CATCHING_UP, wait, nanoClock, progress);
+                wait.isZero() ? defaultRetry(admin) : new RetryPolicy(CATCH_UP_REASONS, wait, nanoClock, progress);
         new RetryingRequest<>(change(request, "ALREADY_VOTER"), policy).run(admin, group);
     }
 }

@@ -109,7 +109,7 @@ public record RedriveDeadLetters(
             if (!e.isRejected()) {
                 throw e;
             }
-            fanOut.note("note: cannot list the other consumer groups of topic " + ControlCharEscaper.escape(topic)
+            fanOut.printNote("note: cannot list the other consumer groups of topic " + ControlCharEscaper.escape(topic)
                     + ": " + e.getMessage());
             return List.of();
         }
@@ -118,7 +118,7 @@ public record RedriveDeadLetters(
     private RedriveOrderIterator deadLetters(AdminClient admin, Group brokerGroup) {
         RedriveOrderIterator deadLetters = new RedriveOrderIterator(
                 (queueId, from) -> page(admin, brokerGroup, queueId, from), RedriveOrderIterator.IN_ORDER_MAX);
-        if (deadLetters.isUnknown()) {
+        if (deadLetters.isDlqMissing()) {
             admin.forGroup(brokerGroup).describeGroup(group); // Fails if the consumer group does not exist.
         }
         return deadLetters;

@@ -50,7 +50,7 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
         List<GroupResult<SeekGroupResponse>> parts =
                 fanOut.send(admin, targetGroups(admin, fanOut), stub -> stub.seekGroup(request));
         if (parts.stream().allMatch(part -> part.response().getConsumersUnknown())) {
-            fanOut.note("note: the broker has not seen consumer group " + group + " read " + topic + ". If its"
+            fanOut.printNote("note: the broker has not seen consumer group " + group + " read " + topic + ". If its"
                     + " consumers are RocketMQ broadcast consumers, this command has no effect on them: edit or"
                     + " delete their offsets.json under ~/.rocketmq_offsets instead");
         }
@@ -90,7 +90,7 @@ public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChan
         if (request.hasQueueId() || request.hasOffset()) {
             // A queue number or offset is meaningful only within one broker group. So all broker groups must have
             // responded, and exactly one of them may host the topic.
-            fanOut.requireAll("may have the queue");
+            fanOut.requireAllAvailable("may have the queue");
             return List.of(AdminClient.requireSingle(hosts));
         }
         if (admin.groups().size() > 1 && !request.getDryRun()) {

@@ -29,14 +29,14 @@ public record SendMessage(Message message, Compression compression) implements C
 
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
-        return send(admin.config(), fanOut::note);
+        return send(admin.config(), fanOut::printNote);
     }
 
     /** Sends the message through the ordinary client, so that no admin credentials are needed. */
     public ChangeResult send(ClusterConnectionConfig cluster, Consumer<String> notes) {
         String topic = message.topic();
         try (RetryingClusterClient client = cluster.client()) {
-            Optional<String> created = newTopic(client, topic, cluster);
+            Optional<String> created = topicToAutoCreate(client, topic, cluster);
             SendReceipt receipt;
             try (Producer producer = client.producer().compression(compression).build()) {
                 receipt = producer.send(message);
@@ -79,7 +79,7 @@ public record SendMessage(Message message, Compression compression) implements C
      * Returns the topic's full name if it does not exist yet, so that the send will auto-create it. The user is told
      * about that, because the name may be mistyped.
      */
-    public static Optional<String> newTopic(
+    public static Optional<String> topicToAutoCreate(
             RetryingClusterClient client, String topic, ClusterConnectionConfig cluster) {
         try {
             long unused = client.request(

@@ -19,6 +19,6 @@ final class SmallReserveWarning {
         }
         return List.of("warning: the reserve of topic " + topic + " is only " + TextFormatting.size(reserveBytes)
                 + ", which a single message or batch can fill. Use at least " + USEFUL_MEBIBYTES_MIN
-                + "MiB: argosy topic alter --reserve SIZE " + ShellQuoting.quoteLast(topic));
+                + "MiB: argosy topic alter --reserve SIZE " + ShellQuoting.quoteLastArgument(topic));
     }
 }

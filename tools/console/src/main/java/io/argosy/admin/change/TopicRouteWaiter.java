@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 public final class TopicRouteWaiter {
 
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
-    private static final long PAUSE_NANOS = Duration.ofMillis(20).toNanos();
+    private static final long POLL_NANOS = Duration.ofMillis(20).toNanos();
 
     private TopicRouteWaiter() {}
 
@@ -26,12 +26,12 @@ public final class TopicRouteWaiter {
         String where = place.group().name();
         int queues = place.response().getQueueCount();
         long startNanos = System.nanoTime();
-        while (!isKnown(cluster, topic, where, queues) && System.nanoTime() - startNanos < TIMEOUT_NANOS) {
-            LockSupport.parkNanos(PAUSE_NANOS);
+        while (!hasRoute(cluster, topic, where, queues) && System.nanoTime() - startNanos < TIMEOUT_NANOS) {
+            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 
-    private static boolean isKnown(ClusterConnectionConfig cluster, String topic, String where, int queues) {
+    private static boolean hasRoute(ClusterConnectionConfig cluster, String topic, String where, int queues) {
         // Use a new client for each check, because clients cache routes.
         try (RetryingClusterClient client = cluster.client()) {
             int last = client.requestOnce(asked -> asked.queues(topic)).stream()

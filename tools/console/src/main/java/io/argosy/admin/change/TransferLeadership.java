@@ -13,19 +13,19 @@ import java.util.Optional;
 /**
  * Transfers the leadership of one broker group.
  *
- * @param to the ID of the new leader; 0 for the most suitable replica
+ * @param targetId the ID of the new leader; 0 for the most suitable replica
  */
-public record TransferLeadership(int to) implements ClusterChange {
+public record TransferLeadership(int targetId) implements ClusterChange {
 
     @Override
     public ChangeResult apply(AdminClient admin, BrokerGroupFanOut fanOut) {
         Group group = AdminClient.requireSingle(fanOut.groups(admin));
-        MembershipOperations.transfer(admin, group, to);
+        MembershipOperations.transfer(admin, group, targetId);
         DescribeReplicaResponse status = admin.describe(group);
         return new ChangeResult(
                 "LeadershipTransferred",
                 JsonDocuments.object().put("replicaId", status.getLeaderId()),
-                describeTransfer(to, status));
+                describeTransfer(targetId, status));
     }
 
     /**

@@ -75,26 +75,26 @@ public record UndoDeletion(
         String name = newName.isEmpty() ? originalName : newName;
         Map<Group, DeletedResource> parts = new LinkedHashMap<>();
         List<DeletedResource> all = kind.find(admin, fanOut, originalName);
-        fanOut.requireAll("so nothing was restored");
+        fanOut.requireAllAvailable("so nothing was restored");
         matchingDeletions(all).forEach(part -> parts.put(part.brokerGroup(), part));
         List<Group> groups = fanOut.groups(admin);
         if (kind == Kind.GROUP) {
             GroupSettingsByBrokerGroup.requireNoConsumers(admin, fanOut, groups, name, "so nothing was restored");
         }
         List<GroupResult<CurrentNameHolder>> others = currentNameHolders(admin, fanOut, groups, name);
-        fanOut.requireAll("so nothing was restored");
+        fanOut.requireAllAvailable("so nothing was restored");
         List<GroupResult<CurrentNameHolder>> permanently =
                 others.stream().filter(other -> !other.response().restorable()).toList();
         CommandFailure.rejectIf(
                 !permanently.isEmpty(),
                 "the name is taken in " + BrokerGroupFanOut.names(permanently) + ", so nothing was restored: "
-                        + notRestorable(name)
+                        + notRestorableText(name)
                         + ". Run 'argosy raft features' to see why the feature level has not risen, or use --as NAME"
                         + " to restore under another name");
         CommandFailure.rejectIf(
                 !others.isEmpty() && !replace,
                 "the name is taken: another " + kind.label + " " + name
-                        + (kind == Kind.TOPIC ? " has " + messages(sum(others)) : " exists")
+                        + (kind == Kind.TOPIC ? " has " + messages(totalMessages(others)) : " exists")
                         + (groups.size() > 1 ? " in " + BrokerGroupFanOut.names(others) : "")
                         + ". Use --replace to delete the one that has the name now (restorable for 24 hours), or use"
                         + " --as NAME to restore under another name");
@@ -123,7 +123,7 @@ public record UndoDeletion(
             // First do a dry run in every broker group, so that the restore does not succeed in only some of them. A
             // broker group may reject it because of consumers that only it can see.
             fanOut.query(admin, places, brokerGroup -> ask.apply(brokerGroup, true));
-            fanOut.requireAll("so nothing was restored");
+            fanOut.requireAllAvailable("so nothing was restored");
         }
         List<GroupResult<RestoreResult>> restored =
                 fanOut.change(admin, places, brokerGroup -> ask.apply(brokerGroup, false));
@@ -133,7 +133,7 @@ public record UndoDeletion(
         List<Group> elsewhere =
                 groups.stream().filter(group -> !parts.containsKey(group)).toList();
         if (replace && !elsewhere.isEmpty()) {
-            deleteOthers(admin, fanOut, elsewhere, name);
+            deleteNameHolders(admin, fanOut, elsewhere, name);
         }
         reportStillDeleted(fanOut, all, elsewhere);
         restored.forEach(part -> parts.remove(part.group()));
@@ -189,7 +189,7 @@ public record UndoDeletion(
         }
         for (DeletedResource part : deleted.get(0).withRelatedDeletions(deleted)) {
             CommandFailure.rejectIf(
-                    holders.stream().anyMatch(holder -> isOlder(holder, part)),
+                    holders.stream().anyMatch(holder -> isOlderThanDeleted(holder, part)),
                     kind.label + " " + name
                             + " has already been restored, and --replace would delete it again. Nothing was changed. To"
                             + " replace it anyway, look up the ID of the deletion with 'argosy " + kind.command
@@ -201,7 +201,7 @@ public record UndoDeletion(
      * Returns whether the existing topic or consumer group is older than the deleted one of the same name. Timestamps
      * are compared, and also IDs if both are in the same broker group.
      */
-    private static boolean isOlder(GroupResult<CurrentNameHolder> holder, DeletedResource deleted) {
+    private static boolean isOlderThanDeleted(GroupResult<CurrentNameHolder> holder, DeletedResource deleted) {
         CurrentNameHolder current = holder.response();
         boolean sameBrokerGroup =
                 holder.group().name().equals(deleted.brokerGroup().name());
@@ -215,22 +215,23 @@ public record UndoDeletion(
      * Deletes the topic or consumer group with this name in the given broker groups, which took no part in the restore.
      * Looks the name up afresh, because a client may have auto-created it in the meantime.
      */
-    private void deleteOthers(AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, String name) {
+    private void deleteNameHolders(AdminClient admin, BrokerGroupFanOut fanOut, List<Group> groups, String name) {
         List<Group> safe = new ArrayList<>();
         for (GroupResult<CurrentNameHolder> other : currentNameHolders(admin, fanOut, groups, name)) {
             if (other.response().restorable()) {
                 safe.add(other.group());
             } else {
-                fanOut.skip("broker group " + other.group().name(), CommandFailure.rejected(notRestorable(name)));
+                fanOut.reportSkipped(
+                        "broker group " + other.group().name(), CommandFailure.rejected(notRestorableText(name)));
             }
         }
         if (!safe.isEmpty()) {
             fanOut.change(
-                    admin, safe, brokerGroup -> CommandFailure.unlessMissing(() -> delete(admin, brokerGroup, name)));
+                    admin, safe, brokerGroup -> CommandFailure.emptyIfNotFound(() -> delete(admin, brokerGroup, name)));
         }
     }
 
-    private String notRestorable(String name) {
+    private String notRestorableText(String name) {
         return "the feature level there is below 9, so --replace would delete the other " + kind.label + " " + name
                 + " permanently";
     }
@@ -252,7 +253,7 @@ public record UndoDeletion(
                 .query(
                         admin,
                         groups,
-                        brokerGroup -> CommandFailure.unlessMissing(() -> describe(admin, brokerGroup, name)))
+                        brokerGroup -> CommandFailure.emptyIfNotFound(() -> describe(admin, brokerGroup, name)))
                 .stream()
                 .filter(part -> part.response().isPresent())
                 .map(part -> part.map(Optional::orElseThrow))
@@ -273,13 +274,13 @@ public record UndoDeletion(
                 .sorted()
                 .collect(Collectors.joining(","));
         if (!where.isEmpty()) {
-            fanOut.note("note: a " + kind.label + " " + originalName + " was deleted in " + where
+            fanOut.printNote("note: a " + kind.label + " " + originalName + " was deleted in " + where
                     + " at a different time and was not restored; to restore it too, run: "
-                    + kind.undeleteCommand("--broker-group " + where + asOption(), originalName));
+                    + kind.undeleteCommand("--broker-group " + where + newNameOption(), originalName));
         }
     }
 
-    private String asOption() {
+    private String newNameOption() {
         return newName.isEmpty() ? "" : " --as=" + ShellQuoting.quote(newName);
     }
 
@@ -288,8 +289,8 @@ public record UndoDeletion(
      * simply be repeated, because it would find the name taken in the broker groups where it succeeded.
      */
     private void reportRemainingSteps(BrokerGroupFanOut fanOut, String left) {
-        String options = "--replace --broker-group " + left + asOption();
-        fanOut.note("note: the restore did not complete in " + left + "; run '"
+        String options = "--replace --broker-group " + left + newNameOption();
+        fanOut.printNote("note: the restore did not complete in " + left + "; run '"
                 + kind.undeleteCommand(options, originalName) + "' to finish");
     }
 
@@ -318,7 +319,7 @@ public record UndoDeletion(
                     .append(String.join(", ", progress));
         }
         if (!replaced.isEmpty()) {
-            long others = sum(replaced);
+            long others = totalMessages(replaced);
             text.append(System.lineSeparator())
                     .append(
                             kind == Kind.TOPIC
@@ -354,7 +355,7 @@ public record UndoDeletion(
         return TextFormatting.count(number, "message");
     }
 
-    private static long sum(List<GroupResult<CurrentNameHolder>> others) {
+    private static long totalMessages(List<GroupResult<CurrentNameHolder>> others) {
         return others.stream().mapToLong(other -> other.response().messages()).sum();
     }
 }

@@ -41,7 +41,7 @@ public record ColumnLayout(
         return new ColumnLayout(position, dropOrder, true, handle, hiddenIfEmpty, placeholder, name);
     }
 
-    public ColumnLayout orElse(String cell) {
+    public ColumnLayout withPlaceholder(String cell) {
         return new ColumnLayout(position, dropOrder, text, handle, hiddenIfEmpty, cell, name);
     }
 }

@@ -20,7 +20,7 @@ public final class ControlCharEscaper extends FilterWriter {
      * Returns a writer that escapes control characters before they reach the terminal. Line feeds and tabs pass
      * unchanged, because the output's layout needs them.
      */
-    public static PrintWriter escaping(PrintWriter out) {
+    public static PrintWriter escapingWriter(PrintWriter out) {
         return new PrintWriter(new ControlCharEscaper(out));
     }
 

@@ -8,13 +8,13 @@ import java.util.regex.Pattern;
 /** Parses and formats durations such as {@code 500ms} and {@code 2h}. */
 public final class Durations {
 
-    private static final Pattern TEXT = Pattern.compile("(\\d{1,15}(?=ms)|\\d{1,9})(ms|s|m|h|d)");
+    private static final Pattern DURATION_PATTERN = Pattern.compile("(\\d{1,15}(?=ms)|\\d{1,9})(ms|s|m|h|d)");
 
     private Durations() {}
 
     /** Parses a duration, or returns empty if the text is invalid. */
     public static Optional<Duration> parse(String text) {
-        Matcher matcher = TEXT.matcher(text);
+        Matcher matcher = DURATION_PATTERN.matcher(text);
         if (!matcher.matches()) {
             return Optional.empty();
         }

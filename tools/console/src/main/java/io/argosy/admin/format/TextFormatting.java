@@ -16,7 +16,7 @@ public final class TextFormatting {
     }
 
     /** Formats a count as the subject of a passive sentence, such as "1 message was" or "5,000 messages were". */
-    public static String countWere(long value, String noun) {
+    public static String countWithVerb(long value, String noun) {
         return count(value, noun) + (value == 1 ? " was" : " were");
     }
 
@@ -61,7 +61,7 @@ public final class TextFormatting {
      * Formats names as the final arguments of a shell command. Quotes special characters, and inserts {@code --} if a
      * name starts with a dash.
      */
-    public static String last(String... names) {
+    public static String trailingArgs(String... names) {
         StringBuilder words = new StringBuilder();
         boolean dash = false;
         for (String name : names) {

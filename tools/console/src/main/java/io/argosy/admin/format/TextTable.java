@@ -20,7 +20,7 @@ public final class TextTable {
     /** With {@link #UNLIMITED} width, a longer text shifts the rest of its own row instead of widening all rows. */
     private static final int ALIGNED_TEXT_MAX = 100;
 
-    private static final String GAP = "  ";
+    private static final String COLUMN_GAP = "  ";
     /** The minimum width to which a text column shrinks on a narrow terminal. */
     private static final int TEXT_COLUMNS_MIN = 20;
 
@@ -39,7 +39,7 @@ public final class TextTable {
                     : width;
         }
 
-        Column narrowed(int columns) {
+        Column withWidth(int columns) {
             return new Column(heading, index, number, columns);
         }
     }
@@ -80,14 +80,14 @@ public final class TextTable {
      */
     public static String of(List<Heading> headings, List<List<String>> rows, int columnsMax) {
         TextTable table = new TextTable(headings, rows, columnsMax);
-        table.fit();
+        table.fitToWidth();
         StringBuilder text = new StringBuilder();
         table.print(headings.stream().map(Heading::title).toList(), text);
         rows.forEach(row -> table.print(row, text));
         return text.toString();
     }
 
-    private void fit() {
+    private void fitToWidth() {
         if (isTooWide()) {
             overflowColumn = columns.stream()
                     .filter(column -> column.heading.layout().handle())
@@ -104,7 +104,7 @@ public final class TextTable {
                         columns.remove(column);
                     }
                 });
-        narrowTexts();
+        shrinkTextColumns();
     }
 
     private boolean isTooWide() {
@@ -112,14 +112,14 @@ public final class TextTable {
     }
 
     private int total(ToIntFunction<Column> width) {
-        return columns.stream().mapToInt(width).sum() + GAP.length() * (columns.size() - 1);
+        return columns.stream().mapToInt(width).sum() + COLUMN_GAP.length() * (columns.size() - 1);
     }
 
     /**
      * Narrows the widest wrappable column by one character at a time until the table fits the terminal. Gives up once
      * all such columns are at their minimum width.
      */
-    private void narrowTexts() {
+    private void shrinkTextColumns() {
         for (int total = total(Column::width); total > columnsMax; total--) {
             Optional<Column> widest = columns.stream()
                     .filter(column -> column.width > column.widthMin())
@@ -127,7 +127,7 @@ public final class TextTable {
             if (widest.isEmpty()) {
                 return;
             }
-            columns.set(columns.indexOf(widest.get()), widest.get().narrowed(widest.get().width - 1));
+            columns.set(columns.indexOf(widest.get()), widest.get().withWidth(widest.get().width - 1));
         }
     }
 
@@ -144,12 +144,12 @@ public final class TextTable {
             for (int i = 0; i < cells.size(); i++) {
                 String part = at < cells.get(i).size() ? cells.get(i).get(at) : "";
                 String space = " ".repeat(Math.max(0, columns.get(i).width - width(part)));
-                line.append(columns.get(i).number ? space + part : part + space).append(GAP);
+                line.append(columns.get(i).number ? space + part : part + space).append(COLUMN_GAP);
             }
             text.append(line.toString().stripTrailing()).append(System.lineSeparator());
         }
         overflowColumn.ifPresent(
-                column -> text.append(GAP).append(row.get(column.index)).append(System.lineSeparator()));
+                column -> text.append(COLUMN_GAP).append(row.get(column.index)).append(System.lineSeparator()));
     }
 
     /** Wraps a cell at spaces, or within a word that is longer than the column. */

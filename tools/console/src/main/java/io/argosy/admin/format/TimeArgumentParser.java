@@ -33,14 +33,14 @@ public final class TimeArgumentParser {
             return Optional.of(today.minusDays(1).atStartOfDay(zone).toInstant());
         }
         Optional<Duration> ago = Durations.parse(text.startsWith("-") ? text.substring(1) : text);
-        return ago.isPresent() ? ago.map(now::minus) : exact(text).or(() -> local(text, today, zone));
+        return ago.isPresent() ? ago.map(now::minus) : parseWithOffset(text).or(() -> parseLocal(text, today, zone));
     }
 
     /**
      * Parses a date or time in the local time zone. The date defaults to today and the year to the current year, so
      * that times copied from the web console are accepted.
      */
-    private static Optional<Instant> local(String text, LocalDate today, ZoneId zone) {
+    private static Optional<Instant> parseLocal(String text, LocalDate today, ZoneId zone) {
         String whole = text.replaceFirst("^\\d\\d:", today + "T$0")
                 .replaceFirst("^\\d\\d-\\d\\d\\b", today.getYear() + "-$0")
                 .replace(' ', 'T');
@@ -55,7 +55,7 @@ public final class TimeArgumentParser {
     }
 
     /** Parses a time with a zone offset, or returns empty if the text is invalid. */
-    public static Optional<Instant> exact(String text) {
+    public static Optional<Instant> parseWithOffset(String text) {
         try {
             return Optional.of(OffsetDateTime.parse(text.replace(' ', 'T')).toInstant());
         } catch (DateTimeParseException e) {

@@ -52,7 +52,7 @@ public record AggregatedGroupStats(
      * The age in seconds that a message must reach before it is reported as waiting for an offline consumer. A younger
      * message is probably about to be delivered.
      */
-    private static final double WAITING_SECONDS = 2;
+    private static final double REPORT_AGE_SECONDS = 2;
 
     /**
      * The cumulative message counts of a consumer group in one topic. The difference between two samples gives the
@@ -127,8 +127,9 @@ public record AggregatedGroupStats(
                         || row.figures().getTopicsList().contains(topic))
                 .toList();
         boolean separate = reading.stream()
-                .allMatch(row -> row.in(topic).isPresent() || row.figures().getTopicsCount() <= 1);
-        return of(reading.stream().map(row -> row.narrowedTo(topic)).toList(), separate);
+                .allMatch(row ->
+                        row.topicStats(topic).isPresent() || row.figures().getTopicsCount() <= 1);
+        return of(reading.stream().map(row -> row.forTopic(topic)).toList(), separate);
     }
 
     /**
@@ -163,7 +164,7 @@ public record AggregatedGroupStats(
             }
             if (clients > 0
                     && sum(parts, GroupTopicFigures::getAbsentFilters) > 0
-                    && unread.seconds >= WAITING_SECONDS) {
+                    && unread.seconds >= REPORT_AGE_SECONDS) {
                 withoutFilter.put(topic, unread.lag - unread.inFlight);
             }
         });
@@ -187,10 +188,10 @@ public record AggregatedGroupStats(
                         GroupFigures::getPendingRetries),
                 withoutFilter,
                 clients,
-                all(rows, GroupFigures::getRefusedFiltersList).stream()
+                collectItems(rows, GroupFigures::getRefusedFiltersList).stream()
                         .distinct()
                         .toList(),
-                distinctConflicts(all(rows, GroupFigures::getConflictsList)));
+                distinctConflicts(collectItems(rows, GroupFigures::getConflictsList)));
     }
 
     /**
@@ -211,7 +212,7 @@ public record AggregatedGroupStats(
         return List.copyOf(once.values());
     }
 
-    private static <T> List<T> all(List<GroupStatsSample> rows, Function<GroupFigures, List<T>> items) {
+    private static <T> List<T> collectItems(List<GroupStatsSample> rows, Function<GroupFigures, List<T>> items) {
         return rows.stream().flatMap(row -> items.apply(row.figures()).stream()).toList();
     }
 

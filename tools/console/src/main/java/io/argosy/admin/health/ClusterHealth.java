@@ -31,14 +31,14 @@ import java.util.stream.Collectors;
 public record ClusterHealth(List<HealthIssue> issues) {
 
     public ClusterHealth {
-        issues = HealthIssue.worstFirst(issues);
+        issues = HealthIssue.sortBySeverity(issues);
     }
 
     public static ClusterHealth of(ClusterDescription cluster, List<ObservedReplica> observed) {
         List<HealthIssue> issues = new ArrayList<>();
         if (cluster.groups().isEmpty()) {
             issues.add(new HealthIssue(
-                    HealthIssueKind.NO_BROKER, "", MissingTopicErrors.NO_GROUP + MissingTopicErrors.NEXT_STEP));
+                    HealthIssueKind.NO_BROKER, "", MissingTopicErrors.NO_GROUP_TEXT + MissingTopicErrors.FIX_HINT));
         }
         cluster.groups().forEach(group -> issues.addAll(of(group, observed)));
         observed.stream()
@@ -95,7 +95,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
     /** Returns the issues that make {@code cluster status} exit with code 5. */
     public List<String> problems() {
         return issues.stream()
-                .filter(issue -> issue.kind().failsStatus())
+                .filter(issue -> issue.kind().affectsExitCode())
                 .map(HealthIssue::line)
                 .toList();
     }
@@ -104,7 +104,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
     public List<String> notes() {
         List<HealthIssue> shown = HealthIssue.limitForDisplay(issues);
         List<String> notes = shown.stream()
-                .filter(issue -> !issue.kind().failsStatus())
+                .filter(issue -> !issue.kind().affectsExitCode())
                 .map(HealthIssue::line)
                 .collect(Collectors.toCollection(ArrayList::new));
         if (shown.size() < issues.size()) {
@@ -179,7 +179,8 @@ public record ClusterHealth(List<HealthIssue> issues) {
             replica.status().stream()
                     .filter(status -> !NoLeaderDiagnosis.isEmpty(status))
                     .flatMap(status -> status.getNameServersList().stream())
-                    .filter(server -> server.getState().equals("UNREACHABLE") && !ClusterSecretCheck.rejects(server))
+                    .filter(server ->
+                            server.getState().equals("UNREACHABLE") && !ClusterSecretCheck.rejectsSecret(server))
                     .forEach(server -> {
                         unreachable
                                 .computeIfAbsent(server.getAddress(), address -> new ArrayList<>())
@@ -252,7 +253,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
 
     private static List<HealthIssue> of(
             ObservedReplica replica, DescribeReplicaResponse status, List<ObservedReplica> observed) {
-        if (replica.lostItsStore(observed)) {
+        if (replica.hasLostData(observed)) {
             return List.of(replica.issue(
                     HealthIssueKind.DATA_LOST,
                     " has lost its data: its data directory was emptied or its disk was replaced. Its ID"
@@ -352,7 +353,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
         List<DescribeReplicaResponse> responses = ObservedReplica.responses(group, observed);
         String has = "broker group " + group.name() + " has ";
         if (responses.stream().allMatch(status -> status.getLeaderId() == 0)) {
-            Optional<String> lacks = NoLeaderDiagnosis.mostCurrent(responses)
+            Optional<String> lacks = NoLeaderDiagnosis.mostReliableStatus(responses)
                     .map(knowing -> has + NoLeaderDiagnosis.problem(knowing, responses));
             if (lacks.isPresent()) {
                 return lacks;

@@ -20,12 +20,12 @@ public final class ClusterSecretCheck {
             ": correct the file named by its 'secretFile' setting. The server reloads the file within" + " seconds";
 
     /** Maps each server's name to the identifiers of the cluster secrets that it accepts, newest last. */
-    private final Map<String, List<ByteString>> servers = new TreeMap<>();
+    private final Map<String, List<ByteString>> secretIdsByServer = new TreeMap<>();
 
     private final Set<String> rejectingServers = new TreeSet<>();
 
     /** The replicas whose secret does not decrypt the users' secrets. */
-    private final Set<String> cannotDecrypt = new TreeSet<>();
+    private final Set<String> replicasUnableToDecrypt = new TreeSet<>();
 
     ClusterSecretCheck(List<ObservedReplica> observed) {
         for (ObservedReplica replica : observed) {
@@ -33,29 +33,29 @@ public final class ClusterSecretCheck {
                 put("replica " + replica.name(), status.getEncryption().getClusterSecretsList());
                 status.getNameServersList().forEach(this::put);
                 if (status.getEncryption().getUsersLocked()) {
-                    cannotDecrypt.add(replica.name());
+                    replicasUnableToDecrypt.add(replica.name());
                 }
             });
         }
-        rejectingServers.removeAll(servers.keySet());
+        rejectingServers.removeAll(secretIdsByServer.keySet());
     }
 
     private void put(NameServerInfo server) {
         String name = "name server " + server.getAddress();
         if (server.getState().equals("REGISTERED")) {
             put(name, server.getEncryption().getClusterSecretsList());
-        } else if (rejects(server)) {
+        } else if (rejectsSecret(server)) {
             rejectingServers.add(name);
         }
     }
 
     private void put(String name, List<ByteString> secrets) {
         if (!secrets.isEmpty()) {
-            servers.put(name, secrets);
+            secretIdsByServer.put(name, secrets);
         }
     }
 
-    static boolean rejects(NameServerInfo server) {
+    static boolean rejectsSecret(NameServerInfo server) {
         // Detect that this name server rejected a replica's cluster secret. When a replica fails to register with a
         // name server, the detail text starts with the gRPC status code of that failure.
         return server.getState().equals("UNREACHABLE")
@@ -66,27 +66,28 @@ public final class ClusterSecretCheck {
     public List<String> problems() {
         List<String> problems = new ArrayList<>();
         rejectingServers.forEach(name -> problems.add(name + ": " + MISMATCH_TEXT + FIX_HINT));
-        if (!cannotDecrypt.isEmpty()) {
-            problems.add("no user can log in at replica " + String.join(", ", cannotDecrypt)
+        if (!replicasUnableToDecrypt.isEmpty()) {
+            problems.add("no user can log in at replica " + String.join(", ", replicasUnableToDecrypt)
                     + ", because the cluster secret does not decrypt the users' secrets: run 'argosy cluster rekey"
                     + " --old-secret-file FILE' with the previous cluster secret");
         }
-        if (new HashSet<>(servers.values()).size() < 2) {
+        if (new HashSet<>(secretIdsByServer.values()).size() < 2) {
             return problems;
         }
-        Optional<List<ByteString>> change =
-                servers.values().stream().filter(secrets -> secrets.size() > 1).findFirst();
+        Optional<List<ByteString>> change = secretIdsByServer.values().stream()
+                .filter(secrets -> secrets.size() > 1)
+                .findFirst();
         ByteString newest =
-                change.map(secrets -> secrets.get(secrets.size() - 1)).orElseGet(this::mostCommon);
-        String without = ClusterHealth.serverNames(servers, secrets -> !secrets.contains(newest));
+                change.map(secrets -> secrets.get(secrets.size() - 1)).orElseGet(this::mostCommonSecretId);
+        String without = ClusterHealth.serverNames(secretIdsByServer, secrets -> !secrets.contains(newest));
         if (change.isEmpty()) {
             problems.add(without + ": " + MISMATCH_TEXT + FIX_HINT);
         } else if (!without.isEmpty()) {
             problems.add("the new cluster secret is missing on " + without
                     + ": copy the secret file from the other servers. Servers reload the file within seconds");
         }
-        if (servers.values().stream().anyMatch(List.of(newest)::equals)) {
-            String both = ClusterHealth.serverNames(servers, secrets -> secrets.size() > 1);
+        if (secretIdsByServer.values().stream().anyMatch(List.of(newest)::equals)) {
+            String both = ClusterHealth.serverNames(secretIdsByServer, secrets -> secrets.size() > 1);
             if (!both.isEmpty()) {
                 problems.add("the old cluster secret is still accepted by " + both
                         + ": install a secret file that contains only the new secret. Servers reload the file within"
@@ -97,9 +98,9 @@ public final class ClusterSecretCheck {
     }
 
     public List<String> notes() {
-        return !servers.isEmpty()
-                        && new HashSet<>(servers.values()).size() == 1
-                        && servers.values().iterator().next().size() > 1
+        return !secretIdsByServer.isEmpty()
+                        && new HashSet<>(secretIdsByServer.values()).size() == 1
+                        && secretIdsByServer.values().iterator().next().size() > 1
                 ? List.of(
                         "all servers accept two cluster secrets, so the old secret is still valid. To finish the rotation,"
                                 + " run 'argosy cluster rekey --end', then install a secret file that contains only the new secret on"
@@ -107,9 +108,9 @@ public final class ClusterSecretCheck {
                 : List.of();
     }
 
-    private ByteString mostCommon() {
+    private ByteString mostCommonSecretId() {
         Map<ByteString, Integer> counts = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
-        servers.values().forEach(secrets -> secrets.forEach(secret -> counts.merge(secret, 1, Integer::sum)));
+        secretIdsByServer.values().forEach(secrets -> secrets.forEach(secret -> counts.merge(secret, 1, Integer::sum)));
         return counts.entrySet().stream()
                 .max(Map.Entry.comparingByValue())
                 .orElseThrow()

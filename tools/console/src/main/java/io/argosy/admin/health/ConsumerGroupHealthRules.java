@@ -1,11 +1,11 @@
 package io.argosy.admin.health;
 
 import static io.argosy.admin.format.TextFormatting.count;
-import static io.argosy.admin.format.TextFormatting.last;
 import static io.argosy.admin.format.TextFormatting.messageRate;
 import static io.argosy.admin.format.TextFormatting.number;
 import static io.argosy.admin.format.TextFormatting.rate;
 import static io.argosy.admin.format.TextFormatting.timeSpan;
+import static io.argosy.admin.format.TextFormatting.trailingArgs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.argosy.admin.format.JsonDocuments;
@@ -51,7 +51,8 @@ public final class ConsumerGroupHealthRules {
                         groups.stream()
                                 .sorted(Comparator.comparingLong(GroupMeasurements::lag)
                                         .reversed())
-                                .flatMap(measurements -> new ConsumerGroupHealthRules(measurements).all().stream()),
+                                .flatMap(measurements ->
+                                        new ConsumerGroupHealthRules(measurements).allIssues().stream()),
                         deadLetters.stream()
                                 .filter(totals -> totals.pendingOrZero() > 0)
                                 .sorted(Comparator.comparingLong(DeadLetterTotals::pendingOrZero)
@@ -69,7 +70,7 @@ public final class ConsumerGroupHealthRules {
     public static List<HealthIssue> explain(
             GroupMeasurements measurements, List<DeadLetterTotals> deadLetters, List<HealthIssue> clusterIssues) {
         ConsumerGroupHealthRules rules = new ConsumerGroupHealthRules(measurements);
-        List<HealthIssue> all = rules.all();
+        List<HealthIssue> all = rules.allIssues();
         clusterIssues.stream()
                 .filter(issue -> issue.details().path("group").asText().equals(measurements.name()))
                 .forEach(all::add);
@@ -80,7 +81,7 @@ public final class ConsumerGroupHealthRules {
                 : all;
     }
 
-    private List<HealthIssue> all() {
+    private List<HealthIssue> allIssues() {
         List<HealthIssue> issues = new ArrayList<>();
         stateIssue().ifPresent(issues::add);
         stats.backoffByTopic().forEach((topic, backoff) -> issues.add(backoffIssue(topic, backoff)));
@@ -93,10 +94,10 @@ public final class ConsumerGroupHealthRules {
         stats.conflicts()
                 .forEach(conflict ->
                         ConsumerConflictIssues.of(measurements.name(), conflict).ifPresent(issues::add));
-        retrying(DescribeGroupResponse::getFailuresList, GroupFailure::getTopic)
+        retryDetails(DescribeGroupResponse::getFailuresList, GroupFailure::getTopic)
                 .limit(FAILING_MAX)
                 .forEach(counted -> issues.add(failure(counted)));
-        retrying(DescribeGroupResponse::getFailingList, FailingMessage::getTopic)
+        retryDetails(DescribeGroupResponse::getFailingList, FailingMessage::getTopic)
                 .limit(FAILING_MAX)
                 .forEach(message -> issues.add(failingIssue(message)));
         if (measurements.description().stream()
@@ -105,7 +106,7 @@ public final class ConsumerGroupHealthRules {
         }
         stats.retries()
                 .filter(RetryBacklog::hasMessages)
-                .map(this::pendingRetries)
+                .map(this::pendingRetriesIssue)
                 .ifPresent(issues::add);
         fromDescription(DescribeGroupResponse::getAbsentFiltersList)
                 .filter(filter -> filter.getMessages() > 0 || filter.getMore())
@@ -129,7 +130,7 @@ public final class ConsumerGroupHealthRules {
      * which list. Leaves out the topics in which every delivery fails, because such a topic gets one health issue of
      * its own.
      */
-    private <T> Stream<T> retrying(Function<DescribeGroupResponse, List<T>> list, Function<T, String> topic) {
+    private <T> Stream<T> retryDetails(Function<DescribeGroupResponse, List<T>> list, Function<T, String> topic) {
         return fromDescription(list).filter(each -> !stats.backoffByTopic().containsKey(topic.apply(each)));
     }
 
@@ -151,9 +152,9 @@ public final class ConsumerGroupHealthRules {
                         + (backoff.rejected() ? "" : " Also check whether processing exceeds the invisible duration.")
                         + " If the messages themselves are bad, move each to the dead-letter queue with"
                         + " 'argosy dlq move', or turn off the backoff with"
-                        + " 'argosy group alter --if-all-fail continue " + last(measurements.name()) + "'."
+                        + " 'argosy group alter --if-all-fail continue " + trailingArgs(measurements.name()) + "'."
                         + " If the outage may outlast the retention period, extend it:"
-                        + " argosy topic alter --retention DURATION " + last(topic),
+                        + " argosy topic alter --retention DURATION " + trailingArgs(topic),
                 details()
                         .put("topic", topic)
                         .put("since", since)
@@ -202,7 +203,7 @@ public final class ConsumerGroupHealthRules {
                 HealthIssueKind.PAUSED,
                 "The consumer group is paused until " + until
                         + (pause.getReason().isEmpty() ? "." : ": " + pause.getReason() + "."),
-                "To resume now: argosy group resume " + last(measurements.name()),
+                "To resume now: argosy group resume " + trailingArgs(measurements.name()),
                 details().put("until", until).put("reason", pause.getReason()));
     }
 
@@ -211,18 +212,19 @@ public final class ConsumerGroupHealthRules {
         String left = "";
         if (!measurements.disconnected().isEmpty()) {
             DisconnectedConsumer last = measurements.disconnected().get(0);
-            details.put("client", last.clientId()).put("at", last.at().toString());
+            details.put("client", last.clientId())
+                    .put("at", last.disconnectedAt().toString());
             left = " The last consumer, " + last.clientId() + ", disconnected at " + time(last) + ".";
         }
         return lagIssue(
                 HealthIssueKind.NO_CONSUMER,
                 "No consumer is connected." + left,
                 "Start a consumer. If the consumer group is no longer needed, delete it: argosy group delete "
-                        + last(measurements.name()),
+                        + trailingArgs(measurements.name()),
                 details);
     }
 
-    private ObjectNode rates() {
+    private ObjectNode rateDetails() {
         return details()
                 .put("taking", measurements.consumeRate().orElse(0))
                 .put("arriving", measurements.arrivalRate().orElse(0));
@@ -233,7 +235,7 @@ public final class ConsumerGroupHealthRules {
         List<DisconnectedConsumer> lost = measurements.disconnected().stream()
                 .filter(DisconnectedConsumer::timedOut)
                 .toList();
-        ObjectNode details = rates().put("clients", stats.clients()).put("left", lost.size());
+        ObjectNode details = rateDetails().put("clients", stats.clients()).put("left", lost.size());
         String rates = count(stats.clients(), "consumer") + (stats.clients() == 1 ? " acknowledges " : " acknowledge ")
                 + messageRate(measurements.consumeRate().orElse(0)) + ", and producers send "
                 + rate(measurements.arrivalRate().orElse(0)) + " per second.";
@@ -254,7 +256,7 @@ public final class ConsumerGroupHealthRules {
                                 .limit(3)
                                 .map(DisconnectedConsumer::clientId)
                                 .collect(Collectors.joining(", ")) + " stopped, and restore the number of consumers.",
-                details.put("at", last.at().toString()).put("client", last.clientId()));
+                details.put("at", last.disconnectedAt().toString()).put("client", last.clientId()));
     }
 
     private HealthIssue stalledIssue() {
@@ -280,7 +282,7 @@ public final class ConsumerGroupHealthRules {
                                 ? "no new messages are arriving."
                                 : "producers send " + rate(arriving) + " per second."),
                 "To catch up sooner, add consumers or speed up message processing.",
-                rates().put("etaSeconds", eta));
+                rateDetails().put("etaSeconds", eta));
     }
 
     private HealthIssue laggingIssue() {
@@ -288,7 +290,7 @@ public final class ConsumerGroupHealthRules {
             return lagIssue(
                     HealthIssueKind.LATE,
                     "",
-                    "To measure the consumption rate: argosy group explain " + last(measurements.name()),
+                    "To measure the consumption rate: argosy group explain " + trailingArgs(measurements.name()),
                     details().putNull("taking").put("seconds", 0));
         }
         double taking = measurements.consumeRate().getAsDouble();
@@ -305,7 +307,7 @@ public final class ConsumerGroupHealthRules {
                 HealthIssueKind.LATE,
                 "No message was acknowledged during the " + seconds + " s measurement.",
                 "Each message may take long to process. To measure for longer: argosy group explain --for 1m "
-                        + last(measurements.name()),
+                        + trailingArgs(measurements.name()),
                 details);
     }
 
@@ -315,7 +317,7 @@ public final class ConsumerGroupHealthRules {
                 "No consumer subscribes to " + topic + " any longer. The lag on that topic is "
                         + count(unread.lag(), "message") + ".",
                 "Start a consumer for the topic, or remove the offsets for it: argosy group forget "
-                        + last(measurements.name(), topic),
+                        + trailingArgs(measurements.name(), topic),
                 details().put("topic", topic).put("messages", unread.lag()));
     }
 
@@ -331,19 +333,20 @@ public final class ConsumerGroupHealthRules {
                         .put("expression", filter.getExpression()));
     }
 
-    private HealthIssue pendingRetries(RetryBacklog retries) {
+    private HealthIssue pendingRetriesIssue(RetryBacklog retries) {
         String topic = ResourceNames.RETRY_PREFIX + measurements.name();
         return issue(
                 HealthIssueKind.PENDING_RETRIES,
                 count(retries.messages(), "message") + " failed on remoting consumers and "
-                        + (retries.messages() == 1 ? "is" : "are") + " waiting for a retry (" + number(retries.due())
+                        + (retries.messages() == 1 ? "is" : "are") + " waiting for a retry ("
+                        + number(retries.dueCount())
                         + " due now).",
                 "Check the application logs. Only remoting push consumers receive these retries."
-                        + " To list the retries that are not due yet: argosy timer list " + last(topic),
+                        + " To list the retries that are not due yet: argosy timer list " + trailingArgs(topic),
                 details()
                         .put("topic", topic)
                         .put("messages", retries.messages())
-                        .put("due", retries.due()));
+                        .put("due", retries.dueCount()));
     }
 
     private HealthIssue failure(GroupFailure counted) {
@@ -370,7 +373,7 @@ public final class ConsumerGroupHealthRules {
                 HealthIssueKind.FAILING,
                 count(messages, "message") + " of " + topic
                         + (messages == 1 ? " has failed and is" : " have failed and are") + " being retried.",
-                "To see the messages and their errors: argosy group explain " + last(measurements.name()),
+                "To see the messages and their errors: argosy group explain " + trailingArgs(measurements.name()),
                 details().put("topic", topic).put("messages", messages));
     }
 
@@ -384,7 +387,7 @@ public final class ConsumerGroupHealthRules {
                         + message.getOffset() + ".",
                 "On a FIFO topic, this message blocks its message group. If other messages succeed and this"
                         + " one never will, move it to the dead-letter queue: argosy dlq move "
-                        + last(
+                        + trailingArgs(
                                 measurements.name(),
                                 message.getTopic(),
                                 Integer.toString(message.getQueueId()),
@@ -408,7 +411,8 @@ public final class ConsumerGroupHealthRules {
                 HealthIssueKind.ABSENT_FILTER,
                 "A filter of " + topic + " has no connected consumer, which may be why " + count(messages, "message")
                         + (messages == 1 ? " is" : " are") + " waiting.",
-                "To count the messages that match the filter: argosy group explain " + last(measurements.name()),
+                "To count the messages that match the filter: argosy group explain "
+                        + trailingArgs(measurements.name()),
                 details().put("topic", topic).put("messages", messages));
     }
 
@@ -419,7 +423,7 @@ public final class ConsumerGroupHealthRules {
                         + (filter.getMessages() == 1 ? " matches" : " match")
                         + " a filter that no connected consumer uses: " + filter.getExpression(),
                 "Start a consumer with this filter, or drop the filter: argosy group drop-filter "
-                        + last(measurements.name(), filter.getTopic(), filter.getExpression()),
+                        + trailingArgs(measurements.name(), filter.getTopic(), filter.getExpression()),
                 details()
                         .put("topic", filter.getTopic())
                         .put("expression", filter.getExpression())
@@ -430,9 +434,9 @@ public final class ConsumerGroupHealthRules {
         long again = deadLetters.failedAgain();
         String wait = count(deadLetters.pendingOrZero(), "dead-letter message")
                 + (deadLetters.pendingOrZero() == 1 ? " is pending." : " are pending.");
-        String reasons =
-                "Run 'argosy dlq reasons " + last(deadLetters.group()) + "' to see the errors. After you fix the cause:"
-                        + " argosy dlq redrive --only-this-group " + last(deadLetters.group());
+        String reasons = "Run 'argosy dlq reasons " + trailingArgs(deadLetters.group())
+                + "' to see the errors. After you fix the cause:" + " argosy dlq redrive --only-this-group "
+                + trailingArgs(deadLetters.group());
         ObjectNode details = details().put("messages", deadLetters.pendingOrZero());
         if (again == 0) {
             return new HealthIssue(HealthIssueKind.LETTERS, deadLetters.group(), wait, reasons, details);
@@ -451,7 +455,7 @@ public final class ConsumerGroupHealthRules {
     }
 
     private static String time(DisconnectedConsumer left) {
-        return left.at().truncatedTo(ChronoUnit.SECONDS).toString();
+        return left.disconnectedAt().truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
     public static String nextAttemptTime(FailingMessage message) {

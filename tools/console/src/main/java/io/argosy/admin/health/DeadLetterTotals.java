@@ -7,7 +7,7 @@ import java.util.OptionalLong;
  * The dead-letter counts of a consumer group, summed over all broker groups. Dead-letter messages remain after their
  * consumer group is deleted.
  *
- * @param all the number of stored messages, including redriven ones
+ * @param total the number of stored messages, including redriven ones
  * @param pending the number of messages not yet redriven; empty if unknown
  * @param failedAgain how many of the waiting messages had been redriven before
  * @param moreFailedAgain whether {@code failedAgain} is only a lower bound
@@ -15,7 +15,7 @@ import java.util.OptionalLong;
 public record DeadLetterTotals(
         String group,
         List<String> brokerGroups,
-        long all,
+        long total,
         OptionalLong pending,
         long failedAgain,
         boolean moreFailedAgain) {

@@ -36,7 +36,7 @@ public record GroupMeasurements(
      *
      * @param timedOut whether it timed out instead of closing normally
      */
-    public record DisconnectedConsumer(String clientId, Instant at, boolean timedOut) {}
+    public record DisconnectedConsumer(String clientId, Instant disconnectedAt, boolean timedOut) {}
 
     public GroupMeasurements {
         disconnected = List.copyOf(disconnected);
@@ -58,7 +58,7 @@ public record GroupMeasurements(
      * Computes a consumer group's consumption and arrival rates from two samples. If its offsets were rewound in
      * between, the consumption rate is 0. A topic that is missing from the first sample has no rates.
      */
-    public static GroupMeasurements between(
+    public static GroupMeasurements fromSamples(
             String name, AggregatedGroupStats before, AggregatedGroupStats now, double seconds) {
         List<TopicRates> topicRates = new ArrayList<>();
         now.counters().forEach((key, last) -> {

@@ -21,7 +21,7 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
      * @param timeUntilLagging the time until the oldest unread message exceeds the user's age limit; empty if there is no
      *     forecast
      */
-    public record Rate(double consumed, double arriving, Optional<Duration> timeUntilLagging) {}
+    public record Rate(double consumeRate, double arrivalRate, Optional<Duration> timeUntilLagging) {}
 
     /**
      * The consumer group's statistics for one topic.
@@ -70,17 +70,20 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
     }
 
     /** Returns the age of the oldest unread message; empty if there is none. */
-    public Optional<Duration> age() {
-        return since(figures().getOldestUnreadMillis());
+    public Optional<Duration> oldestUnreadAge() {
+        return elapsedSince(figures().getOldestUnreadMillis());
     }
 
     private TopicLag withAge(GroupTopicFigures topic) {
         return new TopicLag(
                 topic,
-                since(topic.getOldestUnreadMillis()).orElse(Duration.ZERO).toMillis() / 1e3);
+                elapsedSince(topic.getOldestUnreadMillis())
+                                .orElse(Duration.ZERO)
+                                .toMillis()
+                        / 1e3);
     }
 
-    private Optional<Duration> since(long millis) {
+    private Optional<Duration> elapsedSince(long millis) {
         return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(Math.max(0, group.atMillis() - millis)));
     }
 
@@ -88,7 +91,7 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
      * Returns a copy of this sample that covers only the given topic. If the broker does not report per-topic
      * statistics, the counts remain the totals of all topics.
      */
-    GroupStatsSample narrowedTo(String topic) {
+    GroupStatsSample forTopic(String topic) {
         if (group.figures().isEmpty()) {
             return this;
         }
@@ -96,7 +99,7 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
         figures().getRefusedFiltersList().stream()
                 .filter(filter -> filter.getTopic().equals(topic))
                 .forEach(only::addRefusedFilters);
-        in(topic).ifPresent(part -> {
+        topicStats(topic).ifPresent(part -> {
             only.clearByTopic().addByTopic(part).setLag(part.getLag()).setInFlight(part.getInFlight());
             only.setOldestUnreadMillis(part.getOldestUnreadMillis());
             if (part.hasDone()) {
@@ -107,7 +110,7 @@ public record GroupStatsSample(ListedGroup group, String brokerGroup, Optional<R
                 new ListedGroup(name(), group.pause(), Optional.of(only.build()), group.atMillis()), brokerGroup);
     }
 
-    public Optional<GroupTopicFigures> in(String topic) {
+    public Optional<GroupTopicFigures> topicStats(String topic) {
         return figures().getByTopicList().stream()
                 .filter(part -> part.getTopic().equals(topic))
                 .findFirst();

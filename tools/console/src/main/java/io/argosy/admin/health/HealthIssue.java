@@ -14,10 +14,11 @@ import java.util.Map;
  *
  * @param subject the affected consumer group, replica, broker group or topic; empty if there is no single one
  * @param description the description; for a consumer group, it omits the group's name
- * @param next the suggested fix; empty if {@code description} contains it
+ * @param suggestedFix the suggested fix; empty if {@code description} contains it
  * @param details the values in the description by name, for scripts and for translated console pages
  */
-public record HealthIssue(HealthIssueKind kind, String subject, String description, String next, ObjectNode details) {
+public record HealthIssue(
+        HealthIssueKind kind, String subject, String description, String suggestedFix, ObjectNode details) {
 
     /**
      * The most issues of one kind that are shown for consumer groups, so that many issues of one kind cannot crowd out
@@ -32,11 +33,11 @@ public record HealthIssue(HealthIssueKind kind, String subject, String descripti
     /** Returns a copy of this issue with one more number in its machine-readable details. */
     public HealthIssue withDetail(String figure, double value) {
         return new HealthIssue(
-                kind, subject, description, next, details.deepCopy().put(figure, value));
+                kind, subject, description, suggestedFix, details.deepCopy().put(figure, value));
     }
 
     /** Sorts issues by severity. Issues of the same kind keep their order. */
-    public static List<HealthIssue> worstFirst(Collection<HealthIssue> issues) {
+    public static List<HealthIssue> sortBySeverity(Collection<HealthIssue> issues) {
         return issues.stream().sorted(Comparator.comparing(HealthIssue::kind)).toList();
     }
 
@@ -59,7 +60,7 @@ public record HealthIssue(HealthIssueKind kind, String subject, String descripti
     public String line() {
         return (kind.page().isAboutConsumerGroups() ? "consumer group " + subject + ": " : "")
                 + description
-                + (next.isEmpty() ? "" : " " + next);
+                + (suggestedFix.isEmpty() ? "" : " " + suggestedFix);
     }
 
     public ObjectNode json() {
@@ -69,6 +70,6 @@ public record HealthIssue(HealthIssueKind kind, String subject, String descripti
                 .put("page", HealthIssueKind.label(kind.page()))
                 .put("thing", subject)
                 .put("what", description)
-                .put("next", next);
+                .put("next", suggestedFix);
     }
 }

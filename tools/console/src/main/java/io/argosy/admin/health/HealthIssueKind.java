@@ -143,7 +143,7 @@ public enum HealthIssueKind {
     }
 
     /** Returns whether the issue makes {@code argosy cluster status} exit with code 5. */
-    public boolean failsStatus() {
+    public boolean affectsExitCode() {
         return status == ExitCodeEffect.FAILS;
     }
 

@@ -30,7 +30,7 @@ public final class NoLeaderDiagnosis {
      * Picks the most reliable of the replicas' statuses: the leader's, or else the one with the highest commit index.
      * Any other replica may be out of date, or may have no data and know no members.
      */
-    public static Optional<DescribeReplicaResponse> mostCurrent(List<DescribeReplicaResponse> responses) {
+    public static Optional<DescribeReplicaResponse> mostReliableStatus(List<DescribeReplicaResponse> responses) {
         return responses.stream()
                 .max(Comparator.comparing(NoLeaderDiagnosis::isLeader)
                         .thenComparingLong(DescribeReplicaResponse::getCommitIndex));
@@ -39,7 +39,7 @@ public final class NoLeaderDiagnosis {
     /**
      * Describes how many voters respond, how many are needed, and how to recover.
      *
-     * @param status the status returned by {@link #mostCurrent}
+     * @param status the status returned by {@link #mostReliableStatus}
      */
     public static String problem(DescribeReplicaResponse status, List<DescribeReplicaResponse> responses) {
         if (status.getMembersCount() == 0) {

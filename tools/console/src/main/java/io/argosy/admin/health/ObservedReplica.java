@@ -100,7 +100,7 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
      * Returns whether the replica has lost its data, for example because its disk was replaced. This is the case if the
      * UUID of its data directory differs from the one in the Raft membership.
      */
-    boolean lostItsStore(List<ObservedReplica> all) {
+    boolean hasLostData(List<ObservedReplica> all) {
         Optional<MemberInfo> member = leaderOf(group, all).flatMap(leader -> member(leader, replica.replicaId()));
         return status.isPresent()
                 && member.filter(known ->

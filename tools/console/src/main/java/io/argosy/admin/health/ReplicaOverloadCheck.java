@@ -28,21 +28,21 @@ record ReplicaOverloadCheck(ObservedReplica observed, DescribeReplicaResponse st
                                     + " % of its disk left: free up disk space, or set a smaller raft.maxBytes")
                     .withDetail("percent", (double) percent));
         }
-        if (isFull("argosy_client_connections", AlertThreshold.CONNECTIONS_SHARE)) {
+        if (isNearLimit("argosy_client_connections", AlertThreshold.CONNECTIONS_SHARE)) {
             issues.add(observed.issue(
                     HealthIssueKind.CONNECTIONS_FULL,
                     " is close to its connection limit: check for clients that reconnect repeatedly, or raise the limit"
                             + " of open files"));
         }
-        if (isFull("argosy_client_request_bytes", AlertThreshold.REQUEST_MEMORY_SHARE)
-                || isFull("argosy_client_answer_bytes", AlertThreshold.ANSWER_MEMORY_SHARE)) {
+        if (isNearLimit("argosy_client_request_bytes", AlertThreshold.REQUEST_MEMORY_SHARE)
+                || isNearLimit("argosy_client_answer_bytes", AlertThreshold.ANSWER_MEMORY_SHARE)) {
             issues.add(observed.issue(
                     HealthIssueKind.CLIENT_MEMORY_FULL,
                     " has no memory left for requests or responses, so requests are waiting. Increase its"
                             + " heap, or look for clients that read slowly or send faster than the disks can write"));
         }
         double heldMax = values(status, WORKING_MEMORY_GAUGE + "_max").sum();
-        if (isFull(WORKING_MEMORY_GAUGE, AlertThreshold.HELD_MEMORY_SHARE)
+        if (isNearLimit(WORKING_MEMORY_GAUGE, AlertThreshold.HELD_MEMORY_SHARE)
                 || values(status, WORKING_MEMORY_GAUGE)
                         .anyMatch(bytes -> bytes > AlertThreshold.HELD_MEMORY_USE_SHARE.value() * heldMax)) {
             issues.add(observed.issue(
@@ -84,7 +84,7 @@ record ReplicaOverloadCheck(ObservedReplica observed, DescribeReplicaResponse st
                 .sum();
     }
 
-    private boolean isFull(String gauge, AlertThreshold share) {
+    private boolean isNearLimit(String gauge, AlertThreshold share) {
         return values(status, gauge).sum()
                 > share.value() * values(status, gauge + "_max").sum();
     }

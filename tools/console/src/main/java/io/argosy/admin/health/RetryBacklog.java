@@ -9,9 +9,9 @@ import java.util.function.Predicate;
 /**
  * The pending retries of a consumer group's remoting consumers.
  *
- * @param due how many of the messages are due for their retry
+ * @param dueCount how many of the messages are due for their retry
  */
-public record RetryBacklog(long messages, long due) {
+public record RetryBacklog(long messages, long dueCount) {
 
     /**
      * Sums the responses of several broker groups. Returns empty if they report no retries but one of them cannot count

@@ -13,13 +13,13 @@ public final class SlidingRateMeter {
 
     private static final long WINDOW_MILLIS = TimeUnit.SECONDS.toMillis(60);
 
-    private record Sample(long millis, long first, long second) {}
+    private record Sample(long millis, long firstCount, long secondCount) {}
 
     private final Deque<Sample> samples = new ArrayDeque<>();
 
     public void add(long nowMillis, long first, long second) {
         Sample last = samples.peekLast();
-        if (last != null && (first < last.first || second < last.second || nowMillis <= last.millis)) {
+        if (last != null && (first < last.firstCount || second < last.secondCount || nowMillis <= last.millis)) {
             // A counter or the clock went backward, so discard the old samples. This happens when offsets are rewound,
             // a topic is re-created or the clock is set back.
             samples.clear();
@@ -45,11 +45,11 @@ public final class SlidingRateMeter {
 
     /** Returns the first counter's rate per second, or empty until there are two samples. */
     public OptionalDouble firstRate() {
-        return rate(samples.isEmpty() ? 0 : samples.getLast().first - samples.getFirst().first);
+        return rate(samples.isEmpty() ? 0 : samples.getLast().firstCount - samples.getFirst().firstCount);
     }
 
     public OptionalDouble secondRate() {
-        return rate(samples.isEmpty() ? 0 : samples.getLast().second - samples.getFirst().second);
+        return rate(samples.isEmpty() ? 0 : samples.getLast().secondCount - samples.getFirst().secondCount);
     }
 
     /** Returns the time that the samples span. */

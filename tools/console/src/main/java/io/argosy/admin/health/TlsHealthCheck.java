@@ -12,34 +12,36 @@ import java.util.TreeMap;
 final class TlsHealthCheck {
 
     /** The warning period before a certificate expires, for servers that report no renewal time. */
-    private static final long WARN_SECONDS = Duration.ofDays(14).toSeconds();
+    private static final long EXPIRY_WARNING_SECONDS = Duration.ofDays(14).toSeconds();
 
-    private final Map<String, EncryptionInfo> servers = new TreeMap<>();
-    private final boolean checksUsers;
+    private final Map<String, EncryptionInfo> encryptionByServer = new TreeMap<>();
+    private final boolean hasAccessControl;
 
     TlsHealthCheck(List<ObservedReplica> observed) {
         for (ObservedReplica replica : observed) {
             replica.status().ifPresent(status -> {
-                servers.put(replica.name(), status.getEncryption());
+                encryptionByServer.put(replica.name(), status.getEncryption());
                 status.getNameServersList().stream()
                         .filter(server -> server.getState().equals("REGISTERED"))
-                        .forEach(server -> servers.put("name server " + server.getAddress(), server.getEncryption()));
+                        .forEach(server ->
+                                encryptionByServer.put("name server " + server.getAddress(), server.getEncryption()));
             });
         }
-        checksUsers = observed.stream()
+        hasAccessControl = observed.stream()
                 .flatMap(replica -> replica.status().stream())
                 .anyMatch(DescribeReplicaResponse::getChecksUsers);
     }
 
     List<String> plaintextNotes() {
         List<String> notes = new ArrayList<>();
-        String open = ClusterHealth.serverNames(servers, server -> !server.getPeersRequired());
+        String open = ClusterHealth.serverNames(encryptionByServer, server -> !server.getPeersRequired());
         if (!open.isEmpty()) {
             notes.add(open + " still accepts connections from servers that use self-signed certificates or plaintext."
                     + " Once all servers run this version, set 'peer.tls: required' there");
         }
-        String plaintext =
-                checksUsers ? ClusterHealth.serverNames(servers, server -> !server.getClientsRequired()) : "";
+        String plaintext = hasAccessControl
+                ? ClusterHealth.serverNames(encryptionByServer, server -> !server.getClientsRequired())
+                : "";
         if (!plaintext.isEmpty()) {
             notes.add("clients with access keys can connect to " + plaintext
                     + " in plaintext, which exposes their request signatures; once all clients use TLS, set 'client.tls:"
@@ -50,7 +52,7 @@ final class TlsHealthCheck {
 
     List<String> certificateNotes() {
         List<String> notes = new ArrayList<>();
-        servers.forEach((name, server) -> {
+        encryptionByServer.forEach((name, server) -> {
             if (needsRenewal(server)) {
                 notes.add("the certificate that " + name + " presents to clients "
                         + expiryText(server.getCertificateSeconds()) + ": replace its files; no restart is needed");
@@ -62,7 +64,7 @@ final class TlsHealthCheck {
     private static boolean needsRenewal(EncryptionInfo server) {
         return server.hasRenewSeconds()
                 ? server.getRenewSeconds() < 0
-                : server.hasCertificateSeconds() && server.getCertificateSeconds() < WARN_SECONDS;
+                : server.hasCertificateSeconds() && server.getCertificateSeconds() < EXPIRY_WARNING_SECONDS;
     }
 
     private static String expiryText(long seconds) {

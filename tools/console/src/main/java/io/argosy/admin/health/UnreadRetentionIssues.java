@@ -89,10 +89,10 @@ public final class UnreadRetentionIssues {
                 "will reject new messages when its reserve is full, or its share if it has no reserve (" + amounts
                         + ").";
             case CONSEQUENCE_BLOCKS_TRIM ->
-                protection(risk, amounts)
+                protectionText(risk, amounts)
                         + " Without protection, its unread messages keep a full log from being trimmed, and all topics then reject new messages.";
             default ->
-                protection(risk, amounts)
+                protectionText(risk, amounts)
                         + " Without protection, its unread messages are deleted when the log is full.";
         };
         boolean isLargest = risk.getLargestTopic().equals(risk.getTopic());
@@ -101,7 +101,7 @@ public final class UnreadRetentionIssues {
         String space = isLargest && !risk.getIsProtected()
                 ? ", or raise raft.maxBytes."
                 : ", raise raft.maxBytes, or reserve more space: argosy topic alter --reserve SIZE "
-                        + ShellQuoting.quoteLast(risk.getTopic());
+                        + ShellQuoting.quoteLastArgument(risk.getTopic());
         String consume =
                 risk.getGroup().isEmpty() ? "Start its consumers" : "Start more consumers of " + risk.getGroup();
         String reader = ResourceNames.isDlqTopic(risk.getTopic()) ? "Redrive its dead letters" : consume;
@@ -122,7 +122,7 @@ public final class UnreadRetentionIssues {
                         .put("largestTopicBytes", risk.getLargestStoredBytes()));
     }
 
-    private static String protection(TopicRisk risk, String amounts) {
+    private static String protectionText(TopicRisk risk, String amounts) {
         return (risk.getIsProtected() ? "is about to lose its protection (" : "is not protected (") + amounts + ").";
     }
 
@@ -131,7 +131,7 @@ public final class UnreadRetentionIssues {
         return new HealthIssue(
                 HealthIssueKind.DEAD_LETTERS_DELETED,
                 group,
-                TextFormatting.countWere(messages, "dead letter") + " deleted without being redriven.",
+                TextFormatting.countWithVerb(messages, "dead letter") + " deleted without being redriven.",
                 "Redrive dead letters sooner, or increase the retention or the reserve of topic " + topic + ".",
                 JsonDocuments.object().put("group", group).put("topic", topic).put("messages", messages));
     }
@@ -172,9 +172,9 @@ public final class UnreadRetentionIssues {
         return new HealthIssue(
                 HealthIssueKind.LOST_UNREAD,
                 lost.getGroup(),
-                TextFormatting.countWere(lost.getMessages(), "unread message") + " deleted from topic "
+                TextFormatting.countWithVerb(lost.getMessages(), "unread message") + " deleted from topic "
                         + lost.getTopic() + ".",
-                "argosy group describe " + ShellQuoting.quoteLast(lost.getGroup()) + " shows its offsets.",
+                "argosy group describe " + ShellQuoting.quoteLastArgument(lost.getGroup()) + " shows its offsets.",
                 JsonDocuments.object()
                         .put("group", lost.getGroup())
                         .put("topic", lost.getTopic())

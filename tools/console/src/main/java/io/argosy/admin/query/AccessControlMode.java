@@ -14,11 +14,11 @@ public enum AccessControlMode {
     ON(AccessMode.ACCESS_MODE_ON, "clients need an access key, and may do what was granted to their user");
 
     public final AccessMode wireMode;
-    public final String meaning;
+    public final String description;
 
-    AccessControlMode(AccessMode wireMode, String meaning) {
+    AccessControlMode(AccessMode wireMode, String description) {
         this.wireMode = wireMode;
-        this.meaning = meaning;
+        this.description = description;
     }
 
     public static AccessControlMode of(ClusterSettings settings) {

@@ -118,14 +118,14 @@ public record BrokerGroupDrainStatus(
                 items,
                 retainedMessages,
                 own.getDeletedTopicsList(),
-                passed(group, admin));
+                activeProducers(group, admin));
     }
 
     /**
      * Returns the producers that still send to the draining broker group, with the time since each last did. Asks all
      * replicas, because each knows only the sends that it received.
      */
-    private static SortedMap<String, Duration> passed(Group group, AdminClient admin) {
+    private static SortedMap<String, Duration> activeProducers(Group group, AdminClient admin) {
         SortedMap<String, Duration> forwardedProducers = new TreeMap<>();
         admin.describeAll(group).stream()
                 .flatMap(replica -> replica.getPassedProducersList().stream())
@@ -184,11 +184,11 @@ public record BrokerGroupDrainStatus(
                 .jsonIfSet("group", Left::getGroup)
                 .json("count", Left::getCount)
                 .json("more", Left::getMore)
-                .json("until", left -> until(left).map(Instant::toString))
+                .json("until", left -> endTime(left).map(Instant::toString))
                 .json("text", this::text);
     }
 
-    private static Optional<Instant> until(Left left) {
+    private static Optional<Instant> endTime(Left left) {
         return Optional.of(left.getUntilMillis())
                 .filter(millis -> millis > 0)
                 .map(millis -> Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS));
@@ -203,7 +203,7 @@ public record BrokerGroupDrainStatus(
     private String text(Left left) {
         String here = " --broker-group " + brokerGroup;
         String topic = "topic " + left.getTopic();
-        String until = until(left).map(Instant::toString).orElse("?");
+        String until = endTime(left).map(Instant::toString).orElse("?");
         return switch (left.getKind()) {
             case UNREAD ->
                 TextFormatting.count(left.getCount(), "message") + " of " + topic

@@ -47,7 +47,7 @@ public record CountDeadLetters(String group)
     public record DeadLetterCounts(
             String group,
             String brokerGroup,
-            long all,
+            long total,
             Optional<Long> pending,
             Optional<RepeatedFailures> failedAgain) {}
 
@@ -67,24 +67,27 @@ public record CountDeadLetters(String group)
     public static final OutputFields<DeadLetterCounts> FIELDS = new OutputFields<DeadLetterCounts>()
             .columnAndJson("GROUP", "name", DeadLetterCounts::group)
             .json("topic", row -> DEAD_LETTER_PREFIX + row.group)
-            .columnAndJson("MESSAGES", "letters", DeadLetterCounts::all)
+            .columnAndJson("MESSAGES", "letters", DeadLetterCounts::total)
             .columnAndJson(
                     "BROKER GROUP", "brokerGroup", DeadLetterCounts::brokerGroup, ColumnLayout.PLAIN.dropOrder(1))
-            .columnAndJson("WAITING", "waiting", DeadLetterCounts::pending, ColumnLayout.PLAIN.orElse("?"))
+            .columnAndJson("WAITING", "waiting", DeadLetterCounts::pending, ColumnLayout.PLAIN.withPlaceholder("?"))
             .json("failedAgain", row -> row.failedAgain.map(RepeatedFailures::deadLetters))
             .json("moreFailedAgain", row -> row.failedAgain.map(RepeatedFailures::truncated))
-            .column("FAILED AGAIN", row -> row.failedAgain.map(RepeatedFailures::cell), ColumnLayout.PLAIN.orElse("?"));
+            .column(
+                    "FAILED AGAIN",
+                    row -> row.failedAgain.map(RepeatedFailures::cell),
+                    ColumnLayout.PLAIN.withPlaceholder("?"));
 
     @Override
     public ListResult<DeadLetterCounts> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         return new ListResult<>(
                 "DeadLetters",
-                fanOut.list(admin, brokerGroup -> in(admin, brokerGroup), (deadLetters, where) -> deadLetters),
+                fanOut.list(admin, brokerGroup -> countIn(admin, brokerGroup), (deadLetters, where) -> deadLetters),
                 FIELDS);
     }
 
     /** Returns the counts in one broker group, ordered by consumer group. */
-    List<DeadLetterCounts> in(AdminClient admin, Group brokerGroup) {
+    List<DeadLetterCounts> countIn(AdminClient admin, Group brokerGroup) {
         List<ListedTopic> topics = admin.forGroup(brokerGroup).topics(DEAD_LETTER_PREFIX, true).stream()
                 .filter(topic -> group.isEmpty() || group.equals(group(topic)))
                 .toList();
@@ -122,17 +125,18 @@ public record CountDeadLetters(String group)
                 .map(back -> back.getTopicsList().contains(topic.name()) ? Math.min(all, back.getLag()) : all);
         Optional<RepeatedFailures> failedAgain = pending.flatMap(deadLetters -> deadLetters == 0
                 ? Optional.of(RepeatedFailures.NONE)
-                : again(admin, brokerGroup, group(topic), deadLetters));
+                : countRepeatedFailures(admin, brokerGroup, group(topic), deadLetters));
         return new DeadLetterCounts(group(topic), brokerGroup.name(), all, pending, failedAgain);
     }
 
-    private static Optional<RepeatedFailures> again(AdminClient admin, Group brokerGroup, String group, long pending) {
+    private static Optional<RepeatedFailures> countRepeatedFailures(
+            AdminClient admin, Group brokerGroup, String group, long pending) {
         ListDeadLettersRequest.Builder request = ListDeadLettersRequest.newBuilder()
                 .setGroup(group)
                 .setSql(DeadLetterProperties.REDRIVES + " IS NOT NULL");
         long deadLetters = 0;
         for (int pages = 0; pages < PAGES_MAX; pages++) {
-            var readable = CommandFailure.tolerating(
+            var readable = CommandFailure.emptyOnFailure(
                     CommandFailure::isRejected,
                     () -> admin.request(brokerGroup, stub -> stub.listDeadLetters(request.build())));
             if (readable.isEmpty()) {
@@ -153,7 +157,7 @@ public record CountDeadLetters(String group)
     }
 
     /** Sums the per-broker-group counts into one total for each consumer group. */
-    public static List<DeadLetterTotals> sums(List<DeadLetterCounts> rows) {
+    public static List<DeadLetterTotals> totalsByGroup(List<DeadLetterCounts> rows) {
         return AggregatedGroupStats.groupBy(rows, DeadLetterCounts::group).values().stream()
                 .map(CountDeadLetters::sum)
                 .toList();
@@ -166,7 +170,7 @@ public record CountDeadLetters(String group)
         return new DeadLetterTotals(
                 rows.get(0).group,
                 rows.stream().map(DeadLetterCounts::brokerGroup).toList(),
-                rows.stream().mapToLong(DeadLetterCounts::all).sum(),
+                rows.stream().mapToLong(DeadLetterCounts::total).sum(),
                 pending.size() < rows.size()
                         ? OptionalLong.empty()
                         : OptionalLong.of(pending.stream().reduce(0L, Long::sum)),

@@ -19,17 +19,17 @@ public record CountDelayedMessages(Duration interval, int count)
 
     public record IntervalCount(String from, long messages) {}
 
-    public static final OutputFields<IntervalCount> LINES = new OutputFields<IntervalCount>()
+    public static final OutputFields<IntervalCount> INTERVAL_FIELDS = new OutputFields<IntervalCount>()
             .columnAndJson("FROM", "from", IntervalCount::from)
             .columnAndJson("MESSAGES", "messages", IntervalCount::messages);
 
-    public record Result(List<IntervalCount> lines, long all) implements QueryResult {
+    public record Result(List<IntervalCount> lines, long total) implements QueryResult {
         /** Returns the number of delayed messages that are due after the last of the counted time intervals. */
         public long countDueLater() {
             // The difference can be negative, because older brokers count canceled messages in the intervals but not in
             // the total.
             return Math.max(
-                    0, all - lines.stream().mapToLong(IntervalCount::messages).sum());
+                    0, total - lines.stream().mapToLong(IntervalCount::messages).sum());
         }
 
         @Override
@@ -39,8 +39,8 @@ public record CountDelayedMessages(Duration interval, int count)
 
         @Override
         public ObjectNode json() {
-            ObjectNode body = JsonDocuments.object().put("all", all);
-            body.set("counts", LINES.array(lines));
+            ObjectNode body = JsonDocuments.object().put("all", total);
+            body.set("counts", INTERVAL_FIELDS.array(lines));
             return body.put("later", countDueLater());
         }
     }

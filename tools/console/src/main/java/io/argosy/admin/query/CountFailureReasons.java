@@ -31,7 +31,8 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
      *
      * @param causes the counts, most frequent cause first
      */
-    public record Result(String group, long stored, long readCount, List<CauseCount> causes) implements QueryResult {
+    public record Result(String group, long storedCount, long readCount, List<CauseCount> causes)
+            implements QueryResult {
         @Override
         public String kind() {
             return "DeadLetterReasons";
@@ -41,7 +42,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
         public ObjectNode json() {
             ObjectNode body = JsonDocuments.object()
                     .put("name", group)
-                    .put("letters", stored)
+                    .put("letters", storedCount)
                     .put("lookedAt", readCount);
             return body.set("reasons", FIELDS.array(causes));
         }
@@ -66,14 +67,14 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
      *
      * @param failure the full failure text if all messages share it, and otherwise the normalized text
      */
-    public record CauseCount(Cause cause, String failure, long count, Instant first, Instant last) {
+    public record CauseCount(Cause cause, String failure, long count, Instant firstTime, Instant lastTime) {
         CauseCount merge(CauseCount others) {
             return new CauseCount(
                     cause,
                     failure.equals(others.failure) ? failure : cause.failureKind,
                     count + others.count,
-                    first.isBefore(others.first) ? first : others.first,
-                    last.isAfter(others.last) ? last : others.last);
+                    firstTime.isBefore(others.firstTime) ? firstTime : others.firstTime,
+                    lastTime.isAfter(others.lastTime) ? lastTime : others.lastTime);
         }
     }
 
@@ -85,8 +86,8 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
             .columnAndJson(
                     "REASON", "reason", deadLetters -> deadLetters.cause.reason, ColumnLayout.PLAIN.atPosition(2))
             .columnAndJson("MESSAGES", "letters", CauseCount::count)
-            .columnAndJson("FIRST", "first", deadLetters -> deadLetters.first, ColumnLayout.PLAIN.dropOrder(1))
-            .columnAndJson("LAST", "last", deadLetters -> deadLetters.last, ColumnLayout.PLAIN.dropOrder(2))
+            .columnAndJson("FIRST", "first", deadLetters -> deadLetters.firstTime, ColumnLayout.PLAIN.dropOrder(1))
+            .columnAndJson("LAST", "last", deadLetters -> deadLetters.lastTime, ColumnLayout.PLAIN.dropOrder(2))
             .column("FAILURE", CauseCount::failure, ColumnLayout.SPARSE.wrapped())
             .jsonIfSet("failure", CauseCount::failure)
             .jsonIfSet("failureKind", deadLetters -> deadLetters.cause.failureKind);
@@ -97,7 +98,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
      */
     private static final class NewestMessagesStart implements TopicBrowser.StartPosition {
         private final long countMax;
-        private long all;
+        private long totalCount;
         private long readCount;
 
         NewestMessagesStart(long countMax) {
@@ -108,7 +109,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
         public long offsetIn(PullConsumer consumer, QueueRef queue) {
             long first = consumer.beginningOffset(queue);
             long end = consumer.endOffset(queue);
-            all += end - first;
+            totalCount += end - first;
             return Math.max(first, end - countMax);
         }
     }
@@ -143,6 +144,6 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
                         .thenComparing(deadLetters -> deadLetters.cause.failureKind))
                 .toList();
         // Messages can arrive between counting a queue and starting to read it.
-        return new Result(group, Math.max(newest.all, newest.readCount), newest.readCount, sorted);
+        return new Result(group, Math.max(newest.totalCount, newest.readCount), newest.readCount, sorted);
     }
 }

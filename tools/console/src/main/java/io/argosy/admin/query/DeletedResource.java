@@ -29,7 +29,7 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
     private static final long RESTORABLE_MILLIS = Duration.ofDays(1).toMillis();
 
     private static final Comparator<DeletedResource> NEWEST_FIRST = Comparator.comparingLong(
-                    DeletedResource::untilMillis)
+                    DeletedResource::expiryMillis)
             .thenComparingInt(deleted -> deleted.info.getId())
             .reversed();
 
@@ -49,7 +49,7 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
 
         public String undeleteCommand(String options, String name) {
             return "argosy " + command + " undelete " + (options.isEmpty() ? "" : options + " ")
-                    + ShellQuoting.quoteLast(name);
+                    + ShellQuoting.quoteLastArgument(name);
         }
 
         /**
@@ -124,10 +124,10 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
     }
 
     public long deletedMillis() {
-        return untilMillis() - RESTORABLE_MILLIS;
+        return expiryMillis() - RESTORABLE_MILLIS;
     }
 
-    long untilMillis() {
+    long expiryMillis() {
         return info.getUntilMillis();
     }
 
@@ -144,20 +144,20 @@ public record DeletedResource(DeletedInfo info, Group brokerGroup) {
                 .map(DeletedResource::brokerGroup)
                 .distinct()
                 .filter(other -> !other.equals(brokerGroup))
-                .flatMap(other -> nearestIn(other, all).stream())
-                .filter(other -> other.nearestIn(brokerGroup, all).equals(Optional.of(this)))
+                .flatMap(other -> closestDeletionIn(other, all).stream())
+                .filter(other -> other.closestDeletionIn(brokerGroup, all).equals(Optional.of(this)))
                 .forEach(parts::add);
         parts.sort(Comparator.comparing(part -> part.brokerGroup.name()));
         return parts;
     }
 
-    private Optional<DeletedResource> nearestIn(Group group, List<DeletedResource> all) {
+    private Optional<DeletedResource> closestDeletionIn(Group group, List<DeletedResource> all) {
         return all.stream()
                 .filter(other -> other.brokerGroup.equals(group) && distanceMillis(other) <= SAME_DELETION_MILLIS)
                 .min(Comparator.comparingLong(this::distanceMillis));
     }
 
     private long distanceMillis(DeletedResource other) {
-        return Math.abs(untilMillis() - other.untilMillis());
+        return Math.abs(expiryMillis() - other.expiryMillis());
     }
 }

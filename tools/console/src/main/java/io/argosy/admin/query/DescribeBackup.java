@@ -45,7 +45,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
 
         /** Describes the grace period in which a wrong window can be corrected, if one is running. */
         public Optional<String> gracePeriod() {
-            return firstWholeSecond(backup.getGraceUntilMillis())
+            return earliestRestoreTime(backup.getGraceUntilMillis())
                     .map(until -> "history older than " + windowText(backup) + " is deleted after a grace period of"
                             + " one hour, which ends at " + until + ". To keep more, run 'argosy backup alter --window"
                             + " DURATION' before then");
@@ -88,7 +88,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
             .columnAndJson(
                     "RESTORABLE FROM",
                     "restorableFrom",
-                    row -> firstWholeSecond(row.backup.getRestorableFromMillis()),
+                    row -> earliestRestoreTime(row.backup.getRestorableFromMillis()),
                     ColumnLayout.PLAIN.dropOrder(2))
             .json("archivedUntil", row -> time(row.backup.getArchivedMillis()))
             .json("archivedIndex", row -> row.backup.getArchivedIndex())
@@ -121,7 +121,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
     /**
      * Formats the earliest restorable time, rounded up to a whole second so that the displayed time is restorable too.
      */
-    private static Optional<String> firstWholeSecond(long millis) {
+    private static Optional<String> earliestRestoreTime(long millis) {
         return millis == 0
                 ? Optional.empty()
                 : Optional.of(Instant.ofEpochMilli(millis + 999)

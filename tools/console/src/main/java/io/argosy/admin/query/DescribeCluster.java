@@ -29,9 +29,9 @@ import java.util.function.Function;
 /**
  * Collects the state of all replicas and the health issues of the cluster.
  *
- * @param withGroups whether to check consumer groups and dead-letter queues too
+ * @param checkConsumerGroups whether to check consumer groups and dead-letter queues too
  */
-public record DescribeCluster(boolean withGroups) implements ClusterQuery<DescribeCluster.Result> {
+public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQuery<DescribeCluster.Result> {
 
     /**
      * The status of all replicas, and the cluster's health issues.
@@ -95,16 +95,16 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
                 try {
                     observed = queryReplicas(admin, cluster.groups());
                 } catch (CommandFailure e) {
-                    if (admin.hasSecret() || !e.isRejected()) {
+                    if (admin.hasClusterSecret() || !e.isRejected()) {
                         throw e;
                     }
                     problem = e.getMessage();
-                    fanOut.note("only replica names and leaders are shown: " + problem);
+                    fanOut.printNote("only replica names and leaders are shown: " + problem);
                 }
-                waiting = StoredDataHealthCheck.issues(admin, observed, withGroups);
+                waiting = StoredDataHealthCheck.issues(admin, observed, checkConsumerGroups);
             }
         } else {
-            fanOut.note("only replica names and leaders are shown. To also see Raft terms, lag, disks, consumer"
+            fanOut.printNote("only replica names and leaders are shown. To also see Raft terms, lag, disks, consumer"
                     + " groups and transactions, pass --secret-file or --user");
         }
         ClusterHealth health = ClusterHealth.of(cluster, observed)
@@ -131,7 +131,7 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
             for (ReplicaResult<DescribeReplicaResponse> result :
                     responses.get(i).get()) {
                 result.failure().filter(reason -> result.isRejected()).ifPresent(rejections::add);
-                String problem = result.isRejected() && admin.hasSecret()
+                String problem = result.isRejected() && admin.hasClusterSecret()
                         ? ClusterSecretCheck.MISMATCH_TEXT + ", so it cannot join the cluster"
                                 + ClusterSecretCheck.FIX_HINT
                         : result.failure().map(CommandFailure::getMessage).orElse("");
@@ -148,11 +148,11 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
     /**
      * The table row of one replica.
      *
-     * @param all all replicas of the cluster, including this one
+     * @param allReplicas all replicas of the cluster, including this one
      */
-    public record ReplicaRow(ObservedReplica observed, List<ObservedReplica> all) {
+    public record ReplicaRow(ObservedReplica observed, List<ObservedReplica> allReplicas) {
 
-        <V> Optional<V> fromStatus(Function<DescribeReplicaResponse, V> value) {
+        <V> Optional<V> statusValue(Function<DescribeReplicaResponse, V> value) {
             return observed.status().map(value);
         }
 
@@ -160,7 +160,7 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
          * Returns how many entries the replica's applied index is behind the highest commit index in its broker group.
          */
         public long lag(DescribeReplicaResponse status) {
-            long commit = ObservedReplica.responses(observed.group(), all).stream()
+            long commit = ObservedReplica.responses(observed.group(), allReplicas).stream()
                     .mapToLong(DescribeReplicaResponse::getCommitIndex)
                     .max()
                     .orElse(0);
@@ -169,13 +169,13 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
 
         String role() {
             // Brokers and the JSON output use the former names of these two roles.
-            return observed.role(all).replace("STRANGER", "NON_MEMBER").replace("UNBORN", "UNINITIALIZED")
+            return observed.role(allReplicas).replace("STRANGER", "NON_MEMBER").replace("UNBORN", "UNINITIALIZED")
                     + (observed.group().leaving() ? ", draining" : "")
                     + (observed.isCorrupt() ? " DAMAGED" : "");
         }
 
         String disk() {
-            return fromStatus(DescribeReplicaResponse::getDiskState)
+            return statusValue(DescribeReplicaResponse::getDiskState)
                     .map(state -> state.isEmpty() ? "-" : state)
                     .orElse(observed.problem().isEmpty() ? "-" : "?");
         }
@@ -194,7 +194,7 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
             .json("detail", DamageReport::getDetail);
 
     /** The layout of columns that show "-" for a replica that did not respond. */
-    private static final ColumnLayout STATUS_COLUMN = ColumnLayout.PLAIN.orElse("-");
+    private static final ColumnLayout STATUS_COLUMN = ColumnLayout.PLAIN.withPlaceholder("-");
 
     public static final OutputFields<ReplicaRow> REPLICAS = new OutputFields<ReplicaRow>()
             .column("REPLICA", row -> row.observed.name())
@@ -205,33 +205,36 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
                     row -> row.observed.replica().clientAddress(),
                     ColumnLayout.PLAIN.dropOrder(6))
             .json("adminAddress", row -> row.observed.replica().adminAddress())
-            .json("role", row -> row.observed.role(row.all))
+            .json("role", row -> row.observed.role(row.allReplicas))
             .column("ROLE", ReplicaRow::role)
             .json("problem", row -> row.observed.problem())
-            .json("silentMillis", row -> row.observed.unresponsiveMillis(row.all))
+            .json("silentMillis", row -> row.observed.unresponsiveMillis(row.allReplicas))
             .columnAndJson(
-                    "TERM", "term", row -> row.fromStatus(DescribeReplicaResponse::getTerm), STATUS_COLUMN.dropOrder(3))
-            .json("firstIndex", row -> row.fromStatus(DescribeReplicaResponse::getFirstIndex))
+                    "TERM",
+                    "term",
+                    row -> row.statusValue(DescribeReplicaResponse::getTerm),
+                    STATUS_COLUMN.dropOrder(3))
+            .json("firstIndex", row -> row.statusValue(DescribeReplicaResponse::getFirstIndex))
             .columnAndJson(
                     "LAST",
                     "lastIndex",
-                    row -> row.fromStatus(DescribeReplicaResponse::getLastIndex),
+                    row -> row.statusValue(DescribeReplicaResponse::getLastIndex),
                     STATUS_COLUMN.dropOrder(2))
-            .json("durableIndex", row -> row.fromStatus(DescribeReplicaResponse::getDurableIndex))
+            .json("durableIndex", row -> row.statusValue(DescribeReplicaResponse::getDurableIndex))
             .columnAndJson(
                     "COMMIT",
                     "commitIndex",
-                    row -> row.fromStatus(DescribeReplicaResponse::getCommitIndex),
+                    row -> row.statusValue(DescribeReplicaResponse::getCommitIndex),
                     STATUS_COLUMN.dropOrder(1))
             .columnAndJson(
                     "APPLIED",
                     "appliedIndex",
-                    row -> row.fromStatus(DescribeReplicaResponse::getAppliedIndex),
+                    row -> row.statusValue(DescribeReplicaResponse::getAppliedIndex),
                     STATUS_COLUMN.dropOrder(4))
-            .column("LAG", row -> row.fromStatus(row::lag), STATUS_COLUMN)
-            .json("logBytes", row -> row.fromStatus(DescribeReplicaResponse::getLogBytes))
-            .column("LOG MIB", row -> row.fromStatus(status -> status.getLogBytes() >> 20), STATUS_COLUMN.dropOrder(5))
-            .json("disk", row -> row.fromStatus(DescribeReplicaResponse::getDiskState))
+            .column("LAG", row -> row.statusValue(row::lag), STATUS_COLUMN)
+            .json("logBytes", row -> row.statusValue(DescribeReplicaResponse::getLogBytes))
+            .column("LOG MIB", row -> row.statusValue(status -> status.getLogBytes() >> 20), STATUS_COLUMN.dropOrder(5))
+            .json("disk", row -> row.statusValue(DescribeReplicaResponse::getDiskState))
             .json(
                     "diskFreeBytes",
                     row -> row.observed
@@ -239,15 +242,15 @@ public record DescribeCluster(boolean withGroups) implements ClusterQuery<Descri
                             .filter(status -> status.getDiskBytes() > 0)
                             .map(DescribeReplicaResponse::getDiskFreeBytes))
             .column("DISK", ReplicaRow::disk)
-            .json("uptimeMillis", row -> row.fromStatus(DescribeReplicaResponse::getUptimeMillis))
-            .json("clockAheadMillis", row -> row.fromStatus(DescribeReplicaResponse::getClockAheadMillis))
-            .json("argosy", row -> row.fromStatus(DescribeReplicaResponse::getVersion))
-            .json("hollow", row -> row.fromStatus(DescribeReplicaResponse::getHollow))
+            .json("uptimeMillis", row -> row.statusValue(DescribeReplicaResponse::getUptimeMillis))
+            .json("clockAheadMillis", row -> row.statusValue(DescribeReplicaResponse::getClockAheadMillis))
+            .json("argosy", row -> row.statusValue(DescribeReplicaResponse::getVersion))
+            .json("hollow", row -> row.statusValue(DescribeReplicaResponse::getHollow))
             .json(
                     "catchup",
                     row -> row.observed
                             .status()
                             .filter(DescribeReplicaResponse::hasCatchup)
                             .map(status -> CATCHUP.json(status.getCatchup())))
-            .json("damage", row -> row.fromStatus(status -> DAMAGE.array(status.getDamageList())));
+            .json("damage", row -> row.statusValue(status -> DAMAGE.array(status.getDamageList())));
 }

@@ -38,7 +38,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
      */
     public record QueueOffsets(GroupQueueInfo queue, String brokerGroup, boolean multiGroup) {}
 
-    public static final OutputFields<QueueOffsets> PROGRESS = new OutputFields<QueueOffsets>()
+    public static final OutputFields<QueueOffsets> OFFSET_FIELDS = new OutputFields<QueueOffsets>()
             .columnAndJson("TOPIC", "topic", row -> row.queue.getTopic())
             .columnAndJson("QUEUE", "queueId", row -> row.queue.getQueueId())
             .json("minOffset", row -> row.queue.getMinOffset())
@@ -94,7 +94,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             .json("expression", GroupFilter::getExpression)
             .json("sql", GroupFilter::getSql);
 
-    static final OutputFields<RefusedFilter> REJECTED = new OutputFields<RefusedFilter>()
+    static final OutputFields<RefusedFilter> REJECTED_FILTER_FIELDS = new OutputFields<RefusedFilter>()
             .json("client", RefusedFilter::getClientId)
             .json("topic", RefusedFilter::getTopic)
             .json("expression", RefusedFilter::getExpression)
@@ -168,29 +168,29 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
         }
 
         public List<MemberConflict> conflicts() {
-            return AggregatedGroupStats.distinctConflicts(all(DescribeGroupResponse::getConflictsList));
+            return AggregatedGroupStats.distinctConflicts(collectItems(DescribeGroupResponse::getConflictsList));
         }
 
-        public boolean broadcasting() {
+        public boolean isBroadcasting() {
             return results.stream()
                     .anyMatch(part -> part.response().getRemotingMode().getBroadcasting());
         }
 
         public Set<String> clientIds() {
-            return new TreeSet<>(all(DescribeGroupResponse::getClientIdsList));
+            return new TreeSet<>(collectItems(DescribeGroupResponse::getClientIdsList));
         }
 
         /**
          * Merges the broker groups' responses into one. Includes only the fields that the consumer group health checks
          * need.
          */
-        public DescribeGroupResponse merged() {
+        public DescribeGroupResponse mergedResponse() {
             return DescribeGroupResponse.newBuilder()
-                    .addAllFailing(all(DescribeGroupResponse::getFailingList))
+                    .addAllFailing(collectItems(DescribeGroupResponse::getFailingList))
                     .addAllFailures(
                             failures().stream().map(FailureCountRow::failure).toList())
-                    .addAllRefusedFilters(all(DescribeGroupResponse::getRefusedFiltersList))
-                    .addAllAbsentFilters(all(DescribeGroupResponse::getAbsentFiltersList))
+                    .addAllRefusedFilters(collectItems(DescribeGroupResponse::getRefusedFiltersList))
+                    .addAllAbsentFilters(collectItems(DescribeGroupResponse::getAbsentFiltersList))
                     .putAllInFlightByClient(inFlightByClient())
                     .build();
         }
@@ -202,7 +202,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             return sums;
         }
 
-        private <T> List<T> all(Function<DescribeGroupResponse, List<T>> items) {
+        private <T> List<T> collectItems(Function<DescribeGroupResponse, List<T>> items) {
             return BrokerGroupFanOut.rows(results, items, (item, where) -> item);
         }
 
@@ -215,20 +215,22 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
         public ObjectNode json() {
             ObjectNode body =
                     JsonDocuments.object().put("name", name).put("brokerGroup", BrokerGroupFanOut.names(results));
-            body.set("queues", PROGRESS.array(queues()));
+            body.set("queues", OFFSET_FIELDS.array(queues()));
             body.put("lag", lag());
             retries()
                     .ifPresent(retries ->
-                            body.put("pendingRetries", retries.messages()).put("dueRetries", retries.due()));
+                            body.put("pendingRetries", retries.messages()).put("dueRetries", retries.dueCount()));
             body.set("failing", FAILING.array(failingMessages()));
             body.set("failures", FAILURES.array(failures()));
-            body.set("filters", FILTERS.array(all(DescribeGroupResponse::getFiltersList)));
-            body.set("refusedFilters", REJECTED.array(all(DescribeGroupResponse::getRefusedFiltersList)));
+            body.set("filters", FILTERS.array(collectItems(DescribeGroupResponse::getFiltersList)));
+            body.set(
+                    "refusedFilters",
+                    REJECTED_FILTER_FIELDS.array(collectItems(DescribeGroupResponse::getRefusedFiltersList)));
             var absent =
                     BrokerGroupFanOut.rows(results, DescribeGroupResponse::getAbsentFiltersList, OfflineFilterRow::new);
             body.set("absentFilters", OFFLINE_FILTERS.array(absent));
             body.set("conflicts", CONFLICTS.array(conflicts()));
-            body.put("broadcasting", broadcasting());
+            body.put("broadcasting", isBroadcasting());
             results.forEach(part ->
                     GroupSettingsFormat.FIELDS.addTo(body, part.response().getSettings()));
             clientIds().forEach(body.putArray("clients")::add);

@@ -33,11 +33,11 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
             .json("brokerGroup", Queue::brokerGroup)
             .column("BROKER GROUP", queue -> queue.multiGroup ? queue.brokerGroup : "", ColumnLayout.SPARSE);
 
-    public record Space(String brokerGroup, TopicUsage usage) {}
+    public record StorageUsage(String brokerGroup, TopicUsage usage) {}
 
-    public static final OutputFields<Space> SPACE = new OutputFields<Space>()
-            .columnAndJson("BROKER GROUP", "brokerGroup", Space::brokerGroup)
-            .json(Space::usage, TopicUsage.JSON)
+    public static final OutputFields<StorageUsage> USAGE_FIELDS = new OutputFields<StorageUsage>()
+            .columnAndJson("BROKER GROUP", "brokerGroup", StorageUsage::brokerGroup)
+            .json(StorageUsage::usage, TopicUsage.JSON_FIELDS)
             .column("STORED", space -> space.usage.storedText())
             .column("UNREAD", space -> space.usage.unreadText())
             .column("SAVED", space -> space.usage.savedText(), ColumnLayout.PLAIN.dropOrder(1))
@@ -49,18 +49,19 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
      *
      * @param logs the logs of the topic's broker groups; empty if the caller may not describe the cluster
      */
-    public record Result(TopicSettingsByBrokerGroup topic, List<Queue> queues, List<Space> spaces, List<LogUsage> logs)
+    public record Result(
+            TopicSettingsByBrokerGroup topic, List<Queue> queues, List<StorageUsage> spaces, List<LogUsage> logs)
             implements QueryResult {
 
         private TopicUsage total() {
-            return TopicUsage.sum(spaces.stream().map(Space::usage).toList());
+            return TopicUsage.sum(spaces.stream().map(StorageUsage::usage).toList());
         }
 
         /** Returns a row for each broker group, and a row with the sums if there are several. */
-        public List<Space> spaceRows() {
+        public List<StorageUsage> usageRows() {
             return spaces.size() == 1
                     ? spaces
-                    : Stream.concat(spaces.stream(), Stream.of(new Space("(total)", total())))
+                    : Stream.concat(spaces.stream(), Stream.of(new StorageUsage("(total)", total())))
                             .toList();
         }
 
@@ -71,8 +72,8 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
 
         @Override
         public ObjectNode json() {
-            ObjectNode json = TopicUsage.JSON.addTo(topic.json(), total());
-            json.set("spaceList", SPACE.array(spaces));
+            ObjectNode json = TopicUsage.JSON_FIELDS.addTo(topic.json(), total());
+            json.set("spaceList", USAGE_FIELDS.array(spaces));
             json.set("logList", LogUsage.FIELDS.array(logs));
             return json.set("queueList", QUEUES.array(queues));
         }
@@ -88,12 +89,12 @@ public record DescribeTopic(String name) implements ClusterQuery.Admin<DescribeT
                 admin,
                 fanOut.groups(admin),
                 brokerGroup -> admin.forGroup(brokerGroup).call(AdminGrpc.getDescribeTopicMethod(), request));
-        List<Space> spaces = new ArrayList<>();
+        List<StorageUsage> spaces = new ArrayList<>();
         List<LogUsage> logs = new ArrayList<>();
         for (var part : parts) {
             DescribeTopicResponse response = part.response();
             String brokerGroup = part.group().name();
-            spaces.add(new Space(
+            spaces.add(new StorageUsage(
                     brokerGroup,
                     new TopicUsage(response.hasSpace() ? Optional.of(response.getSpace()) : Optional.empty())));
             if (response.hasLogSpace()) {

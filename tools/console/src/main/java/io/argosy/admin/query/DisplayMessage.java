@@ -72,7 +72,7 @@ public record DisplayMessage(
                 .json("keys", Content::keys)
                 .json("properties", Content::properties)
                 .json("body", content -> content.text.filter(text -> content.bodyProblem.isEmpty()))
-                .json("bodyBase64", Content::base64)
+                .json("bodyBase64", Content::base64Body)
                 .jsonIfSet("lacks", Content::bodyProblem);
 
         public static Content of(Message message, String bodyProblem) {
@@ -115,7 +115,7 @@ public record DisplayMessage(
             }
         }
 
-        private Optional<String> base64() {
+        private Optional<String> base64Body() {
             if (text.isPresent() || !bodyProblem.isEmpty()) {
                 return Optional.empty();
             }
@@ -221,7 +221,7 @@ public record DisplayMessage(
     public String location() {
         return offset.map(known -> "queue " + queueId + ", offset " + known)
                 .or(() -> dueAt.map(time -> "scheduled for " + time))
-                .orElse(isParked() ? MessageTraceFormat.PARKED : "waiting for its transaction to commit");
+                .orElse(isParked() ? MessageTraceFormat.PARKED_TEXT : "waiting for its transaction to commit");
     }
 
     public String keys() {
@@ -246,7 +246,7 @@ public record DisplayMessage(
     }
 
     /** Returns the body as one line, with control characters escaped. */
-    public String bodyInLine() {
+    public String singleLineBody() {
         return ControlCharEscaper.escape(body());
     }
 }

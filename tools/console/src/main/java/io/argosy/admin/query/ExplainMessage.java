@@ -97,7 +97,7 @@ public record ExplainMessage(String id, String group) implements ClusterQuery.Ad
     private void requireGroup(AdminClient admin) {
         DescribeGroupRequest request =
                 DescribeGroupRequest.newBuilder().setName(group).build();
-        CommandFailure.tolerating(
+        CommandFailure.emptyOnFailure(
                 CommandFailure::isUnreachable,
                 () -> new BrokerGroupFanOut(said -> {}).request(admin, stub -> stub.describeGroup(request)));
     }

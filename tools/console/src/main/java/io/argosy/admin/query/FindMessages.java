@@ -15,10 +15,10 @@ import java.util.Optional;
  * Searches for messages, either within one topic or, by message key, across all topics.
  *
  * @param filter the search request without its time range
- * @param from the start of the time range in a format of {@link TimeArgumentParser}, or empty
- * @param to the exclusive end of the time range, or empty
+ * @param fromTime the start of the time range in a format of {@link TimeArgumentParser}, or empty
+ * @param toTime the exclusive end of the time range, or empty
  */
-public record FindMessages(FindMessagesRequest filter, String from, String to, int limit)
+public record FindMessages(FindMessagesRequest filter, String fromTime, String toTime, int limit)
         implements ClusterQuery.Admin<FindMessages.Result> {
 
     /**
@@ -26,12 +26,12 @@ public record FindMessages(FindMessagesRequest filter, String from, String to, i
      *
      * @param states the state of each message in its consumer groups; present only for a search of all topics
      */
-    public record Result(MessageFinder.Result found, Optional<List<MessageWithOutcomes>> states)
+    public record Result(MessageFinder.Result matches, Optional<List<MessageWithOutcomes>> states)
             implements QueryResult {
         public ListResult<?> listing() {
             return states.isPresent()
                     ? new ListResult<>("Message", states.get(), MessageWithOutcomes.FIELDS)
-                    : new ListResult<>("Message", found.messages(), DisplayMessage.FIELDS);
+                    : new ListResult<>("Message", matches.messages(), DisplayMessage.FIELDS);
         }
 
         /** Returns the number of found messages whose delivery state could not be looked up before the timeout. */
@@ -58,10 +58,11 @@ public record FindMessages(FindMessagesRequest filter, String from, String to, i
      * @throws CommandFailure if the time range is invalid
      */
     public FindMessagesRequest request() {
-        long fromMillis = millis("--from", from);
-        long toMillis = millis("--to", to);
+        long fromMillis = millis("--from", fromTime);
+        long toMillis = millis("--to", toTime);
         CommandFailure.usageIf(
-                !to.isEmpty() && fromMillis >= toMillis, "--from " + from + " must be earlier than --to " + to);
+                !toTime.isEmpty() && fromMillis >= toMillis,
+                "--from " + fromTime + " must be earlier than --to " + toTime);
         return filter.toBuilder()
                 .setFromMillis(fromMillis)
                 .setToMillis(toMillis)

@@ -16,17 +16,17 @@ public final class GroupSettingsFormat {
             .json("delaysMillis", GroupSettingsInfo::getDelaysMillisList)
             .json("from", settings -> settings.getStartsAtEnd() ? "latest" : "earliest")
             .json("keepFiltersMillis", GroupSettingsInfo::getKeepFiltersMillis)
-            .json("ifAllFail", settings -> backsOff(settings) ? "wait" : "go-on")
+            .json("ifAllFail", settings -> isBackoffEnabled(settings) ? "wait" : "go-on")
             .json("ackTimeoutMillis", settings -> reportedAckTimeout(settings.getAckTimeoutMillis()))
             .json("fifoAckTimeoutMillis", settings -> reportedAckTimeout(settings.getFifoAckTimeoutMillis()))
-            .json("pausedUntil", settings -> paused(settings).map(GroupSettingsFormat::pausedUntil))
-            .json("pauseReason", settings -> paused(settings).map(GroupSettingsInfo::getPauseReason));
+            .json("pausedUntil", settings -> settingsIfPaused(settings).map(GroupSettingsFormat::pausedUntil))
+            .json("pauseReason", settings -> settingsIfPaused(settings).map(GroupSettingsInfo::getPauseReason));
 
     /**
      * Returns the given settings if they say that the consumer group is paused right now. Returns empty if there is no
      * pause or its end time has passed.
      */
-    public static Optional<GroupSettingsInfo> paused(GroupSettingsInfo settings) {
+    public static Optional<GroupSettingsInfo> settingsIfPaused(GroupSettingsInfo settings) {
         return Optional.of(settings).filter(any -> settings.getPausedUntilMillis() > System.currentTimeMillis());
     }
 
@@ -39,7 +39,7 @@ public final class GroupSettingsFormat {
         return ackTimeoutMillis == 0 ? Optional.empty() : Optional.of(ackTimeoutMillis);
     }
 
-    public static boolean backsOff(GroupSettingsInfo settings) {
+    public static boolean isBackoffEnabled(GroupSettingsInfo settings) {
         return settings.getIfAllFail() == IfAllFail.IF_ALL_FAIL_WAIT;
     }
 }

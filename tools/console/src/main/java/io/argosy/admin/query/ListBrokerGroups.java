@@ -43,10 +43,10 @@ public record ListBrokerGroups() implements ClusterQuery.Admin<ListResult<ListBr
             Group group, List<Group> all, AdminClient admin, BrokerGroupFanOut fanOut) {
         try {
             BrokerGroupDrainStatus drainStatus = BrokerGroupDrainStatus.fetch(group, all, admin);
-            drainStatus.warning().ifPresent(fanOut::note);
+            drainStatus.warning().ifPresent(fanOut::printNote);
             return Optional.of(drainStatus);
         } catch (CommandFailure e) {
-            fanOut.note("warning: cannot determine what is left in " + group.name() + ": " + e.getMessage());
+            fanOut.printNote("warning: cannot determine what is left in " + group.name() + ": " + e.getMessage());
             fanOut.markPartial();
             return Optional.empty();
         }

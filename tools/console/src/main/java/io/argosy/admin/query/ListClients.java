@@ -81,13 +81,13 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
                     "CONSUMED/S",
                     row -> row.consumedPerSecond().filter(taken -> row.isConnected()),
                     ColumnLayout.SPARSE.dropOrder(5))
-            .column("LAST SEEN", row -> ago(row.client.getSilentMillis()), ColumnLayout.PLAIN.dropOrder(4))
+            .column("LAST SEEN", row -> formatAge(row.client.getSilentMillis()), ColumnLayout.PLAIN.dropOrder(4))
             .json("leftAt", row -> row.ifDisconnected(client -> row.time(client.getLeftMillis())))
             .json("left", row -> row.ifDisconnected(client -> row.closedNormally() ? "goodbye" : "silence"))
             .column(
                     "DISCONNECTED",
-                    row -> row.ifDisconnected(client ->
-                            ago(client.getLeftMillis()) + (row.closedNormally() ? ", closed normally" : ", timed out")),
+                    row -> row.ifDisconnected(client -> formatAge(client.getLeftMillis())
+                            + (row.closedNormally() ? ", closed normally" : ", timed out")),
                     ColumnLayout.SPARSE.wrapped())
             .column(
                     "REPLICA",
@@ -104,7 +104,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
                     row -> row.isConnected() ? -1 : row.client.getLeftMillis())
             .thenComparing(row -> row.client.getClientId());
 
-    private static String ago(long millis) {
+    private static String formatAge(long millis) {
         return Durations.formatRounded(Duration.ofMillis(millis)) + " ago";
     }
 
@@ -153,7 +153,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
     }
 
     /** Returns each disconnected client once, although several broker groups may report it. */
-    public static List<GroupMeasurements.DisconnectedConsumer> disconnected(List<Row> rows) {
+    public static List<GroupMeasurements.DisconnectedConsumer> disconnectedConsumers(List<Row> rows) {
         Map<String, GroupMeasurements.DisconnectedConsumer> left = new LinkedHashMap<>();
         for (Row row : rows) {
             if (!row.isConnected()) {

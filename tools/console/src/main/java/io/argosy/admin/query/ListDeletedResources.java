@@ -18,7 +18,7 @@ public record ListDeletedResources(DeletedResource.Kind kind)
                 .columnAndJson("ID", "id", row -> row.info().getId())
                 .columnAndJson(
                         "BROKER GROUP", "brokerGroup", row -> row.brokerGroup().name(), ColumnLayout.PLAIN.dropOrder(2))
-                .columnAndJson("RESTORABLE UNTIL", "until", row -> DeletedResource.time(row.untilMillis()));
+                .columnAndJson("RESTORABLE UNTIL", "until", row -> DeletedResource.time(row.expiryMillis()));
         if (ofTopics) {
             fields.columnAndJson("MESSAGES", "messages", row -> row.info().getMessages());
         }

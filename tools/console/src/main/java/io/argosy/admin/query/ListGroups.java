@@ -21,16 +21,20 @@ import java.util.function.Function;
 /** Lists the consumer groups. A consumer group that exists in several broker groups gets one row for each. */
 public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSample>> {
 
-    private static final OutputFields<TopicLag> IN_TOPIC = new OutputFields<TopicLag>()
+    private static final OutputFields<TopicLag> TOPIC_LAG_FIELDS = new OutputFields<TopicLag>()
             .json("topic", topic -> topic.figures().getTopic())
             .json("lag", topic -> topic.figures().getLag())
             .json("lagSeconds", TopicLag::seconds)
             .json("inFlight", topic -> topic.figures().getInFlight())
             .json("subscribed", topic -> topic.figures().getSubscribed())
-            .json("done", topic -> ifReported(topic, topic.figures().getDone()))
-            .json("deletedUnread", topic -> ifReported(topic, topic.figures().getDeletedUnread()))
-            .json("failing", topic -> ifReported(topic, topic.figures().getFailing()))
-            .json("absentFilters", topic -> ifReported(topic, topic.figures().getAbsentFilters()))
+            .json("done", topic -> detailedStatistic(topic, topic.figures().getDone()))
+            .json(
+                    "deletedUnread",
+                    topic -> detailedStatistic(topic, topic.figures().getDeletedUnread()))
+            .json("failing", topic -> detailedStatistic(topic, topic.figures().getFailing()))
+            .json(
+                    "absentFilters",
+                    topic -> detailedStatistic(topic, topic.figures().getAbsentFilters()))
             .json("allFailSince", TopicLag::allFailSince)
             .json(
                     "allFailRefused",
@@ -45,7 +49,7 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     ColumnLayout.PLAIN.atPosition(10).dropOrder(1))
             .columnAndJson("LAG", "lag", row -> statistic(row, GroupFigures::getLag), ColumnLayout.SPARSE)
             .json("lagSeconds", row -> statistic(row, any -> row.total().seconds()))
-            .column("LAG TIME", row -> row.age().map(Durations::formatRounded), ColumnLayout.SPARSE)
+            .column("LAG TIME", row -> row.oldestUnreadAge().map(Durations::formatRounded), ColumnLayout.SPARSE)
             .json("lateAt", ListGroups::predictedLagTime)
             .column(
                     "LAGGING AT",
@@ -61,7 +65,7 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     row -> statistic(row, known -> known.getClients() == 0 ? 0 : known.getInFlight()),
                     ColumnLayout.SPARSE.dropOrder(4))
             .json("pendingRetries", row -> retries(row).map(RetryBacklog::messages))
-            .json("dueRetries", row -> retries(row).map(RetryBacklog::due))
+            .json("dueRetries", row -> retries(row).map(RetryBacklog::dueCount))
             .json("done", row -> statistic(row, GroupFigures::getDone))
             .json("deletedUnread", row -> statistic(row, GroupFigures::getDeletedUnread))
             .columnAndJson(
@@ -79,20 +83,21 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
                     "topics",
                     row -> statistic(row, GroupFigures::getTopicsList),
                     ColumnLayout.SPARSE.dropOrder(2).wrapped())
-            .json("byTopic", row -> statistic(row, any -> IN_TOPIC.array(row.byTopic())))
+            .json("byTopic", row -> statistic(row, any -> TOPIC_LAG_FIELDS.array(row.byTopic())))
             .json(
                     "refusedFilters",
-                    row -> statistic(row, known -> DescribeGroup.REJECTED.array(known.getRefusedFiltersList())))
+                    row -> statistic(
+                            row, known -> DescribeGroup.REJECTED_FILTER_FIELDS.array(known.getRefusedFiltersList())))
             .json("conflicts", row -> statistic(row, known -> DescribeGroup.CONFLICTS.array(known.getConflictsList())))
             .columnAndJson(
                     "CONSUMED/S",
                     "takenPerSecond",
-                    row -> row.rate().map(Rate::consumed),
+                    row -> row.rate().map(Rate::consumeRate),
                     ColumnLayout.SPARSE.atPosition(4).dropOrder(8))
             .columnAndJson(
                     "ARRIVING/S",
                     "arrivingPerSecond",
-                    row -> row.rate().map(Rate::arriving),
+                    row -> row.rate().map(Rate::arrivalRate),
                     ColumnLayout.SPARSE.atPosition(5).dropOrder(7))
             .column(
                     "RETRIES",
@@ -137,7 +142,7 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
      * Returns {@code figure} if the broker reports detailed per-topic statistics. Returns empty for an older broker,
      * whose value would be a misleading 0.
      */
-    private static Optional<Long> ifReported(TopicLag topic, long figure) {
+    private static Optional<Long> detailedStatistic(TopicLag topic, long figure) {
         return topic.figures().hasDone() ? Optional.of(figure) : Optional.empty();
     }
 

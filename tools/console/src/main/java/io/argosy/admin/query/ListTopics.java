@@ -26,9 +26,9 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
     /**
      * A topic in one broker group.
      *
-     * @param sum the space that the topic takes in all its broker groups; empty if it has only this one
+     * @param totalUsage the space that the topic takes in all its broker groups; empty if it has only this one
      */
-    public record Row(ListedTopic topic, String brokerGroup, Optional<TopicUsage> sum) {
+    public record Row(ListedTopic topic, String brokerGroup, Optional<TopicUsage> totalUsage) {
 
         public Row(ListedTopic topic, String brokerGroup) {
             this(topic, brokerGroup, Optional.empty());
@@ -46,7 +46,7 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
 
         /** Returns the space that the topic takes in all its broker groups. */
         public TopicUsage total() {
-            return sum.orElseGet(this::usage);
+            return totalUsage.orElseGet(this::usage);
         }
 
         /** Returns a table cell about the space, which stays empty in a row without message counts. */
@@ -68,7 +68,7 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
             };
         }
 
-        String whenFull() {
+        String whenFullPolicy() {
             return topic.settings().getWhenFull() == WhenFull.WHEN_FULL_REFUSE ? "refuse" : "delete-oldest";
         }
 
@@ -76,7 +76,7 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
          * Extracts a value about the topic's previous retention period. Returns empty unless the retention was
          * shortened and the change has not taken effect yet.
          */
-        Optional<Long> ifShortened(ToLongFunction<TopicInfo> value) {
+        Optional<Long> oldRetentionValue(ToLongFunction<TopicInfo> value) {
             return Optional.of(value.applyAsLong(topic.settings())).filter(millis -> millis != 0);
         }
     }
@@ -92,14 +92,14 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     "RETENTION",
                     row -> Durations.format(row.topic.settings().getRetentionMillis()),
                     ColumnLayout.PLAIN.dropOrder(3))
-            .json("oldRetentionMillis", row -> row.ifShortened(TopicInfo::getOldRetentionMillis))
+            .json("oldRetentionMillis", row -> row.oldRetentionValue(TopicInfo::getOldRetentionMillis))
             .columnAndJson(
                     "RETENTION FROM",
                     "retentionFrom",
-                    row -> row.ifShortened(TopicInfo::getOldRetentionUntilMillis)
+                    row -> row.oldRetentionValue(TopicInfo::getOldRetentionUntilMillis)
                             .map(DeletedResource::time),
                     ColumnLayout.SPARSE.dropOrder(1))
-            .columnAndJson("WHEN FULL", "whenFull", Row::whenFull, ColumnLayout.PLAIN.dropOrder(1))
+            .columnAndJson("WHEN FULL", "whenFull", Row::whenFullPolicy, ColumnLayout.PLAIN.dropOrder(1))
             .json("reserveBytes", row -> row.topic.settings().getReserveBytes())
             .column(
                     "RESERVE",
@@ -119,7 +119,7 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     "written",
                     row -> row.topic.figures().map(TopicFigures::getWritten),
                     ColumnLayout.SPARSE.atPosition(2).dropOrder(5))
-            .json(Row::usage, TopicUsage.JSON)
+            .json(Row::usage, TopicUsage.JSON_FIELDS)
             .json("totalStoredBytes", row -> row.total().storedBytes())
             .json("totalUnreadBytes", row -> row.total().unreadBytes())
             .json("logFreeBytes", row -> row.topic.log().map(LogSpace::getFreeBytes))
@@ -129,18 +129,21 @@ public record ListTopics() implements ClusterQuery.Admin<ListResult<ListTopics.R
                     "PROTECTED",
                     row -> row.usageCell(TopicUsage::protectedText),
                     ColumnLayout.SPARSE.atPosition(5).dropOrder(7))
-            .column("TOTAL STORED", row -> row.sum.map(TopicUsage::storedText), ColumnLayout.SPARSE.dropOrder(1))
-            .column("TOTAL UNREAD", row -> row.sum.map(TopicUsage::unreadText), ColumnLayout.SPARSE.dropOrder(1));
+            .column("TOTAL STORED", row -> row.totalUsage.map(TopicUsage::storedText), ColumnLayout.SPARSE.dropOrder(1))
+            .column(
+                    "TOTAL UNREAD",
+                    row -> row.totalUsage.map(TopicUsage::unreadText),
+                    ColumnLayout.SPARSE.dropOrder(1));
 
     @Override
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<Row> rows =
                 fanOut.list(admin, brokerGroup -> admin.forGroup(brokerGroup).topics("", true), Row::new);
-        return new ListResult<>("Topic", withSums(rows), FIELDS);
+        return new ListResult<>("Topic", withTotalUsage(rows), FIELDS);
     }
 
     /** Adds the sums to the rows of topics that span several broker groups. The result is modifiable. */
-    static List<Row> withSums(List<Row> rows) {
+    static List<Row> withTotalUsage(List<Row> rows) {
         Map<String, List<TopicUsage>> parts = new HashMap<>();
         rows.forEach(row -> parts.computeIfAbsent(row.topic.name(), name -> new ArrayList<>())
                 .add(row.usage()));

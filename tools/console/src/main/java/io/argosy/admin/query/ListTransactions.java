@@ -13,16 +13,16 @@ import java.util.List;
 import java.util.Optional;
 
 /** Lists up to {@code count} open transactions of each broker group, oldest first. */
-public record ListTransactions(boolean parked, int count)
+public record ListTransactions(boolean parkedOnly, int count)
         implements ClusterQuery.Admin<ListResult<ListTransactions.Row>> {
 
     public record Row(TransactionInfo transaction, String brokerGroup) {
-        <V> Optional<V> ifFromLeader(V value) {
+        <V> Optional<V> leaderOnlyValue(V value) {
             return transaction.getWithoutLeader() ? Optional.empty() : Optional.of(value);
         }
     }
 
-    private static final ColumnLayout UNKNOWN = ColumnLayout.PLAIN.orElse("?");
+    private static final ColumnLayout UNKNOWN_LAYOUT = ColumnLayout.PLAIN.withPlaceholder("?");
 
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()
             .columnAndJson(
@@ -42,12 +42,18 @@ public record ListTransactions(boolean parked, int count)
             .column("AGE", row -> Durations.format(Duration.ofSeconds(row.transaction.getAgeMillis() / 1000)))
             .columnAndJson("STATE", "state", row -> row.transaction.getParked() ? "parked" : "open")
             .columnAndJson(
-                    "CHECKS", "checks", row -> row.ifFromLeader(row.transaction.getChecks()), UNKNOWN.dropOrder(2))
-            .json("nextCheckMillis", row -> row.ifFromLeader(row.transaction.getNextCheckMillis()))
-            .column("NEXT", row -> row.ifFromLeader(next(row.transaction.getNextCheckMillis())), UNKNOWN.dropOrder(3))
+                    "CHECKS",
+                    "checks",
+                    row -> row.leaderOnlyValue(row.transaction.getChecks()),
+                    UNKNOWN_LAYOUT.dropOrder(2))
+            .json("nextCheckMillis", row -> row.leaderOnlyValue(row.transaction.getNextCheckMillis()))
+            .column(
+                    "NEXT",
+                    row -> row.leaderOnlyValue(nextCheckText(row.transaction.getNextCheckMillis())),
+                    UNKNOWN_LAYOUT.dropOrder(3))
             .column("KEYS", row -> String.join(" ", row.transaction.getKeysList()), ColumnLayout.SPARSE);
 
-    private static String next(long millis) {
+    private static String nextCheckText(long millis) {
         if (millis == 1) {
             return "awaiting producer"; // The transaction status check is due, but no producer has received it.
         }
@@ -57,7 +63,7 @@ public record ListTransactions(boolean parked, int count)
     @Override
     public ListResult<Row> run(AdminClient admin, BrokerGroupFanOut fanOut) {
         ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
-                .setParked(parked)
+                .setParked(parkedOnly)
                 .setLimit(count)
                 .build();
         List<Row> rows = BrokerGroupFanOut.rows(

@@ -18,8 +18,8 @@ public record LogUsage(String brokerGroup, LogSpace space) {
             .json("freeBytes", log -> log.space.getFreeBytes())
             .json("limitBytes", log -> log.space.getLimitBytes())
             .json("trimBytes", log -> log.space.getTrimBytes())
-            .json("poolBytes", log -> log.withPool().map(LogSpace::getPoolBytes))
-            .json("poolUsedBytes", log -> log.withPool().map(LogSpace::getPoolUsedBytes))
+            .json("poolBytes", log -> log.poolSpace().map(LogSpace::getPoolBytes))
+            .json("poolUsedBytes", log -> log.poolSpace().map(LogSpace::getPoolUsedBytes))
             .column("LOG SIZE", log -> TextFormatting.size(log.space.getLogBytes()))
             .column("LOG FREE", log -> TextFormatting.size(log.space.getFreeBytes()))
             .column("LOG LIMIT", log -> TextFormatting.size(log.space.getLimitBytes()), ColumnLayout.PLAIN.dropOrder(1))
@@ -29,7 +29,7 @@ public record LogUsage(String brokerGroup, LogSpace space) {
                     ColumnLayout.PLAIN.dropOrder(2))
             .column(
                     "RESERVE POOL USED",
-                    log -> log.withPool()
+                    log -> log.poolSpace()
                             .map(pool -> TextFormatting.size(pool.getPoolUsedBytes()) + " of "
                                     + TextFormatting.size(pool.getPoolBytes())),
                     ColumnLayout.SPARSE.dropOrder(3));
@@ -43,7 +43,7 @@ public record LogUsage(String brokerGroup, LogSpace space) {
         return List.copyOf(byGroup.values());
     }
 
-    private Optional<LogSpace> withPool() {
+    private Optional<LogSpace> poolSpace() {
         return Optional.of(space).filter(log -> log.getPoolBytes() > 0);
     }
 }

@@ -57,9 +57,9 @@ public record MessageDeliveryOutcome(
                 > steps.stream()
                         .filter(step -> step.getWhat().equals("SENT_BACK"))
                         .count();
-        MessageFate fate = newest(fates, Set.of(IN_FLIGHT, AWAITING_REDELIVERY))
-                .or(() -> newest(fates, deadLetterWaits ? Set.of(DONE, DEAD_LETTER) : Set.of(DONE)))
-                .or(() -> newest(fates, Set.of(UNREAD)))
+        MessageFate fate = newestInStates(fates, Set.of(IN_FLIGHT, AWAITING_REDELIVERY))
+                .or(() -> newestInStates(fates, deadLetterWaits ? Set.of(DONE, DEAD_LETTER) : Set.of(DONE)))
+                .or(() -> newestInStates(fates, Set.of(UNREAD)))
                 .orElse(fates.get(fates.size() - 1));
         String failure = steps.stream()
                 .filter(step -> step.getPlace().equals(fate.getPlace()))
@@ -82,7 +82,7 @@ public record MessageDeliveryOutcome(
                 states.contains(UNREAD) && !isOpen && (done || deadLetters > 0));
     }
 
-    private static Optional<MessageFate> newest(List<MessageFate> fates, Set<String> states) {
+    private static Optional<MessageFate> newestInStates(List<MessageFate> fates, Set<String> states) {
         return fates.stream().filter(fate -> states.contains(fate.getState())).reduce((older, newer) -> newer);
     }
 
@@ -95,7 +95,7 @@ public record MessageDeliveryOutcome(
         boolean isDeadLetter = fate.getState().equals(DEAD_LETTER);
         String now = MessageTraceFormat.describe(fate);
         if (isDeadLetter && deadLetters > 1) {
-            now = "moved to the dead-letter queue " + MessageTraceFormat.times(deadLetters);
+            now = "moved to the dead-letter queue " + MessageTraceFormat.formatCount(deadLetters);
         } else if (again && fate.getState().equals(UNREAD)) {
             now = "will be redelivered from " + MessageTraceFormat.location(fate.getPlace());
         }
@@ -103,7 +103,7 @@ public record MessageDeliveryOutcome(
                 + detailSuffix()
                 + (isDeadLetter || deadLetters == 0
                         ? ""
-                        : "; it was dead-lettered " + MessageTraceFormat.times(deadLetters));
+                        : "; it was dead-lettered " + MessageTraceFormat.formatCount(deadLetters));
     }
 
     /** Describes the outcome for a table cell, such as {@code billing: dead letter}. */
@@ -114,11 +114,12 @@ public record MessageDeliveryOutcome(
             case AWAITING_REDELIVERY ->
                 fate.getAttempts() == 0
                         ? "will be redelivered"
-                        : "failed " + MessageTraceFormat.times(fate.getAttempts());
+                        : "failed " + MessageTraceFormat.formatCount(fate.getAttempts());
             case DONE -> "done";
             case "UNWANTED" -> "filtered out";
             case "PASSED_OVER" -> "skipped";
-            case DEAD_LETTER -> "dead letter" + (deadLetters == 1 ? "" : " " + MessageTraceFormat.times(deadLetters));
+            case DEAD_LETTER ->
+                "dead letter" + (deadLetters == 1 ? "" : " " + MessageTraceFormat.formatCount(deadLetters));
             default -> fate.getState();
         };
         return fate.getGroup() + ": " + state + detailSuffix();

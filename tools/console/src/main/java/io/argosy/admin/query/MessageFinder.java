@@ -36,7 +36,7 @@ public final class MessageFinder {
     }
 
     /** The format of message IDs. The Rust client writes some of the digits in lower case. */
-    private static final Pattern ID = Pattern.compile("01[0-9A-Fa-f]{32}");
+    private static final Pattern ID_PATTERN = Pattern.compile("01[0-9A-Fa-f]{32}");
 
     /**
      * The minimum number of results to fetch per request when searching all topics. Extra results are needed because
@@ -64,7 +64,7 @@ public final class MessageFinder {
                 id.isEmpty(),
                 "the message ID is empty; specify an ID. 'argosy message list' shows the IDs of messages");
         String upper = id.toUpperCase(Locale.ROOT);
-        return id.equals(upper) || !ID.matcher(id).matches() ? List.of(id) : List.of(id, upper);
+        return id.equals(upper) || !ID_PATTERN.matcher(id).matches() ? List.of(id) : List.of(id, upper);
     }
 
     /**
@@ -74,7 +74,7 @@ public final class MessageFinder {
      */
     public static CommandFailure notFound(String id, boolean complete) {
         String reason;
-        if (!ID.matcher(id).matches()) {
+        if (!ID_PATTERN.matcher(id).matches()) {
             reason = "'" + id + "' is not a message ID; to search by key, use 'argosy message query --key KEY'";
         } else if (complete) {
             reason = "no message has the ID " + id
@@ -111,7 +111,7 @@ public final class MessageFinder {
      * Reduces each message and its dead-letter and redriven copies to one result. Prefers the earliest copy outside the
      * dead-letter queue.
      */
-    static List<DisplayMessage> originals(List<DisplayMessage> messages) {
+    static List<DisplayMessage> deduplicateCopies(List<DisplayMessage> messages) {
         Comparator<DisplayMessage> best =
                 Comparator.comparing(DisplayMessage::isDeadLetter).thenComparing(DisplayMessage::storedAt);
         Map<List<String>, DisplayMessage> originals = new LinkedHashMap<>();
@@ -125,7 +125,7 @@ public final class MessageFinder {
         } catch (CommandFailure e) {
             // An older broker responds "not found" to a search without a topic. Throw a different error, because the
             // caller would treat "not found" as an empty result.
-            if (isInAllTopics(request) && e.isMissing()) {
+            if (isInAllTopics(request) && e.isNotFound()) {
                 throw CommandFailure.unreachable("broker group " + group.name()
                         + " runs an older version that can search only one topic at a time: specify the topic");
             }
@@ -148,7 +148,7 @@ public final class MessageFinder {
                 messages.add(DisplayMessage.of(found, group.name()));
             }
             if (isInAllTopics(request)) {
-                messages = originals(messages);
+                messages = deduplicateCopies(messages);
             }
             readBytes += response.getReadBytes();
 

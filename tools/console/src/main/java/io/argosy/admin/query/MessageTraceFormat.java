@@ -29,7 +29,7 @@ public final class MessageTraceFormat {
             .jsonIfSet("failure", LifeEvent::getFailure)
             .json("last", event -> Optional.of(true).filter(last -> event.getLast()))
             .json("attempt", event -> Optional.of(event.getAttempt()).filter(count -> count > 0))
-            .jsonIfSet("until", event -> until(event.getUntilMillis()))
+            .jsonIfSet("until", event -> formatEndTime(event.getUntilMillis()))
             .json(
                     "majorityBy",
                     event -> event.hasCommittedMillis()
@@ -43,12 +43,12 @@ public final class MessageTraceFormat {
             .json(MessageFate::getPlace, PLACE)
             .jsonIfSet("client", MessageFate::getClient)
             .json("attempts", fate -> Optional.of(fate.getAttempts()).filter(count -> count > 0))
-            .jsonIfSet("until", fate -> until(fate.getUntilMillis()))
+            .jsonIfSet("until", fate -> formatEndTime(fate.getUntilMillis()))
             .json("last", fate -> Optional.of(true).filter(last -> fate.getLast()))
             .json("filters", fate -> Optional.of(fate.getFiltersList()).filter(filters -> !filters.isEmpty()))
             .json("text", MessageTraceFormat::describe);
 
-    public static final String PARKED = "its transaction is parked";
+    public static final String PARKED_TEXT = "its transaction is parked";
 
     /** The advice for resolving a transaction that has been open too long (parked). */
     public static final String RESOLVE_HINT =
@@ -63,7 +63,7 @@ public final class MessageTraceFormat {
         return Instant.ofEpochMilli(millis).toString();
     }
 
-    private static String until(long millis) {
+    private static String formatEndTime(long millis) {
         return millis == 0 ? "" : time(millis);
     }
 
@@ -75,7 +75,7 @@ public final class MessageTraceFormat {
         return Duration.between(stored, Instant.now()).toMillis() > PARKED_AFTER.toMillis();
     }
 
-    static String times(long count) {
+    static String formatCount(long count) {
         return count + (count == 1 ? " time" : " times");
     }
 
@@ -91,7 +91,7 @@ public final class MessageTraceFormat {
 
     public static String describe(LifeEvent event) {
         String group = event.getGroup();
-        String until = until(event.getUntilMillis());
+        String until = formatEndTime(event.getUntilMillis());
         // Every event in a message's history comes from the committed Raft log. So the text can always say "replicated
         // to a majority", even if the commit time is unknown.
         String safe = "; replicated to a majority"
@@ -108,7 +108,7 @@ public final class MessageTraceFormat {
                 group + ": delivered to " + event.getClient() + ", attempt " + event.getAttempt() + ", lease until "
                         + until;
             case "EXTENDED" -> group + ": " + event.getClient() + " extended the lease until " + until;
-            case "RETURNED" -> group + ": " + describeReturn(event) + failureSuffix(event.getFailure());
+            case "RETURNED" -> group + ": " + describeNack(event) + failureSuffix(event.getFailure());
             case "ACKNOWLEDGED" -> group + ": acknowledged";
             case "DEAD_LETTER" ->
                 group + ": moved to the dead-letter queue, " + event.getReason() + failureSuffix(event.getFailure());
@@ -119,7 +119,7 @@ public final class MessageTraceFormat {
         };
     }
 
-    private static String describeReturn(LifeEvent event) {
+    private static String describeNack(LifeEvent event) {
         String what = event.getFailure().isEmpty() ? "failed or was released" : "failed";
         if (event.getLast()) {
             return what + ", with no attempts left";
@@ -138,7 +138,7 @@ public final class MessageTraceFormat {
             case "COMES_AGAIN" ->
                 fate.getAttempts() == 0
                         ? "will be redelivered because its consumer disconnected"
-                        : "failed " + times(fate.getAttempts())
+                        : "failed " + formatCount(fate.getAttempts())
                                 + (fate.getLast()
                                         ? ", and is being moved to the dead-letter queue"
                                         : ", and will be redelivered");

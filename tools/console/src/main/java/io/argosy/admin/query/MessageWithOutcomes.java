@@ -56,7 +56,7 @@ public record MessageWithOutcomes(DisplayMessage message, Optional<List<MessageD
                 ExplainMessageRequest.newBuilder().setMessageId(message.id()).build();
         // If the broker group is unreachable, show the message without its delivery outcomes instead of failing the
         // search.
-        return CommandFailure.tolerating(
+        return CommandFailure.emptyOnFailure(
                         CommandFailure::isUnreachable, () -> admin.request(group, stub -> stub.explainMessage(request)))
                 .filter(history -> !history.getPartial())
                 .map(history -> MessageDeliveryOutcome.of(history).stream()

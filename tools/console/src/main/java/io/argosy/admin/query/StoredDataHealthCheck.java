@@ -145,7 +145,7 @@ final class StoredDataHealthCheck {
                                 + ", so its message groups can be delivered out of order.",
                         "Stop the topic's producers and let its consumers finish. Then delete the topic from all"
                                 + " broker groups but one: argosy topic delete --broker-group NAME "
-                                + ShellQuoting.quoteLast(topic),
+                                + ShellQuoting.quoteLastArgument(topic),
                         JsonDocuments.object().put("brokerGroups", String.join(",", names))));
             }
         });
@@ -169,8 +169,8 @@ final class StoredDataHealthCheck {
         List<GroupMeasurements> measurements = new ArrayList<>();
         AggregatedGroupStats.byConsumerGroup(rows)
                 .forEach((name, its) -> measurements.add(GroupMeasurements.of(name, AggregatedGroupStats.of(its))));
-        List<DeadLetterTotals> deadLetters = CountDeadLetters.sums(
-                queryAll(led, "dead letters", brokerGroup -> new CountDeadLetters("").in(admin, brokerGroup)));
+        List<DeadLetterTotals> deadLetters = CountDeadLetters.totalsByGroup(
+                queryAll(led, "dead letters", brokerGroup -> new CountDeadLetters("").countIn(admin, brokerGroup)));
         issues.addAll(ConsumerGroupHealthRules.of(measurements, deadLetters));
     }
 

@@ -29,7 +29,7 @@ public record TopicSettingsByBrokerGroup(List<GroupResult<TopicInfo>> results) {
     }
 
     /** Returns the newest settings, to which all broker groups will converge. */
-    public TopicInfo newest() {
+    public TopicInfo newestSettings() {
         return SettingsRequestBuilder.newestOf(
                 results.stream().map(GroupResult::response).toList());
     }

@@ -17,7 +17,7 @@ public record TopicUsage(Optional<TopicSpace> space) {
     private static final String UNKNOWN = "unknown";
 
     /** The JSON fields, each of which is omitted if its value is unknown. */
-    public static final OutputFields<TopicUsage> JSON = new OutputFields<TopicUsage>()
+    public static final OutputFields<TopicUsage> JSON_FIELDS = new OutputFields<TopicUsage>()
             .json("storedBytes", TopicUsage::storedBytes)
             .json("unreadBytes", TopicUsage::unreadBytes)
             .json("bytesAreLowerBounds", usage -> usage.space.map(TopicSpace::getLowerBound))
@@ -72,11 +72,11 @@ public record TopicUsage(Optional<TopicSpace> space) {
     }
 
     String storedText() {
-        return boundText(TopicSpace::getStoredBytes);
+        return formatSize(TopicSpace::getStoredBytes);
     }
 
     String unreadText() {
-        return boundText(TopicSpace::getUnreadBytes);
+        return formatSize(TopicSpace::getUnreadBytes);
     }
 
     String savedText() {
@@ -91,7 +91,7 @@ public record TopicUsage(Optional<TopicSpace> space) {
         return isProtected().map(yes -> yes ? "yes" : "no").orElse(UNKNOWN);
     }
 
-    private String boundText(ToLongFunction<TopicSpace> bytes) {
+    private String formatSize(ToLongFunction<TopicSpace> bytes) {
         return space.map(known -> (known.getLowerBound() ? ">=" : "") + TextFormatting.size(bytes.applyAsLong(known)))
                 .orElse(UNKNOWN);
     }

@@ -24,7 +24,7 @@ class AlterTopicTest {
     }
 
     @Test
-    void brokerGroupThatMissedAChangeGetsItWithTheNextOne() {
+    void brokerGroupThatMissedAChangeCatchesUpWithTheNextChange() {
         TopicSettingsByBrokerGroup topic =
                 new TopicSettingsByBrokerGroup(List.of(topicIn("newest", 8, 1, 50), topicIn("old", 2, 9, 40)));
         AlterTopicRequest change = AlterTopicRequest.newBuilder()
@@ -32,7 +32,7 @@ class AlterTopicTest {
                 .setQueueCount(12)
                 .build();
 
-        assertThat(AlterTopic.requests(topic, change, false, 10).values())
+        assertThat(AlterTopic.requestsByGroup(topic, change, false, 10).values())
                 .containsExactly(
                         change.toBuilder().setQueueCount(8).setChangedMillis(51).build(),
                         change.toBuilder()

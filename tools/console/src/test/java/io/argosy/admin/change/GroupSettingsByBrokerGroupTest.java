@@ -22,7 +22,7 @@ class GroupSettingsByBrokerGroupTest {
     }
 
     @Test
-    void brokerGroupThatMissedAChangeGetsItWithTheNextOne() {
+    void brokerGroupThatMissedAChangeCatchesUpWithTheNextChange() {
         GroupSettingsByBrokerGroup places = new GroupSettingsByBrokerGroup(List.of(
                 new GroupResult<>(
                         group("newest"),

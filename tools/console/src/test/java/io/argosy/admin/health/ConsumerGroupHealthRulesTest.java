@@ -48,7 +48,7 @@ class ConsumerGroupHealthRulesTest {
         return ConsumerGroupHealthRules.explain(measurements, List.of(), List.of());
     }
 
-    private static List<String> codes(GroupMeasurements measurements) {
+    private static List<String> issueKinds(GroupMeasurements measurements) {
         return explain(measurements).stream().map(issue -> issue.kind().name()).toList();
     }
 
@@ -56,7 +56,7 @@ class ConsumerGroupHealthRulesTest {
     void groupThatKeepsUpHasNoIssues() {
         row.put("lag", 20).put("lagSeconds", 2);
 
-        assertThat(codes(withRates(100, 100))).containsExactly("KEEPS");
+        assertThat(issueKinds(withRates(100, 100))).containsExactly("KEEPS");
         assertThat(ConsumerGroupHealthRules.of(List.of(withRates(100, 100)), List.of()))
                 .isEmpty();
     }
@@ -65,7 +65,7 @@ class ConsumerGroupHealthRulesTest {
     void pendingRetriesAreSummedOverTheBrokerGroupsThatCountThem() {
         row.put("lag", 0).put("lagSeconds", 0).put("clients", 0).put("pendingRetries", 0);
         assertThat(singleSample().stats().retries()).contains(new RetryBacklog(0, 0));
-        assertThat(codes(singleSample())).containsExactly("KEEPS");
+        assertThat(issueKinds(singleSample())).containsExactly("KEEPS");
         rows.add(row());
         assertThat(singleSample().stats().retries()).as("with an older broker").isEmpty();
 
@@ -87,7 +87,7 @@ class ConsumerGroupHealthRulesTest {
         HealthIssue issue = explain(withRates(4, 8)).get(0);
 
         assertThat(issue.description()).contains("Consumer warehouse-1 holds 1,024 messages");
-        assertThat(issue.next()).contains("prefetch limit");
+        assertThat(issue.suggestedFix()).contains("prefetch limit");
         assertThat(issue.details().path("holder").asText()).isEqualTo("warehouse-1");
         inFlight.put("warehouse-1", 500);
         assertThat(explain(withRates(4, 8)).get(0).description()).doesNotContain("warehouse-1");
@@ -97,26 +97,27 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void totalFailureIsReportedAsTheOnlyIssue() {
+    void failureOfAllDeliveriesIsReportedAsTheOnlyIssue() {
         ObjectNode orders = topic(row, "orders", 5_000, 600, true)
                 .put("failing", 40)
                 .put("allFailSince", "2030-01-01T02:10:00.123Z")
                 .put("allFailRefused", true);
         description.withArray("failures").addObject().put("topic", "orders").put("failure", "NoDatabase");
 
-        assertThat(codes(withRates(0, 3))).containsExactly("ALL_FAIL");
+        assertThat(issueKinds(withRates(0, 3))).containsExactly("ALL_FAIL");
         assertThat(explain(singleSample()).get(0).description())
                 .contains("from orders have failed since 2030-01-01T02:10:00Z.", "NoDatabase")
                 .contains("No messages are lost within the retention period.");
-        assertThat(explain(singleSample()).get(0).next()).endsWith("argosy topic alter --retention DURATION orders");
+        assertThat(explain(singleSample()).get(0).suggestedFix())
+                .endsWith("argosy topic alter --retention DURATION orders");
         orders.put("allFailRefused", false);
         assertThat(explain(singleSample()).get(0).description()).contains("not acknowledged in time");
         row.put("clients", 0);
-        assertThat(codes(singleSample())).startsWith("NO_CONSUMER");
+        assertThat(issueKinds(singleSample())).startsWith("NO_CONSUMER");
     }
 
     /** A queue into which 100 messages come a second, and from which 80 are taken, seen after so many seconds. */
-    private static AggregatedGroupStats queueAfter(int seconds) {
+    private static AggregatedGroupStats statsAfter(int seconds) {
         long done = 80L * seconds;
         return AggregatedGroupStats.of(List.of(Samples.groupRow(row().put("clients", 1)
                 .put("done", done)
@@ -126,11 +127,11 @@ class ConsumerGroupHealthRulesTest {
 
     @Test
     void slowGroupStartsLaggingAtThePredictedTime() {
-        GroupMeasurements measurements = GroupMeasurements.between("g", queueAfter(597), queueAfter(600), 3);
+        GroupMeasurements measurements = GroupMeasurements.fromSamples("g", statsAfter(597), statsAfter(600), 3);
 
         int then = 600 + (int) Math.round(measurements.secondsUntilLagging(300).orElseThrow());
 
-        assertThat(queueAfter(then).unread().seconds()).isBetween(299.0, 301.0);
+        assertThat(statsAfter(then).unread().seconds()).isBetween(299.0, 301.0);
         assertThat(measurements.secondsUntilLagging(60)).hasValue(0);
         assertThat(measurements.secondsUntilLagging(6 * 3600))
                 .as("more than a day away")
@@ -162,27 +163,27 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void pauseSaysWhenItEndsAndWhy() {
+    void pauseIssueShowsItsEndTimeAndReason() {
         row.put("pausedUntil", "2030-01-01T00:00:00Z").put("pauseReason", "bad release");
 
-        assertThat(codes(withRates(0, 0))).containsExactly("PAUSED");
+        assertThat(issueKinds(withRates(0, 0))).containsExactly("PAUSED");
         assertThat(explain(singleSample()).get(0).line())
                 .contains("2030-01-01T00:00:00Z", "bad release", "argosy group resume g");
     }
 
     @Test
-    void commandsActOnTheGroupWhateverItsName() {
+    void suggestedCommandsWorkForAnyGroupName() {
         row.put("clients", 0);
         for (String each : List.of("orders|eu", "-reads")) {
             name = each;
             String shown = each.equals("-reads") ? " -- -reads" : " \"orders|eu\"";
 
-            assertThat(explain(singleSample()).get(0).next()).contains(shown);
+            assertThat(explain(singleSample()).get(0).suggestedFix()).contains(shown);
             row.put("pausedUntil", "2030-01-01T00:00:00Z");
-            assertThat(explain(singleSample()).get(0).next()).contains(shown);
+            assertThat(explain(singleSample()).get(0).suggestedFix()).contains(shown);
             row.remove("pausedUntil");
         }
-        assertThat(TextFormatting.last("a|b", "-t")).isEqualTo("-- \"a|b\" -t");
+        assertThat(TextFormatting.trailingArgs("a|b", "-t")).isEqualTo("-- \"a|b\" -t");
     }
 
     @Test
@@ -199,24 +200,24 @@ class ConsumerGroupHealthRulesTest {
     @Test
     void growingLagIsAttributedToDisconnectedConsumers() {
         disconnected.add(new DisconnectedConsumer("replaced", Instant.EPOCH, false));
-        assertThat(codes(withRates(675, 1658))).containsExactly("GROWS");
+        assertThat(issueKinds(withRates(675, 1658))).containsExactly("GROWS");
 
         disconnected.add(new DisconnectedConsumer("a", Instant.EPOCH, true));
         disconnected.add(new DisconnectedConsumer("b", Instant.EPOCH, true));
 
-        assertThat(codes(withRates(675, 1658))).containsExactly("FEWER");
+        assertThat(issueKinds(withRates(675, 1658))).containsExactly("FEWER");
         assertThat(explain(withRates(675, 1658)).get(0).description())
                 .contains("2 consumers timed out", "acknowledge 675 messages per second", "producers send 1,658");
     }
 
     @Test
     void groupWithoutAcksIsStalled() {
-        assertThat(codes(withRates(0, 3))).containsExactly("STANDS");
+        assertThat(issueKinds(withRates(0, 3))).containsExactly("STANDS");
     }
 
     @Test
     void shortSampleCannotDistinguishSlowFromStalled() {
-        assertThat(codes(singleSample().withRates(OptionalDouble.of(0), OptionalDouble.of(0), 3)))
+        assertThat(issueKinds(singleSample().withRates(OptionalDouble.of(0), OptionalDouble.of(0), 3)))
                 .containsExactly("LATE");
     }
 
@@ -229,20 +230,20 @@ class ConsumerGroupHealthRulesTest {
 
     @Test
     void equalRatesAreNotReportedAsFallingBehind() {
-        assertThat(codes(withRates(100, 101))).containsExactly("STAYS");
-        assertThat(codes(withRates(30, 3))).containsExactly("SHRINKS");
+        assertThat(issueKinds(withRates(100, 101))).containsExactly("STAYS");
+        assertThat(issueKinds(withRates(30, 3))).containsExactly("SHRINKS");
     }
 
     @Test
-    void inFlightMessageIsNotLagForSomeMinutes() {
+    void inFlightMessageDoesNotCountAsLagDuringAGracePeriod() {
         row.put("lag", 1).put("inFlight", 1).put("lagSeconds", 299);
-        assertThat(codes(withRates(0, 0))).containsExactly("KEEPS");
+        assertThat(issueKinds(withRates(0, 0))).containsExactly("KEEPS");
 
         row.put("lagSeconds", 900);
-        assertThat(codes(withRates(0, 0))).containsExactly("LATE");
+        assertThat(issueKinds(withRates(0, 0))).containsExactly("LATE");
 
         row.put("clients", 0);
-        assertThat(codes(withRates(0, 0))).as("its consumer was killed").containsExactly("NO_CONSUMER");
+        assertThat(issueKinds(withRates(0, 0))).as("its consumer was killed").containsExactly("NO_CONSUMER");
     }
 
     @Test
@@ -261,19 +262,19 @@ class ConsumerGroupHealthRulesTest {
     @Test
     void prefetchedMessagesDoNotCountAsBeingProcessed() {
         row.put("lag", 109).put("inFlight", 109).put("lagSeconds", 11).put("clients", 1);
-        assertThat(codes(singleSample())).containsExactly("LATE");
-        assertThat(codes(withRates(0, 0))).as("it may be at work").containsExactly("LATE");
+        assertThat(issueKinds(singleSample())).containsExactly("LATE");
+        assertThat(issueKinds(withRates(0, 0))).as("it may be at work").containsExactly("LATE");
 
         row.put("clients", 6);
-        assertThat(codes(singleSample())).containsExactly("KEEPS");
+        assertThat(issueKinds(singleSample())).containsExactly("KEEPS");
     }
 
     @Test
     void inFlightMessagesCountAsLagIfTheRateIsTooLow() {
         row.put("lag", 20).put("inFlight", 20).put("lagSeconds", 25).put("clients", 1);
 
-        assertThat(codes(withRates(0.7, 0.7))).as("20 threads, 30 s each").containsExactly("KEEPS");
-        assertThat(codes(withRates(0.05, 0.3))).as("one thread, 20 s each").containsExactly("GROWS");
+        assertThat(issueKinds(withRates(0.7, 0.7))).as("20 threads, 30 s each").containsExactly("KEEPS");
+        assertThat(issueKinds(withRates(0.05, 0.3))).as("one thread, 20 s each").containsExactly("GROWS");
     }
 
     @Test
@@ -291,7 +292,7 @@ class ConsumerGroupHealthRulesTest {
                         "FAILING 2 messages of orders have failed and are being retried.",
                         "ABSENT_FILTER A filter of parcels has no connected consumer, which may be why 12 messages are waiting.");
         assertThat(singleSample().state().isLagging()).isTrue();
-        assertThat(codes(singleSample()))
+        assertThat(issueKinds(singleSample()))
                 .as("the description counted none that wait")
                 .containsExactly("FAILING");
     }
@@ -308,7 +309,7 @@ class ConsumerGroupHealthRulesTest {
     }
 
     @Test
-    void groupIsNotReportedAsKeepingUpAboveAnotherIssue() {
+    void groupWithAnIssueIsNotAlsoReportedAsKeepingUp() {
         row.put("lag", 0).put("lagSeconds", 0);
         DeadLetterTotals deadLetters = new DeadLetterTotals("g", List.of("g1"), 60, OptionalLong.of(60), 0, false);
         HealthIssue lost = new HealthIssue(HealthIssueKind.LOST_UNREAD, "g", "lost");
@@ -327,11 +328,11 @@ class ConsumerGroupHealthRulesTest {
         topic(row, "parcels", 4997, 90, false);
         topic(row, "done-with", 0, 0, false);
 
-        assertThat(codes(withRates(0, 0))).containsExactly("LEFT_TOPIC");
+        assertThat(issueKinds(withRates(0, 0))).containsExactly("LEFT_TOPIC");
         assertThat(explain(singleSample()).get(0).line()).contains("4,997", "argosy group forget g parcels");
 
         row.put("clients", 0);
-        assertThat(codes(singleSample())).containsExactly("NO_CONSUMER");
+        assertThat(issueKinds(singleSample())).containsExactly("NO_CONSUMER");
     }
 
     @Test
@@ -341,7 +342,7 @@ class ConsumerGroupHealthRulesTest {
         topic(other, "orders", 70, 90, false);
         rows.add(other);
 
-        assertThat(codes(singleSample())).containsExactly("LATE");
+        assertThat(issueKinds(singleSample())).containsExactly("LATE");
     }
 
     @Test
@@ -362,10 +363,10 @@ class ConsumerGroupHealthRulesTest {
     void rejectedFilterIsReportedOnceEvenWithAnOlderBroker() {
         row.put("lag", 0).put("lagSeconds", 0);
         description.putArray("refusedFilters").addObject().put("client", "c1").put("expression", "price >");
-        assertThat(codes(withRates(0, 0))).containsExactly("REFUSED_FILTER");
+        assertThat(issueKinds(withRates(0, 0))).containsExactly("REFUSED_FILTER");
 
         row.set("refusedFilters", description.get("refusedFilters"));
-        assertThat(codes(withRates(0, 0))).containsExactly("REFUSED_FILTER");
+        assertThat(issueKinds(withRates(0, 0))).containsExactly("REFUSED_FILTER");
     }
 
     @Test
@@ -386,8 +387,8 @@ class ConsumerGroupHealthRulesTest {
                 .put("messages", 12)
                 .put("expression", "region = 'eu'");
 
-        assertThat(codes(withRates(0, 0))).containsExactly("REFUSED_FILTER", "FAILING", "ABSENT_FILTER");
-        assertThat(explain(withRates(0, 0)).get(1).next()).endsWith(" orders 2 7");
-        assertThat(explain(withRates(0, 0)).get(2).next()).endsWith(" orders 'region = '\\''eu'\\'''");
+        assertThat(issueKinds(withRates(0, 0))).containsExactly("REFUSED_FILTER", "FAILING", "ABSENT_FILTER");
+        assertThat(explain(withRates(0, 0)).get(1).suggestedFix()).endsWith(" orders 2 7");
+        assertThat(explain(withRates(0, 0)).get(2).suggestedFix()).endsWith(" orders 'region = '\\''eu'\\'''");
     }
 }

@@ -30,7 +30,7 @@ public final class Samples {
     public static GroupStatsSample groupRow(JsonNode row) {
         GroupFigures.Builder figures = GroupFigures.newBuilder()
                 .setLag(row.path("lag").asLong())
-                .setOldestUnreadMillis(oldest(row))
+                .setOldestUnreadMillis(oldestUnreadMillis(row))
                 .setInFlight(row.path("inFlight").asLong())
                 .setDone(row.path("done").asLong())
                 .setDeletedUnread(row.path("deletedUnread").asLong())
@@ -63,7 +63,7 @@ public final class Samples {
         var topic = GroupTopicFigures.newBuilder()
                 .setTopic(part.path("topic").asText())
                 .setLag(part.path("lag").asLong())
-                .setOldestUnreadMillis(oldest(part))
+                .setOldestUnreadMillis(oldestUnreadMillis(part))
                 .setInFlight(part.path("inFlight").asLong())
                 .setSubscribed(part.path("subscribed").asBoolean())
                 .setFailing(part.path("failing").asLong())
@@ -110,7 +110,7 @@ public final class Samples {
                 .build();
     }
 
-    private static long oldest(JsonNode part) {
+    private static long oldestUnreadMillis(JsonNode part) {
         return NOW_MILLIS - Math.round(1000 * part.path("lagSeconds").asDouble());
     }
 

@@ -32,7 +32,7 @@ class ListTopicsTest {
     }
 
     private static String table(List<Row> rows) {
-        return new ListResult<>("Topic", ListTopics.withSums(rows), ListTopics.FIELDS).table(Integer.MAX_VALUE);
+        return new ListResult<>("Topic", ListTopics.withTotalUsage(rows), ListTopics.FIELDS).table(Integer.MAX_VALUE);
     }
 
     @Test
@@ -46,7 +46,7 @@ class ListTopicsTest {
 
     @Test
     void sizesOfATopicAreSummedOverItsBrokerGroups() {
-        List<Row> rows = ListTopics.withSums(List.of(row("g1", 1024, 100, true), row("g2", 2048, 200, false)));
+        List<Row> rows = ListTopics.withTotalUsage(List.of(row("g1", 1024, 100, true), row("g2", 2048, 200, false)));
 
         JsonNode first = ListTopics.FIELDS.json(rows.get(0));
 
@@ -60,7 +60,7 @@ class ListTopicsTest {
 
     @Test
     void sumWithAnUnknownPartIsALowerBound() {
-        TopicUsage total = ListTopics.withSums(List.of(row("g1", 1024, 100, true), rowOfOlderBroker()))
+        TopicUsage total = ListTopics.withTotalUsage(List.of(row("g1", 1024, 100, true), rowOfOlderBroker()))
                 .get(1)
                 .total();
 

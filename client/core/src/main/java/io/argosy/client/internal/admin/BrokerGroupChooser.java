@@ -15,7 +15,7 @@ public final class BrokerGroupChooser {
      * Returns the broker groups that have a replica connected to a name server. If there are no such groups, returns
      * all groups.
      */
-    public static List<Group> up(List<Group> groups) {
+    public static List<Group> availableGroups(List<Group> groups) {
         List<Group> up = groups.stream()
                 .filter(group -> group.replicas().stream().anyMatch(Replica::connected))
                 .toList();
@@ -35,7 +35,7 @@ public final class BrokerGroupChooser {
      * Returns the broker groups that can host a new topic, best choice first. The order is the same as for an
      * auto-created topic, except that groups without a leader come last.
      */
-    public static List<Group> hostsFor(String topic, List<Group> groups) {
+    public static List<Group> candidatesForTopic(String topic, List<Group> groups) {
         return TopicPlacementPolicy.rankGroups(topic, notDraining(groups), Group::name).stream()
                 .sorted(Comparator.comparing(group -> group.leaderId().isEmpty()))
                 .toList();

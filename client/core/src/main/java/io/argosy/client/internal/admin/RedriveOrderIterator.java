@@ -43,7 +43,7 @@ public final class RedriveOrderIterator {
     }
 
     /** Returns whether the consumer group has never had a dead-letter message, which suggests a mistyped name. */
-    public boolean isUnknown() {
+    public boolean isDlqMissing() {
         return endOffsets.isEmpty();
     }
 

@@ -37,7 +37,7 @@ public final class SettingsRequestBuilder {
      *
      * @param all the topic in every broker group that hosts it, including this one
      */
-    public static AlterTopicRequest.Builder ofTopic(
+    public static AlterTopicRequest.Builder alterTopicRequest(
             AlterTopicRequest change, TopicInfo here, Collection<TopicInfo> all, long nowMillis) {
         TopicInfo newest = newestOf(all);
         AlterTopicRequest.Builder request = AlterTopicRequest.newBuilder();
@@ -54,7 +54,7 @@ public final class SettingsRequestBuilder {
      *
      * @param all the consumer group's explicit settings in each broker group that has it
      */
-    public static ConfigureGroupRequest ofGroup(
+    public static ConfigureGroupRequest configureGroupRequest(
             ConfigureGroupRequest change,
             Optional<ConfigureGroupRequest> here,
             Collection<ConfigureGroupRequest> all,

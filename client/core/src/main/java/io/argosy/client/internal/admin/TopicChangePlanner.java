@@ -30,7 +30,7 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
      * <p>Changes of the queue count or the topic type need all broker groups. Without them, the reachable ones could
      * permanently get too many queues, or a FIFO topic could end up in several broker groups.
      */
-    public static boolean isCopied(AlterTopicRequest change) {
+    public static boolean toleratesDownGroups(AlterTopicRequest change) {
         return change.getQueueCount() == 0 && change.getType() == TopicType.TOPIC_TYPE_UNSPECIFIED;
     }
 
@@ -39,7 +39,7 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
      * sets none. Send it to every host before the change itself. Otherwise one broker group could accept a reserve that
      * another rejects, and that other broker group would then copy it.
      */
-    public static Optional<AlterTopicRequest> reserveCheck(AlterTopicRequest change) {
+    public static Optional<AlterTopicRequest> reserveCheckRequest(AlterTopicRequest change) {
         return change.getReserveBytes() == 0
                 ? Optional.empty()
                 : Optional.of(AlterTopicRequest.newBuilder()
@@ -54,12 +54,12 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
      *
      * @param result the topic in the broker group's response
      */
-    public static Optional<String> ignoredReserve(long reserveBytes, String brokerGroup, TopicInfo result) {
+    public static Optional<String> ignoredReserveError(long reserveBytes, String brokerGroup, TopicInfo result) {
         return reserveBytes == 0 || result.getReserveBytes() != 0
                 ? Optional.empty()
                 : Optional.of("broker group " + brokerGroup + " runs an older version that has no reserves. Upgrade its"
                         + " brokers, then set the reserve with 'argosy topic alter --reserve SIZE "
-                        + ShellQuoting.quoteLast(result.getName()) + "'");
+                        + ShellQuoting.quoteLastArgument(result.getName()) + "'");
     }
 
     /** Returns the reason why the change is invalid, or empty if it is valid. */
@@ -85,7 +85,7 @@ public record TopicChangePlanner(AlterTopicRequest change, SortedMap<String, Top
         SortedMap<String, AlterTopicRequest> requests = new TreeMap<>();
         byBrokerGroup.forEach((where, topic) -> requests.put(
                 where,
-                SettingsRequestBuilder.ofTopic(change, topic, byBrokerGroup.values(), nowMillis)
+                SettingsRequestBuilder.alterTopicRequest(change, topic, byBrokerGroup.values(), nowMillis)
                         .setQueueCount(change.getQueueCount() == 0 ? 0 : grown.next())
                         .build()));
         return requests;

@@ -69,7 +69,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      */
     private static final int SMALL_BATCHES_BYTES_MAX = 512 << 10;
 
-    private static final long WATCH_MILLIS = 100;
+    private static final long FAILOVER_CHECK_MILLIS = 100;
 
     private final ProduceStreams streams;
     private final long producer;
@@ -81,11 +81,11 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      */
     private final Set<TopicSendBacklogs> readyTopics = new LinkedHashSet<>();
 
-    private final IntrusiveList<SendBatch> unfinished = new IntrusiveList<>();
+    private final IntrusiveList<SendBatch> incompleteBatches = new IntrusiveList<>();
     private int idCounter;
 
     /**
-     * Whether a timer is scheduled to run {@link #moveStranded}, which moves batches away from broker groups that are
+     * Whether a timer is scheduled to run {@link #failOverBatches}, which moves batches away from broker groups that are
      * down.
      */
     private boolean failoverCheckScheduled;
@@ -174,9 +174,9 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         try {
             requireOpen();
             QueueSendBacklog backlog = chooseQueue(topic, message);
-            SendBatch open = backlog.waiting.peekLast();
+            SendBatch open = backlog.queuedSends.peekLast();
             if (!link.supportsBatchVersion2(backlog.queue.group())
-                    || (open != null && accepts(open, messageBytes) && !open.messages.acceptsDue(dueMillis))) {
+                    || (open != null && canAppend(open, messageBytes) && !open.messages.acceptsDueTime(dueMillis))) {
                 return false;
             }
             SendBatch batch = append(backlog, messageBytes);
@@ -195,7 +195,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * returns the requests that can be sent right now.
      */
     private List<InFlightLimiter.Request> onAdded(SendBatch batch, Message message) {
-        batch.anyQueue &= Partitioner.isAny(message);
+        batch.allowsAnyQueue &= Partitioner.allowsAnyQueue(message);
         if (batch.backlog.topic.isIdle()) {
             makeReady(batch.backlog);
         } else {
@@ -209,9 +209,9 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         if (queues == 0) {
             throw MissingQueueErrors.noWritableQueue(topic.topic);
         }
-        OptionalInt wanted = Partitioner.of(message, queues);
+        OptionalInt wanted = Partitioner.queueIndexOf(message, queues);
         if (wanted.isEmpty()) {
-            return topic.next();
+            return topic.nextQueue();
         }
         if (wanted.getAsInt() >= queues) {
             // The cached route may be outdated, because name servers learn of a new topic only after a short delay.
@@ -224,20 +224,20 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
 
     /** Returns the batch that the message goes into, starting a new one if necessary. */
     private SendBatch append(QueueSendBacklog backlog, int messageBytes) {
-        SendBatch open = backlog.waiting.peekLast();
-        if (open == null || !accepts(open, messageBytes)) {
-            if (open != null && backlog.equals(backlog.topic.sticky)) {
-                backlog.topic.sticky = null;
+        SendBatch open = backlog.queuedSends.peekLast();
+        if (open == null || !canAppend(open, messageBytes)) {
+            if (open != null && backlog.equals(backlog.topic.stickyQueue)) {
+                backlog.topic.stickyQueue = null;
             }
             long now = link.nanoTime();
-            open = new SendBatch(backlog, bufferPool.acquire(), now, now + deliveryNanos, flushTracker);
-            backlog.waiting.add(open);
-            unfinished.add(open.link);
+            open = new SendBatch(backlog, bufferPool.acquire(), now, now + deliveryTimeoutNanos, flushTracker);
+            backlog.queuedSends.add(open);
+            incompleteBatches.add(open.link);
             if (backlog.topic.hasOtherGroup(backlog)) {
                 scheduleFailoverCheck();
             }
         }
-        backlog.assigned++;
+        backlog.assignedMessages++;
         return open;
     }
 
@@ -246,11 +246,11 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * must not have waited longer than a tenth of the delivery timeout. All messages of a batch share its deadline, so
      * a message that joined an old batch would lose much of its timeout.
      */
-    private boolean accepts(SendBatch open, int messageBytes) {
+    private boolean canAppend(SendBatch open, int messageBytes) {
         // Reading the clock would cost as much as adding the message. So use the time of the last periodic timeout
         // check as an approximation of the current time.
         return open.hasRoom(messageBytes, options.batchCountMax(), options.batchBytesMax())
-                && sweptNanos - open.createdNanos <= tenthNanos;
+                && lastExpiryCheckNanos - open.createdNanos <= expiryMarginNanos;
     }
 
     private boolean isFull(SendBatch batch) {
@@ -263,8 +263,9 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      */
     @Override
     protected long lingerLeftNanos(QueueSendBacklog backlog) {
-        SendBatch head = backlog.waiting.element();
-        boolean leaves = lingerNanos == 0 || closed || head.skipsLinger || backlog.waiting.size() > 1 || isFull(head);
+        SendBatch head = backlog.queuedSends.element();
+        boolean leaves =
+                lingerNanos == 0 || closed || head.skipsLinger || backlog.queuedSends.size() > 1 || isFull(head);
         if (leaves) {
             return 0;
         }
@@ -276,31 +277,31 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     protected void linger(QueueSendBacklog backlog, long nanos) {
         if (backlog.state == SendLane.State.IDLE) {
             backlog.state = SendLane.State.LINGERING;
-            backlog.topic.lingering.add(backlog.link);
+            backlog.topic.lingeringQueues.add(backlog.link);
             armTimer(backlog.topic, nanos);
         }
     }
 
     @Override
     protected void makeReady(QueueSendBacklog backlog) {
-        backlog.topic.lingering.remove(backlog.link);
+        backlog.topic.lingeringQueues.remove(backlog.link);
         backlog.state = SendLane.State.READY;
         backlog.topic.busyQueues++;
-        backlog.topic.ready.add(backlog.link);
+        backlog.topic.readyQueues.add(backlog.link);
         readyTopics.add(backlog.topic);
     }
 
     private void armTimer(TopicSendBacklogs topic, long delayNanos) {
         if (!topic.timerArmed) {
-            topic.timerArmed = link.afterNanos(delayNanos, () -> onLingerExpired(topic));
+            topic.timerArmed = link.tryScheduleNanos(delayNanos, () -> onLingerExpired(topic));
         }
     }
 
     private void onLingerExpired(TopicSendBacklogs topic) {
-        change(() -> {
+        updateAndSend(() -> {
             topic.timerArmed = false;
-            while (!topic.lingering.isEmpty()) {
-                QueueSendBacklog oldest = topic.lingering.first();
+            while (!topic.lingeringQueues.isEmpty()) {
+                QueueSendBacklog oldest = topic.lingeringQueues.first();
                 long leftNanos = lingerLeftNanos(oldest);
                 if (leftNanos > 0) {
                     armTimer(topic, leftNanos);
@@ -317,17 +318,17 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      */
     private record LabeledBatch(SendBatch batch, HeaderFields header) {}
 
-    /** A batch that the broker has stored; see {@link ProduceStreams.BatchCallback#stored}. */
+    /** A batch that the broker has stored; see {@link ProduceStreams.BatchCallback#onStored}. */
     private record StoredBatch(SendBatch batch, long baseOffset, int topicId, boolean untouched) {}
 
     /**
-     * One produce request, which carries one or more batches. Its {@code open} field counts the batches still in
+     * One produce request, which carries one or more batches. Its {@code pendingCount} field counts the batches still in
      * flight, and is guarded by the sender's lock.
      */
     private final class Request implements InFlightLimiter.Request {
         private final List<LabeledBatch> batches = new ArrayList<>(1);
         private long sizeBytes;
-        private int open;
+        private int pendingCount;
 
         /**
          * The batches that the broker has acknowledged, and whose send listeners have not been called yet. Guarded by
@@ -372,29 +373,29 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * delay the others.
      */
     @Override
-    public InFlightLimiter.Request next() {
+    public InFlightLimiter.Request nextRequest() {
         Request request = new Request();
         TopicSendBacklogs topic = readyTopics.iterator().next();
-        QueueSendBacklog first = topic.ready.first();
+        QueueSendBacklog first = topic.readyQueues.first();
         QueueSendBacklog next = first;
         do {
             SendBatch batch = takeFirst(next);
-            request.batches.add(new LabeledBatch(batch, label(next, batch)));
+            request.batches.add(new LabeledBatch(batch, headerFor(next, batch)));
             request.sizeBytes += batch.sizeBytes();
-            if (topic.ready.isEmpty() && !topic.lingering.isEmpty()) {
-                QueueSendBacklog oldest = topic.lingering.first();
+            if (topic.readyQueues.isEmpty() && !topic.lingeringQueues.isEmpty()) {
+                QueueSendBacklog oldest = topic.lingeringQueues.first();
                 if (canShareRequest(oldest, first, request)) {
                     makeReady(oldest);
                 }
             }
-            next = topic.ready.isEmpty() ? null : topic.ready.first();
+            next = topic.readyQueues.isEmpty() ? null : topic.readyQueues.first();
         } while (next != null && canShareRequest(next, first, request));
         readyTopics.remove(topic);
         if (next != null) {
             readyTopics.add(topic);
         }
         topic.lastSentNanos = link.nanoTime();
-        request.open = request.batches.size();
+        request.pendingCount = request.batches.size();
         return request;
     }
 
@@ -403,20 +404,20 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         int bytesMax = Math.max(SHARED_BYTES_MAX, smallBytesMax);
         return next.queue.group().equals(first.queue.group())
                 && request.batches.size() < InboundProduceRequest.BATCHES_MAX
-                && request.sizeBytes + next.waiting.element().messages.sizeBytes() <= bytesMax;
+                && request.sizeBytes + next.queuedSends.element().messages.sizeBytes() <= bytesMax;
     }
 
     private SendBatch takeFirst(QueueSendBacklog backlog) {
-        backlog.topic.ready.remove(backlog.link);
+        backlog.topic.readyQueues.remove(backlog.link);
         backlog.state = SendLane.State.IN_FLIGHT;
-        SendBatch batch = backlog.waiting.remove();
-        if (backlog.equals(backlog.topic.sticky) && backlog.waiting.isEmpty()) {
-            backlog.topic.sticky = null;
+        SendBatch batch = backlog.queuedSends.remove();
+        if (backlog.equals(backlog.topic.stickyQueue) && backlog.queuedSends.isEmpty()) {
+            backlog.topic.stickyQueue = null;
         }
         return batch;
     }
 
-    private HeaderFields label(QueueSendBacklog backlog, SendBatch batch) {
+    private HeaderFields headerFor(QueueSendBacklog backlog, SendBatch batch) {
         if (!batch.hasIds()) {
             batch.assignIds(producer, link.settings().clock().millis(), idCounter);
             idCounter += batch.count();
@@ -429,30 +430,30 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
         Supplier<SealedBatch> sealed = () -> batch.messages.seal(outgoing.header, options.compression());
         return new OutgoingBatch(batch.backlog.queue, sealed, batch.deadlineNanos, new ProduceStreams.BatchCallback() {
             @Override
-            public void stored(long baseOffset, int topicId, boolean untouched) {
+            public void onStored(long baseOffset, int topicId, boolean untouched) {
                 request.addStored(new StoredBatch(batch, baseOffset, topicId, untouched && !batch.sentBefore));
             }
 
             @Override
-            public void responseEnded() {
+            public void onResponseEnd() {
                 completeStored(request);
             }
 
             @Override
             public boolean isAbandoned() {
-                return batch.stranded;
+                return batch.needsFailover;
             }
 
             @Override
             public void failed(CallFailure failure) {
                 batch.maybeStored |= failure.mayHaveTakenEffect();
-                if (StaleRouteRefresher.isIndicatedBy(failure) && !batch.maybeStored) {
+                if (StaleRouteRefresher.isStaleRoute(failure) && !batch.maybeStored) {
                     reroute(request, batch, failure);
                     return;
                 }
                 // If this batch was abandoned because its broker group is down, requeue it for another broker group. If
                 // none is available now, retry in the original broker group, which may have recovered.
-                if (!batch.stranded
+                if (!batch.needsFailover
                         || !requeue(
                                 request,
                                 batch,
@@ -474,17 +475,17 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             return;
         }
         List<SendBatch> batches = stored.stream().map(StoredBatch::batch).toList();
-        release(batches);
-        change(() -> stored.forEach(batch -> finish(request, batch.batch, batch.untouched)));
+        releaseBuffer(batches);
+        updateAndSend(() -> stored.forEach(batch -> finishBatch(request, batch.batch, batch.untouched)));
         runCallbacks(
                 batches, () -> stored.forEach(batch -> batch.batch.succeed(owner, batch.baseOffset, batch.topicId)));
     }
 
     private void failBatch(Request request, SendBatch batch, CallFailure failure) {
         log.debug("batch failed queue={} messages={} reason={}", batch.backlog.ref, batch.count(), failure);
-        owner.release(batch.heldBytes());
-        change(() -> finish(request, batch, false));
-        ArgosyException exception = owner.exception(failure);
+        owner.releaseBuffer(batch.bufferedBytes());
+        updateAndSend(() -> finishBatch(request, batch, false));
+        ArgosyException exception = owner.toException(failure);
         runCallbacks(List.of(batch), () -> batch.failed(owner, exception));
     }
 
@@ -495,13 +496,13 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     private void reroute(Request request, SendBatch batch, CallFailure failure) {
         // The queue may be gone because the topic was replaced by a restored topic with fewer queues. If the batch may
         // go to any queue, try queue 0, which always exists.
-        if (batch.anyQueue && requeue(request, batch, failure, from -> from.topic.fallback(from))) {
+        if (batch.allowsAnyQueue && requeue(request, batch, failure, from -> from.topic.fallbackQueue(from))) {
             return;
         }
         link.staleRoutes()
                 .refreshForRetry(batch.backlog.topic.topic, batch.routeRetries++, batch.deadlineNanos)
                 .thenAccept(retry -> {
-                    if (!retry || !requeue(request, batch, failure, from -> followRoute(batch))) {
+                    if (!retry || !requeue(request, batch, failure, from -> reassignQueue(batch))) {
                         failBatch(request, batch, failure);
                     }
                 });
@@ -512,16 +513,16 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * unsent batches. If the application had asked for a specific queue, the later unsent batches for the old queue are
      * moved too, so that they stay in order.
      */
-    private Optional<QueueSendBacklog> followRoute(SendBatch batch) {
+    private Optional<QueueSendBacklog> reassignQueue(SendBatch batch) {
         QueueSendBacklog from = batch.backlog;
         // Do not move a batch of delayed or transactional messages until the target broker group is known to support
         // version 2 of the batch format. The client learns that shortly after it learns the route.
         Optional<QueueSendBacklog> target = from.topic
-                .afterRefresh(batch)
+                .retryQueue(batch)
                 .map(to -> !batch.messages.isPending() || link.supportsBatchVersion2(to.queue.group()) ? to : from);
-        if (!batch.anyQueue && target.isPresent() && !target.get().equals(from)) {
-            while (!from.waiting.isEmpty()) {
-                move(from.waiting.removeLast(), target.get());
+        if (!batch.allowsAnyQueue && target.isPresent() && !target.get().equals(from)) {
+            while (!from.queuedSends.isEmpty()) {
+                moveBatch(from.queuedSends.removeLast(), target.get());
             }
         }
         return target;
@@ -534,20 +535,20 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * @param untouched true if no gRPC stream can still be reading the batch's byte array, so that the array can return
      *     to the pool
      */
-    private void finish(Request request, SendBatch batch, boolean untouched) {
-        endFlight(request, batch);
-        unfinished.remove(batch.link);
+    private void finishBatch(Request request, SendBatch batch, boolean untouched) {
+        clearInFlight(request, batch);
+        incompleteBatches.remove(batch.link);
         if (untouched) {
-            bufferPool.release(batch.messages.array());
+            bufferPool.release(batch.messages.bodiesArray());
         }
         markReadyIfDue(batch.backlog);
     }
 
-    private void endFlight(Request request, SendBatch batch) {
+    private void clearInFlight(Request request, SendBatch batch) {
         batch.backlog.state = SendLane.State.IDLE;
         batch.backlog.topic.busyQueues--;
-        request.open--;
-        if (request.open == 0) {
+        request.pendingCount--;
+        if (request.pendingCount == 0) {
             limiter.releaseRequest(this);
         }
         limiter.releaseBytes(batch.sizeBytes());
@@ -557,7 +558,8 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
 
     private void scheduleFailoverCheck() {
         if (!failoverCheckScheduled) {
-            failoverCheckScheduled = link.after(WATCH_MILLIS, () -> change(this::moveStranded));
+            failoverCheckScheduled =
+                    link.trySchedule(FAILOVER_CHECK_MILLIS, () -> updateAndSend(this::failOverBatches));
         }
     }
 
@@ -565,12 +567,12 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
      * Moves batches whose broker group is down to another broker group, if they may go to any queue. Reschedules itself
      * as long as some unfinished batch could still need such a move.
      */
-    private void moveStranded() {
+    private void failOverBatches() {
         failoverCheckScheduled = false;
         long now = link.nanoTime();
-        for (SendBatch batch : unfinished) {
+        for (SendBatch batch : incompleteBatches) {
             QueueSendBacklog from = batch.backlog;
-            if (!batch.anyQueue || !from.topic.hasOtherGroup(from)) {
+            if (!batch.allowsAnyQueue || !from.topic.hasOtherGroup(from)) {
                 continue;
             }
             scheduleFailoverCheck();
@@ -578,11 +580,11 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
                 break; // Stop, because the remaining batches are newer and so have not waited long enough either.
             }
             failoverTarget(batch).ifPresent(to -> {
-                if (from.waiting.remove(batch)) {
+                if (from.queuedSends.remove(batch)) {
                     idleIfEmpty(from);
-                    move(batch, to);
+                    moveBatch(batch, to);
                 } else {
-                    batch.stranded = true;
+                    batch.needsFailover = true;
                 }
             });
         }
@@ -596,10 +598,10 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
                 .filter(to -> !batch.messages.isPending() || link.supportsBatchVersion2(to.queue.group()));
     }
 
-    private void move(SendBatch batch, QueueSendBacklog to) {
+    private void moveBatch(SendBatch batch, QueueSendBacklog to) {
         batch.backlog = to;
         batch.skipsLinger = true;
-        to.waiting.addFirst(batch);
+        to.queuedSends.addFirst(batch);
         markReadyIfDue(to);
     }
 
@@ -613,7 +615,7 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             CallFailure failure,
             Function<QueueSendBacklog, Optional<QueueSendBacklog>> target) {
         AtomicBoolean moved = new AtomicBoolean();
-        change(() -> {
+        updateAndSend(() -> {
             QueueSendBacklog from = batch.backlog;
             if (closed || failure.kind() == CallFailure.Kind.CLOSED || link.nanoTime() - batch.deadlineNanos >= 0) {
                 return;
@@ -622,10 +624,10 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
             if (to.isEmpty()) {
                 return;
             }
-            endFlight(request, batch);
-            batch.stranded = false;
+            clearInFlight(request, batch);
+            batch.needsFailover = false;
             batch.sentBefore = true;
-            move(batch, to.get());
+            moveBatch(batch, to.get());
             markReadyIfDue(from);
             moved.set(true);
         });
@@ -633,14 +635,14 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     @Override
-    protected List<SendBatch> takeWaiting(Predicate<SendBatch> meant) {
+    protected List<SendBatch> takeUnsent(Predicate<SendBatch> meant) {
         List<SendBatch> taken = new ArrayList<>(0);
-        for (SendBatch batch : unfinished) {
+        for (SendBatch batch : incompleteBatches) {
             if (!meant.test(batch)) {
                 break; // The list is oldest first, so no later batch can match either.
             }
-            if (batch.backlog.waiting.remove(batch)) {
-                unfinished.remove(batch.link);
+            if (batch.backlog.queuedSends.remove(batch)) {
+                incompleteBatches.remove(batch.link);
                 idleIfEmpty(batch.backlog);
                 taken.add(batch);
             }
@@ -649,23 +651,23 @@ public final class AccumulatingBatchSender extends LaneSender<SendBatch, QueueSe
     }
 
     private void idleIfEmpty(QueueSendBacklog backlog) {
-        if (!backlog.waiting.isEmpty() || backlog.state == SendLane.State.IN_FLIGHT) {
+        if (!backlog.queuedSends.isEmpty() || backlog.state == SendLane.State.IN_FLIGHT) {
             return;
         }
         if (backlog.state == SendLane.State.READY) {
             backlog.topic.busyQueues--;
-            backlog.topic.ready.remove(backlog.link);
-            if (backlog.topic.ready.isEmpty()) {
+            backlog.topic.readyQueues.remove(backlog.link);
+            if (backlog.topic.readyQueues.isEmpty()) {
                 readyTopics.remove(backlog.topic);
             }
         }
-        backlog.topic.lingering.remove(backlog.link);
+        backlog.topic.lingeringQueues.remove(backlog.link);
         backlog.state = SendLane.State.IDLE;
     }
 
     @Override
     protected void skipLinger() {
-        for (SendBatch batch : unfinished) {
+        for (SendBatch batch : incompleteBatches) {
             batch.skipsLinger = true;
             if (batch.backlog.state == SendLane.State.LINGERING) {
                 makeReady(batch.backlog);

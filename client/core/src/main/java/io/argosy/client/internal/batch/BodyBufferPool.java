@@ -8,7 +8,7 @@ import java.util.Deque;
 final class BodyBufferPool {
 
     private static final int POOLED_MAX = 16;
-    private static final int FRESH_BYTES = 4 << 10;
+    private static final int INITIAL_BYTES = 4 << 10;
 
     /**
      * The pool size up to which small arrays are kept for reuse. An array is small if it never grew beyond its initial
@@ -17,7 +17,7 @@ final class BodyBufferPool {
     private static final int SMALL_POOLED_MAX = 2048;
 
     private final int pooledBytesMax;
-    private final Deque<byte[]> free = new ArrayDeque<>();
+    private final Deque<byte[]> freeBuffers = new ArrayDeque<>();
 
     /**
      * Creates an empty pool. The pool will not keep arrays larger than twice {@code batchBytesMax}, which only very
@@ -32,15 +32,15 @@ final class BodyBufferPool {
      * that the few arrays in use stay in the CPU cache.
      */
     byte[] acquire() {
-        byte[] known = free.pollLast();
-        return known == null ? new byte[FRESH_BYTES] : known;
+        byte[] known = freeBuffers.pollLast();
+        return known == null ? new byte[INITIAL_BYTES] : known;
     }
 
     /** Returns an array to the pool. No other code may still read it. */
     void release(byte[] array) {
-        int keptMax = array.length == FRESH_BYTES ? SMALL_POOLED_MAX : POOLED_MAX;
-        if (free.size() < keptMax && array.length <= pooledBytesMax) {
-            free.addLast(array);
+        int keptMax = array.length == INITIAL_BYTES ? SMALL_POOLED_MAX : POOLED_MAX;
+        if (freeBuffers.size() < keptMax && array.length <= pooledBytesMax) {
+            freeBuffers.addLast(array);
         }
     }
 }

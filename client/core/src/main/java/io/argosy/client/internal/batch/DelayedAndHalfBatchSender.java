@@ -32,8 +32,8 @@ public final class DelayedAndHalfBatchSender {
 
     private final ClusterLink link;
     private final Duration maxBlock;
-    private final SenderWithTopics transactional;
-    private final SenderWithTopics delayed;
+    private final SenderWithTopics halfSender;
+    private final SenderWithTopics delayedSender;
 
     private record SenderWithTopics(AccumulatingBatchSender sender, Map<String, TopicSendBacklogs> topics) {
 
@@ -52,10 +52,10 @@ public final class DelayedAndHalfBatchSender {
     public DelayedAndHalfBatchSender(SenderContext context, LongSupplier producers, IntSupplier firstIds) {
         this.link = context.link();
         this.maxBlock = context.options().maxBlock();
-        this.transactional = new SenderWithTopics(
+        this.halfSender = new SenderWithTopics(
                 new AccumulatingBatchSender(context, producers.getAsLong(), firstIds.getAsInt()),
                 new ConcurrentHashMap<>());
-        this.delayed = new SenderWithTopics(
+        this.delayedSender = new SenderWithTopics(
                 new AccumulatingBatchSender(context, producers.getAsLong(), firstIds.getAsInt()),
                 new ConcurrentHashMap<>());
     }
@@ -75,8 +75,8 @@ public final class DelayedAndHalfBatchSender {
         if (half == timed || message.messageGroup().isPresent()) {
             return false;
         }
-        Optional<Long> dueMillis = half ? Optional.of(CompactBatch.HALF) : dueMillis(message);
-        SenderWithTopics kind = half ? transactional : delayed;
+        Optional<Long> dueMillis = half ? Optional.of(CompactBatch.HALF_MESSAGE) : dueMillis(message);
+        SenderWithTopics kind = half ? halfSender : delayedSender;
         return dueMillis.isPresent()
                 && kind.sender.addDeferred(
                         topic(kind, message.topic()), message, dueMillis.get(), messageBytes, listener, heldBytes);
@@ -91,7 +91,7 @@ public final class DelayedAndHalfBatchSender {
         Instant due = message.deliverAt()
                 .orElseGet(() -> now.plus(message.deliverAfter().orElseThrow()));
         return due.isAfter(now) && due.isBefore(now.plus(DELAY_MAX))
-                ? Optional.of(Math.max(CompactBatch.HALF + 1, due.toEpochMilli()))
+                ? Optional.of(Math.max(CompactBatch.HALF_MESSAGE + 1, due.toEpochMilli()))
                 : Optional.empty();
     }
 
@@ -105,8 +105,8 @@ public final class DelayedAndHalfBatchSender {
     }
 
     public void updateRoute(TopicRoute route) {
-        transactional.updateRoute(route);
-        delayed.updateRoute(route);
+        halfSender.updateRoute(route);
+        delayedSender.updateRoute(route);
     }
 
     /**
@@ -114,11 +114,11 @@ public final class DelayedAndHalfBatchSender {
      * has succeeded or failed.
      */
     public CompletableFuture<Void> flush() {
-        return CompletableFuture.allOf(transactional.sender.flush(), delayed.sender.flush());
+        return CompletableFuture.allOf(halfSender.sender.flush(), delayedSender.sender.flush());
     }
 
     public void close() {
-        transactional.sender.close();
-        delayed.sender.close();
+        halfSender.sender.close();
+        delayedSender.sender.close();
     }
 }

@@ -26,7 +26,7 @@ final class QueueSendBacklog extends SendLane<SendBatch> {
      * The number of messages that the producer has assigned to this queue. It is used to spread messages evenly over
      * the topic's queues.
      */
-    long assigned;
+    long assignedMessages;
 
     /**
      * The queue that has replaced this one after a route change, for example because the topic moved to another broker
@@ -46,7 +46,7 @@ final class QueueSendBacklog extends SendLane<SendBatch> {
     QueueSendBacklog(TopicSendBacklogs topic, RouteQueue queue) {
         this.topic = topic;
         this.queue = queue;
-        this.ref = Partitioner.ref(queue);
+        this.ref = Partitioner.toQueueRef(queue);
         this.sequence = topic.sequenceOfRemoved;
     }
 }

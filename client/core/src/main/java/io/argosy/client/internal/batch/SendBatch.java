@@ -53,10 +53,10 @@ final class SendBatch extends PendingSend {
      * Whether this batch may be moved to any queue of the topic. False if one of its messages has a queue index or
      * partition key.
      */
-    boolean anyQueue = true;
+    boolean allowsAnyQueue = true;
 
     /** Whether the batch is in flight to a broker group that is down, and should be requeued for another one. */
-    volatile boolean stranded;
+    volatile boolean needsFailover;
 
     /**
      * Whether this batch has been sent before and was then requeued. If so, the gRPC stream of the earlier attempt may
@@ -81,7 +81,7 @@ final class SendBatch extends PendingSend {
     void add(Message message, @Nullable SendListener listener, int heldByMessage) {
         int ordinal = messages.count();
         messages.add(message.body(), message.tag(), message.keys(), message.properties());
-        heldBytes += heldByMessage;
+        bufferedBytes += heldByMessage;
         if (listener != null) {
             if (ordinal >= listeners.length) {
                 listeners = Arrays.copyOf(listeners, Math.max(ordinal + 1, listeners.length * 2));
@@ -104,8 +104,8 @@ final class SendBatch extends PendingSend {
         return messages.count();
     }
 
-    long heldBytes() {
-        return heldBytes;
+    long bufferedBytes() {
+        return bufferedBytes;
     }
 
     boolean hasIds() {

@@ -28,12 +28,12 @@ public final class TopicSendBacklogs {
      * The maximum number of queues that are compared when choosing the least loaded queue for new messages. This bounds
      * the cost for topics with many queues.
      */
-    private static final int CANDIDATES = 16;
+    private static final int CANDIDATE_QUEUES_MAX = 16;
 
     final String topic;
 
-    private final Map<QueueRef, QueueSendBacklog> all = new LinkedHashMap<>();
-    private List<QueueSendBacklog> writable = List.of();
+    private final Map<QueueRef, QueueSendBacklog> backlogsByQueue = new LinkedHashMap<>();
+    private List<QueueSendBacklog> writableQueues = List.of();
     private List<String> groups = List.of();
     /**
      * The most recent route of the topic, or null if none is known yet. Most route refreshes return the same route, and
@@ -43,27 +43,27 @@ public final class TopicSendBacklogs {
     private TopicRoute latestRoute;
 
     /** The queues whose next batch is ready to send, in the order in which they became ready. */
-    final IntrusiveList<QueueSendBacklog> ready = new IntrusiveList<>();
+    final IntrusiveList<QueueSendBacklog> readyQueues = new IntrusiveList<>();
 
     /** The queues whose next batch is still waiting for more messages (lingering), longest wait first. */
-    final IntrusiveList<QueueSendBacklog> lingering = new IntrusiveList<>();
+    final IntrusiveList<QueueSendBacklog> lingeringQueues = new IntrusiveList<>();
     /**
      * The queue that currently receives all messages without a specific queue, as in Kafka's sticky partitioning. Reset
      * to null when that queue's batch is full or sent.
      */
     @Nullable
-    QueueSendBacklog sticky;
+    QueueSendBacklog stickyQueue;
 
     /** Tests whether a broker group is unreachable. */
-    private final Predicate<String> isDown;
+    private final Predicate<String> isGroupDown;
 
     /**
-     * The broker groups that were down when the {@link #reachable} list of queues was last computed. That list is
+     * The broker groups that were down when the {@link #reachableQueues} list of queues was last computed. That list is
      * recomputed when this set changes.
      */
     private Set<String> downGroups = Set.of();
 
-    private List<QueueSendBacklog> reachable = List.of();
+    private List<QueueSendBacklog> reachableQueues = List.of();
     private int roundRobin;
     /** The number of this topic's queues that have a batch ready to send or in flight. */
     int busyQueues;
@@ -84,8 +84,8 @@ public final class TopicSendBacklogs {
      *
      * @param firstQueue the queue to try first; if all producers began at 0, short-lived ones would overload it
      */
-    TopicSendBacklogs(String topic, int firstQueue, long nowNanos, Predicate<String> isDown) {
-        this.isDown = isDown;
+    TopicSendBacklogs(String topic, int firstQueue, long nowNanos, Predicate<String> isGroupDown) {
+        this.isGroupDown = isGroupDown;
         this.topic = topic;
         this.lastSentNanos = nowNanos;
         this.roundRobin = firstQueue;
@@ -96,31 +96,32 @@ public final class TopicSendBacklogs {
      * but is tracked until all its batches have finished.
      */
     void updateRoute(TopicRoute route) {
-        if (route.equals(latestRoute) && all.size() == writable.size()) {
+        if (route.equals(latestRoute) && backlogsByQueue.size() == writableQueues.size()) {
             return;
         }
         latestRoute = route;
         List<QueueSendBacklog> backlogs = new ArrayList<>();
-        for (RouteQueue queue : route.writable()) {
-            backlogs.add(all.computeIfAbsent(Partitioner.ref(queue), ref -> new QueueSendBacklog(this, queue)));
+        for (RouteQueue queue : route.writableQueues()) {
+            backlogs.add(backlogsByQueue.computeIfAbsent(
+                    Partitioner.toQueueRef(queue), ref -> new QueueSendBacklog(this, queue)));
         }
-        for (int i = 0; i < writable.size(); i++) {
+        for (int i = 0; i < writableQueues.size(); i++) {
             boolean replaced =
-                    backlogs.size() == writable.size() && !backlogs.get(i).equals(writable.get(i));
-            writable.get(i).successor = replaced
+                    backlogs.size() == writableQueues.size() && !backlogs.get(i).equals(writableQueues.get(i));
+            writableQueues.get(i).successor = replaced
                     ? Optional.of(new QueueSendBacklog.Successor(backlogs.get(i), backlogs.get(i).sequence))
                     : Optional.empty();
         }
-        writable = backlogs;
+        writableQueues = backlogs;
         groups = route.groups();
-        reachable = reachable();
+        reachableQueues = reachableQueues();
         // Copy the current queues into a set, because the loop below does one lookup per queue and a topic may have
         // 50,000 queues.
         Set<QueueSendBacklog> current = new HashSet<>(backlogs);
-        if (sticky != null && !current.contains(sticky)) {
-            sticky = null;
+        if (stickyQueue != null && !current.contains(stickyQueue)) {
+            stickyQueue = null;
         }
-        for (var iterator = all.values().iterator(); iterator.hasNext(); ) {
+        for (var iterator = backlogsByQueue.values().iterator(); iterator.hasNext(); ) {
             QueueSendBacklog backlog = iterator.next();
             if (backlog.state == SendLane.State.IDLE && !current.contains(backlog)) {
                 sequenceOfRemoved = Math.max(sequenceOfRemoved, backlog.sequence);
@@ -142,17 +143,17 @@ public final class TopicSendBacklogs {
      * up, or if no other broker group is reachable.
      */
     Optional<QueueSendBacklog> failoverTarget(QueueSendBacklog backlog) {
-        if (writable.isEmpty() || !isDown.test(backlog.queue.group())) {
+        if (writableQueues.isEmpty() || !isGroupDown.test(backlog.queue.group())) {
             return Optional.empty();
         }
-        return Optional.of(next()).filter(other -> !isDown.test(other.queue.group()));
+        return Optional.of(nextQueue()).filter(other -> !isGroupDown.test(other.queue.group()));
     }
 
     /**
      * Chooses a substitute for a queue that no longer exists: queue 0 of the same broker group, which always exists.
      */
-    Optional<QueueSendBacklog> fallback(QueueSendBacklog backlog) {
-        return writable.stream()
+    Optional<QueueSendBacklog> fallbackQueue(QueueSendBacklog backlog) {
+        return writableQueues.stream()
                 .filter(first ->
                         first.queue.queueId() == 0 && first.queue.group().equals(backlog.queue.group()))
                 .filter(first -> !first.equals(backlog))
@@ -164,41 +165,41 @@ public final class TopicSendBacklogs {
      * is gone, its replacement is the queue at the same index in the new route. Returns empty if a later batch was
      * already sent to that replacement, because the retry would then be out of order.
      */
-    Optional<QueueSendBacklog> afterRefresh(SendBatch batch) {
-        if (writable.contains(batch.backlog)) {
+    Optional<QueueSendBacklog> retryQueue(SendBatch batch) {
+        if (writableQueues.contains(batch.backlog)) {
             return Optional.of(batch.backlog);
         }
-        if (batch.anyQueue) {
-            return writable.isEmpty() ? Optional.empty() : Optional.of(next());
+        if (batch.allowsAnyQueue) {
+            return writableQueues.isEmpty() ? Optional.empty() : Optional.of(nextQueue());
         }
         return batch.backlog
                 .successor
-                .filter(to -> to.backlog().sequence == to.sequence() && writable.contains(to.backlog()))
+                .filter(to -> to.backlog().sequence == to.sequence() && writableQueues.contains(to.backlog()))
                 .map(QueueSendBacklog.Successor::backlog);
     }
 
     /** Returns whether the topic has no batch queued or in flight. */
     boolean isIdle() {
-        return busyQueues == 0 && lingering.isEmpty();
+        return busyQueues == 0 && lingeringQueues.isEmpty();
     }
 
     int size() {
-        return writable.size();
+        return writableQueues.size();
     }
 
     QueueSendBacklog queueAt(int index) {
-        return writable.get(index);
+        return writableQueues.get(index);
     }
 
     /**
      * Returns the topic's writable queues in broker groups that are up. If every group is down, returns all writable
      * queues.
      */
-    private List<QueueSendBacklog> reachable() {
-        List<QueueSendBacklog> backlogs = writable.stream()
+    private List<QueueSendBacklog> reachableQueues() {
+        List<QueueSendBacklog> backlogs = writableQueues.stream()
                 .filter(backlog -> !downGroups.contains(backlog.queue.group()))
                 .toList();
-        return backlogs.isEmpty() ? writable : backlogs;
+        return backlogs.isEmpty() ? writableQueues : backlogs;
     }
 
     /**
@@ -206,30 +207,31 @@ public final class TopicSendBacklogs {
      * full or sent. Among idle queues, picks the one that has been given the fewest messages. If none is idle, picks
      * the one with the fewest unsent batches. Skips broker groups that are down.
      */
-    QueueSendBacklog next() {
-        if (sticky != null && (groups.size() == 1 || !isDown.test(sticky.queue.group()))) {
-            return sticky;
+    QueueSendBacklog nextQueue() {
+        if (stickyQueue != null && (groups.size() == 1 || !isGroupDown.test(stickyQueue.queue.group()))) {
+            return stickyQueue;
         }
-        Set<String> downNow =
-                groups.size() == 1 ? Set.of() : groups.stream().filter(isDown).collect(toSet());
+        Set<String> downNow = groups.size() == 1
+                ? Set.of()
+                : groups.stream().filter(isGroupDown).collect(toSet());
         if (!downNow.equals(downGroups)) {
             downGroups = downNow;
-            reachable = reachable();
+            reachableQueues = reachableQueues();
             // Reset the per-queue message counts. Otherwise a recovered broker group would get all messages until its
             // counts caught up with the others.
-            writable.forEach(backlog -> backlog.assigned = 0);
+            writableQueues.forEach(backlog -> backlog.assignedMessages = 0);
         }
-        int count = Math.min(CANDIDATES, reachable.size());
-        int start = roundRobin % reachable.size();
-        roundRobin = (start + 1) % reachable.size();
-        QueueSendBacklog best = reachable.get(start);
+        int count = Math.min(CANDIDATE_QUEUES_MAX, reachableQueues.size());
+        int start = roundRobin % reachableQueues.size();
+        roundRobin = (start + 1) % reachableQueues.size();
+        QueueSendBacklog best = reachableQueues.get(start);
         for (int i = 1; i < count; i++) {
-            QueueSendBacklog backlog = reachable.get((start + i) % reachable.size());
+            QueueSendBacklog backlog = reachableQueues.get((start + i) % reachableQueues.size());
             if (isBetterQueue(backlog, best)) {
                 best = backlog;
             }
         }
-        sticky = best;
+        stickyQueue = best;
         return best;
     }
 
@@ -238,9 +240,9 @@ public final class TopicSendBacklogs {
         if (idle != (than.state == SendLane.State.IDLE)) {
             return idle;
         }
-        if (!idle && backlog.waiting.size() != than.waiting.size()) {
-            return backlog.waiting.size() < than.waiting.size();
+        if (!idle && backlog.queuedSends.size() != than.queuedSends.size()) {
+            return backlog.queuedSends.size() < than.queuedSends.size();
         }
-        return backlog.assigned < than.assigned;
+        return backlog.assignedMessages < than.assignedMessages;
     }
 }

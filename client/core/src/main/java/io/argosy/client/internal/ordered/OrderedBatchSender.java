@@ -38,7 +38,7 @@ final class OrderedBatchSender implements AutoCloseable {
     /** Receives the outcome of each message, in request order and on one thread. */
     interface OutcomeListener {
 
-        void stored(OrderedMessage send, MessageId id, long queueOffset);
+        void onStored(OrderedMessage send, MessageId id, long queueOffset);
 
         /**
          * Called if the broker rejected the whole batch that contained the message, and is known to have stored none of
@@ -106,7 +106,7 @@ final class OrderedBatchSender implements AutoCloseable {
          * The number of this request's batches that have neither succeeded nor failed yet. Decrementing it atomically
          * also makes each batch's result visible to the thread that completes the last batch.
          */
-        private final AtomicInteger open = new AtomicInteger();
+        private final AtomicInteger pendingBatches = new AtomicInteger();
 
         Request(List<OrderedMessage> sends, int queues, OutcomeListener outcomes) {
             this.sends = sends;
@@ -128,7 +128,7 @@ final class OrderedBatchSender implements AutoCloseable {
                         idCounter.getAndAdd(messages.size()));
                 batches.put(queueId, new Batch(this, header, messages));
             });
-            open.set(batches.size());
+            pendingBatches.set(batches.size());
         }
 
         private int queueOf(OrderedMessage send) {
@@ -136,7 +136,7 @@ final class OrderedBatchSender implements AutoCloseable {
         }
 
         void onBatchFinished() {
-            if (open.decrementAndGet() == 0) {
+            if (pendingBatches.decrementAndGet() == 0) {
                 for (OrderedMessage send : sends) {
                     Objects.requireNonNull(batches.get(queueOf(send))).reportNext(send, outcomes);
                 }
@@ -164,7 +164,7 @@ final class OrderedBatchSender implements AutoCloseable {
         private final List<Message> messages;
         private long baseOffset;
         private Optional<CallFailure> failure = Optional.empty();
-        private int reported;
+        private int reportedCount;
 
         Batch(Request request, HeaderFields header, List<Message> messages) {
             this.request = request;
@@ -185,7 +185,7 @@ final class OrderedBatchSender implements AutoCloseable {
         }
 
         @Override
-        public void stored(long offset, int topicId, boolean untouched) {
+        public void onStored(long offset, int topicId, boolean untouched) {
             baseOffset = offset;
             request.onBatchFinished();
         }
@@ -197,10 +197,10 @@ final class OrderedBatchSender implements AutoCloseable {
         }
 
         void reportNext(OrderedMessage send, OutcomeListener outcomes) {
-            int ordinal = reported++;
+            int ordinal = reportedCount++;
             if (failure.isEmpty()) {
                 MessageId id = new MessageId(producer, header.idSeconds(), header.idCounter() + ordinal);
-                outcomes.stored(send, id, baseOffset + ordinal);
+                outcomes.onStored(send, id, baseOffset + ordinal);
             } else if (isNeverStored(failure.get())) {
                 outcomes.onRejected(send, failure.get());
             } else {

@@ -15,14 +15,14 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     /** The index of this object among the topic's parallel send pipelines (lanes) to the same broker group. */
     final int number;
 
-    long waitingBytes;
+    long queuedBytes;
 
     /**
      * The number of queues over which the topic's message groups (ordering keys) are hashed, as the broker last
      * reported. The client needs it to compute each message's queue, and so to build batches. While it is unknown (0),
      * messages are sent individually.
      */
-    int groupQueues;
+    int fifoQueueCount;
 
     /** Whether a timer is scheduled to check again if the queued messages should be sent. */
     boolean timerArmed;
@@ -51,13 +51,13 @@ final class OrderedLane extends SendLane<OrderedMessage> {
     }
 
     void add(OrderedMessage send) {
-        waiting.addLast(send);
-        waitingBytes += send.sizeBytes;
+        queuedSends.addLast(send);
+        queuedBytes += send.sizeBytes;
     }
 
     void addFirst(OrderedMessage send) {
-        waiting.addFirst(send);
-        waitingBytes += send.sizeBytes;
+        queuedSends.addFirst(send);
+        queuedBytes += send.sizeBytes;
     }
 
     /**
@@ -66,16 +66,16 @@ final class OrderedLane extends SendLane<OrderedMessage> {
      */
     void merge(List<OrderedMessage> sends) {
         sends.forEach(this::add);
-        List<OrderedMessage> sorted = waiting.stream()
+        List<OrderedMessage> sorted = queuedSends.stream()
                 .sorted(Comparator.comparingLong(send -> send.sequence))
                 .toList();
-        waiting.clear();
-        waiting.addAll(sorted);
+        queuedSends.clear();
+        queuedSends.addAll(sorted);
     }
 
     OrderedMessage remove() {
-        OrderedMessage first = waiting.remove();
-        waitingBytes -= first.sizeBytes;
+        OrderedMessage first = queuedSends.remove();
+        queuedBytes -= first.sizeBytes;
         return first;
     }
 
@@ -85,9 +85,9 @@ final class OrderedLane extends SendLane<OrderedMessage> {
      */
     List<OrderedMessage> removeMovable() {
         List<OrderedMessage> taken =
-                waiting.stream().filter(send -> send.anyQueue).toList();
-        waiting.removeIf(send -> send.anyQueue);
-        taken.forEach(send -> waitingBytes -= send.sizeBytes);
+                queuedSends.stream().filter(send -> send.allowsAnyQueue).toList();
+        queuedSends.removeIf(send -> send.allowsAnyQueue);
+        taken.forEach(send -> queuedBytes -= send.sizeBytes);
         return taken;
     }
 
@@ -96,6 +96,6 @@ final class OrderedLane extends SendLane<OrderedMessage> {
      * the least loaded send pipeline for a new message.
      */
     int load() {
-        return waiting.size() + (isBusy() ? 1 : 0);
+        return queuedSends.size() + (isBusy() ? 1 : 0);
     }
 }

@@ -26,11 +26,11 @@ final class OrderedMessage extends PendingSend {
     final int groupHash;
 
     final int sizeBytes;
-    private final UnbatchedForm single;
+    private final UnbatchedForm unbatchedForm;
     private final @Nullable SendListener listener;
 
     /** Whether the message may be moved to any queue, because it has no message group, queue index or partition key. */
-    boolean anyQueue;
+    boolean allowsAnyQueue;
 
     /** A number that increases in the order in which the sender accepted its messages. */
     long sequence;
@@ -47,20 +47,20 @@ final class OrderedMessage extends PendingSend {
      * @param flushTracker the flush tracker to notify when the message has its outcome
      */
     OrderedMessage(
-            UnbatchedForm single,
+            UnbatchedForm unbatchedForm,
             @Nullable SendListener listener,
             int heldBytes,
             long deadlineNanos,
             FlushTracker flushTracker) {
         super(deadlineNanos, flushTracker);
-        this.single = single;
-        this.original = single.original;
-        this.groupHash = single.groupHash;
-        this.sizeBytes = single.encoded == null
+        this.unbatchedForm = unbatchedForm;
+        this.original = unbatchedForm.original;
+        this.groupHash = unbatchedForm.groupHash;
+        this.sizeBytes = unbatchedForm.encoded == null
                 ? heldBytes - OrderedSender.OVERHEAD_BYTES + FRAME_BYTES
-                : single.encoded.getSerializedSize();
+                : unbatchedForm.encoded.getSerializedSize();
         this.listener = listener;
-        this.heldBytes = heldBytes;
+        this.bufferedBytes = heldBytes;
     }
 
     /**
@@ -102,7 +102,7 @@ final class OrderedMessage extends PendingSend {
 
         private io.argosy.proto.v2.Message encoded() {
             if (encoded == null) {
-                encoded = GrpcMessageEncoder.of(original, id, queue, half, namespace, createdAt);
+                encoded = GrpcMessageEncoder.encode(original, id, queue, half, namespace, createdAt);
             }
             return encoded;
         }
@@ -113,29 +113,29 @@ final class OrderedMessage extends PendingSend {
      * individual sending. A retry must keep its message ID, and a batch would assign a new one.
      */
     boolean fitsInBatch() {
-        return single.encoded == null;
+        return unbatchedForm.encoded == null;
     }
 
     io.argosy.proto.v2.Message unbatchedMessage() {
-        return single.encoded();
+        return unbatchedForm.encoded();
     }
 
     /** Changes the target queue. The message must be neither queued for sending nor in flight. */
     void moveTo(QueueRef other) {
-        single.queue = other;
-        if (single.encoded != null) {
-            single.encoded = null;
-            single.encoded();
+        unbatchedForm.queue = other;
+        if (unbatchedForm.encoded != null) {
+            unbatchedForm.encoded = null;
+            unbatchedForm.encoded();
         }
     }
 
-    void stored(SenderToProducerCallbacks owner, SendResultEntry entry) {
-        boolean waits = single.half || !entry.getRecallHandle().isEmpty();
-        String transactionId = single.half ? entry.getTransactionId() : "";
-        stored(owner, single.id, waits ? -1 : entry.getOffset(), entry.getRecallHandle(), transactionId);
+    void onStored(SenderToProducerCallbacks owner, SendResultEntry entry) {
+        boolean waits = unbatchedForm.half || !entry.getRecallHandle().isEmpty();
+        String transactionId = unbatchedForm.half ? entry.getTransactionId() : "";
+        onStored(owner, unbatchedForm.id, waits ? -1 : entry.getOffset(), entry.getRecallHandle(), transactionId);
     }
 
-    void stored(
+    void onStored(
             SenderToProducerCallbacks owner,
             MessageId id,
             long queueOffset,
@@ -143,8 +143,8 @@ final class OrderedMessage extends PendingSend {
             String transactionId) {
         SendListener waiting = listener;
         if (waiting != null) {
-            SendReceipt receipt = owner.receipt(id, single.queue, queueOffset, recallHandle, transactionId);
-            runListener(single.queue, () -> waiting.stored(receipt));
+            SendReceipt receipt = owner.receipt(id, unbatchedForm.queue, queueOffset, recallHandle, transactionId);
+            runListener(unbatchedForm.queue, () -> waiting.stored(receipt));
         }
     }
 
@@ -155,6 +155,6 @@ final class OrderedMessage extends PendingSend {
             return;
         }
         ArgosyException told = reportedFailure(owner, failure);
-        runListener(single.queue, () -> waiting.failed(told));
+        runListener(unbatchedForm.queue, () -> waiting.failed(told));
     }
 }

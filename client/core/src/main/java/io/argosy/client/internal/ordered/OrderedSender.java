@@ -68,7 +68,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private static final long SHARED_END_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** The maximum number of messages per request. More would not add throughput, and would delay the response. */
-    private static final int COUNT_MAX = 4096;
+    private static final int REQUEST_MESSAGES_MAX = 4096;
 
     /**
      * The interval at which a paused send pipeline (a FIFO list of unsent messages) checks whether it may resume. After
@@ -81,14 +81,14 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private final MessageIdGenerator ids;
     private final int countMax;
     private final Map<String, TopicLaneSelector> topics = new ConcurrentHashMap<>();
-    private final Deque<OrderedLane> ready = new ArrayDeque<>();
+    private final Deque<OrderedLane> readyLanes = new ArrayDeque<>();
 
     /**
      * One batch sender for each of a topic's parallel send pipelines (lanes), indexed by {@link OrderedLane#number}.
      */
-    private final List<OrderedBatchSender> batches;
+    private final List<OrderedBatchSender> batchSenders;
 
-    private long accepted;
+    private long acceptedCount;
 
     /**
      * Creates a sender, which opens no stream before the first message.
@@ -97,17 +97,17 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      */
     public OrderedSender(SenderContext context, MessageIdGenerator ids, LongSupplier producers) {
         super(context);
-        this.batches = Stream.generate(() -> new OrderedBatchSender(context, producers.getAsLong()))
+        this.batchSenders = Stream.generate(() -> new OrderedBatchSender(context, producers.getAsLong()))
                 .limit(TopicLaneSelector.LANES)
                 .toList();
         this.signer = context.signer();
         this.ids = ids;
-        this.countMax = Math.min(COUNT_MAX, options.batchCountMax());
+        this.countMax = Math.min(REQUEST_MESSAGES_MAX, options.batchCountMax());
         start();
     }
 
     /** Returns whether the message has a message group or a delivery time, and so cannot go into an ordinary batch. */
-    public static boolean isFor(Message message) {
+    public static boolean handles(Message message) {
         return message.messageGroup().isPresent()
                 || message.deliverAt().isPresent()
                 || message.deliverAfter().isPresent();
@@ -138,18 +138,18 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         QueueRef queue = topic.chooseQueue(message);
         Instant now = link.settings().clock().instant();
         var single = new OrderedMessage.UnbatchedForm(message, ids.next(now), queue, half, signer.namespace(), now);
-        change(() -> {
+        updateAndSend(() -> {
             requireOpen();
-            long deadlineNanos = link.nanoTime() + deliveryNanos;
+            long deadlineNanos = link.nanoTime() + deliveryTimeoutNanos;
             OrderedMessage send = new OrderedMessage(single, listener, heldBytes, deadlineNanos, flushTracker);
-            OrderedLane lane = topic.lane(send.groupHash, queue.group());
-            send.anyQueue = message.messageGroup().isEmpty() && Partitioner.isAny(message);
-            send.sequence = ++accepted;
+            OrderedLane lane = topic.chooseLane(send.groupHash, queue.group());
+            send.allowsAnyQueue = message.messageGroup().isEmpty() && Partitioner.allowsAnyQueue(message);
+            send.sequence = ++acceptedCount;
             lane.add(send);
-            topic.open++;
+            topic.pendingMessages++;
             // If this is the topic's only unfinished message, send it at once instead of waiting for more messages to
             // batch.
-            lane.skipsLinger |= topic.open == 1;
+            lane.skipsLinger |= topic.pendingMessages == 1;
             markReadyIfDue(lane);
         });
     }
@@ -159,15 +159,15 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     @Override
     protected void makeReady(OrderedLane lane) {
         lane.state = SendLane.State.READY;
-        ready.add(lane);
+        readyLanes.add(lane);
     }
 
     @Override
     protected void linger(OrderedLane lane, long nanos) {
         if (!lane.timerArmed) {
-            lane.timerArmed = link.afterNanos(
+            lane.timerArmed = link.tryScheduleNanos(
                     nanos,
-                    () -> change(() -> {
+                    () -> updateAndSend(() -> {
                         lane.timerArmed = false;
                         markReadyIfDue(lane);
                     }));
@@ -185,17 +185,17 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         }
         boolean leaves = lingerNanos == 0
                 || lane.skipsLinger
-                || lane.waiting.size() >= countMax
-                || lane.waitingBytes >= options.batchBytesMax();
+                || lane.queuedSends.size() >= countMax
+                || lane.queuedBytes >= options.batchBytesMax();
         return leaves ? 0 : lingerNanos - (now - lane.topic.lastSentNanos);
     }
 
     @Override
     public boolean hasReady() {
-        while (!ready.isEmpty() && ready.element().waiting.isEmpty()) {
-            ready.remove().state = SendLane.State.IDLE;
+        while (!readyLanes.isEmpty() && readyLanes.element().queuedSends.isEmpty()) {
+            readyLanes.remove().state = SendLane.State.IDLE;
         }
-        return !ready.isEmpty();
+        return !readyLanes.isEmpty();
     }
 
     /**
@@ -214,41 +214,41 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
          */
         private final Map<OrderedMessage, ArgosyException> misrouted = new LinkedHashMap<>();
 
-        private final List<OrderedMessage> finished;
-        private final List<Runnable> outcomes;
+        private final List<OrderedMessage> finishedSends;
+        private final List<Runnable> callbacks;
 
         /**
          * The queue in another broker group to which this request's messages should fail over. Present only if the
          * request was given up because its own broker group is down.
          */
-        private Optional<QueueRef> failover = Optional.empty();
+        private Optional<QueueRef> failoverQueue = Optional.empty();
 
         /**
          * The number of queues among which the broker distributes message groups (ordering keys), which is needed to
          * build one batch per queue. If 0, this request sends its messages individually instead.
          */
-        private final int groupQueues;
+        private final int fifoQueueCount;
 
         /**
          * The topic's queue count, as learned from the outcome of this request. The lane's next request needs it to
          * assign message groups to queues, and to build one batch per queue. It is 0 if the broker reported no count,
          * or if a batch could not be sent; the next request then sends its messages individually.
          */
-        private int groupQueuesAfter;
+        private int newFifoQueueCount;
 
-        Request(OrderedLane lane, List<OrderedMessage> sends, long sizeBytes, long deadlineNanos, int groupQueues) {
+        Request(OrderedLane lane, List<OrderedMessage> sends, long sizeBytes, long deadlineNanos, int fifoQueueCount) {
             this.lane = lane;
-            this.groupQueues = groupQueues;
+            this.fifoQueueCount = fifoQueueCount;
             this.sends = sends;
             this.sizeBytes = sizeBytes;
             this.deadlineNanos = deadlineNanos;
-            this.finished = new ArrayList<>(sends.size());
-            this.outcomes = new ArrayList<>(sends.size());
+            this.finishedSends = new ArrayList<>(sends.size());
+            this.callbacks = new ArrayList<>(sends.size());
         }
 
-        void end(OrderedMessage send, Runnable outcome) {
-            finished.add(send);
-            outcomes.add(outcome);
+        void finishSend(OrderedMessage send, Runnable outcome) {
+            finishedSends.add(send);
+            callbacks.add(outcome);
         }
 
         @Override
@@ -258,8 +258,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
         @Override
         public void send() {
-            if (groupQueues > 0) {
-                batches.get(lane.number).send(lane, sends, groupQueues, deadlineNanos, new BatchOutcomes(this));
+            if (fifoQueueCount > 0) {
+                batchSenders.get(lane.number).send(lane, sends, fifoQueueCount, deadlineNanos, new BatchOutcomes(this));
             } else {
                 sendIndividually(this);
             }
@@ -272,12 +272,12 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
 
         BatchOutcomes(Request request) {
             this.request = request;
-            request.groupQueuesAfter = request.groupQueues;
+            request.newFifoQueueCount = request.fifoQueueCount;
         }
 
         @Override
-        public void stored(OrderedMessage send, MessageId id, long queueOffset) {
-            request.end(send, () -> send.stored(owner, id, queueOffset, "", ""));
+        public void onStored(OrderedMessage send, MessageId id, long queueOffset) {
+            request.finishSend(send, () -> send.onStored(owner, id, queueOffset, "", ""));
         }
 
         @Override
@@ -291,8 +291,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         }
 
         private void onUnsent(OrderedMessage send, CallFailure failure, boolean nothingHappened) {
-            request.groupQueuesAfter = 0;
-            retryOrFail(request, send, nothingHappened, failures.computeIfAbsent(failure, owner::exception));
+            request.newFifoQueueCount = 0;
+            retryOrFail(request, send, nothingHappened, failures.computeIfAbsent(failure, owner::toException));
         }
 
         @Override
@@ -306,19 +306,19 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * request share one deadline, so messages whose own deadline is much later are left for a later request.
      */
     @Override
-    public InFlightLimiter.Request next() {
-        OrderedLane lane = ready.remove();
+    public InFlightLimiter.Request nextRequest() {
+        OrderedLane lane = readyLanes.remove();
         long now = link.nanoTime();
-        long first = endNanos(lane.waiting.element(), now);
+        long first = retryDeadlineNanos(lane.queuedSends.element(), now);
         long end = first;
         long sizeBytes = 0;
-        int groupQueues = lane.waiting.element().fitsInBatch() ? lane.groupQueues : 0;
-        List<OrderedMessage> sends = new ArrayList<>(Math.min(countMax, lane.waiting.size()));
-        while (!lane.waiting.isEmpty() && sends.size() < countMax) {
-            OrderedMessage next = lane.waiting.element();
-            long nextEnd = endNanos(next, now);
+        int groupQueues = lane.queuedSends.element().fitsInBatch() ? lane.fifoQueueCount : 0;
+        List<OrderedMessage> sends = new ArrayList<>(Math.min(countMax, lane.queuedSends.size()));
+        while (!lane.queuedSends.isEmpty() && sends.size() < countMax) {
+            OrderedMessage next = lane.queuedSends.element();
+            long nextEnd = retryDeadlineNanos(next, now);
             boolean fits = sizeBytes + next.sizeBytes <= options.batchBytesMax()
-                    && nextEnd - first <= Math.min(tenthNanos, SHARED_END_NANOS)
+                    && nextEnd - first <= Math.min(expiryMarginNanos, SHARED_END_NANOS)
                     && (groupQueues == 0 || next.fitsInBatch());
             if (!sends.isEmpty() && !fits) {
                 break;
@@ -334,7 +334,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                 send.firstSentNanos = now;
             }
         }
-        lane.skipsLinger &= !lane.waiting.isEmpty();
+        lane.skipsLinger &= !lane.queuedSends.isEmpty();
         lane.state = SendLane.State.IN_FLIGHT;
         lane.topic.recordSent(now);
         return new Request(lane, sends, sizeBytes, end, groupQueues);
@@ -344,7 +344,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * Returns the time until which a message may be retried, which is normally its delivery deadline. Brokers detect a
      * duplicate only for a limited time after the first attempt, so retries stop earlier if that time ends first.
      */
-    private static long endNanos(OrderedMessage send, long now) {
+    private static long retryDeadlineNanos(OrderedMessage send, long now) {
         long repeatable = (send.sent ? send.firstSentNanos : now) + RETRY_WINDOW_NANOS;
         return repeatable - send.deadlineNanos < 0 ? repeatable : send.deadlineNanos;
     }
@@ -382,9 +382,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                     @Override
                     public boolean isAbandoned() {
                         if (link.nanoTime() - leftNanos >= FAILOVER_NANOS) {
-                            request.failover = request.lane.topic.failoverTarget(request.lane.brokerGroup);
+                            request.failoverQueue = request.lane.topic.failoverTarget(request.lane.brokerGroup);
                         }
-                        return request.failover.isPresent();
+                        return request.failoverQueue.isPresent();
                     }
                 });
     }
@@ -412,7 +412,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
                                             + " messages, not for " + request.sends.size()));
             return;
         }
-        request.groupQueuesAfter = MessageGroupPartitioner.queueCountIn(response);
+        request.newFifoQueueCount = MessageGroupPartitioner.queueCountIn(response);
         long now = link.nanoTime();
         Map<Status, ArgosyException> failures = new HashMap<>();
         for (int i = 0; i < request.sends.size(); i++) {
@@ -420,13 +420,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             var entry = response.getEntries(i);
             Status status = entry.getStatus();
             if (status.getCode() == Code.OK) {
-                request.end(send, () -> send.stored(owner, entry));
-            } else if (StatusCodeClassifier.isRetryable(status.getCode()) && endNanos(send, now) - now > 0) {
+                request.finishSend(send, () -> send.onStored(owner, entry));
+            } else if (StatusCodeClassifier.isRetryable(status.getCode()) && retryDeadlineNanos(send, now) - now > 0) {
                 send.maybeStored |= StatusCodeClassifier.isUnknownOutcome(status.getCode());
                 request.toRetry.add(send);
             } else {
                 ArgosyException failure = failures.computeIfAbsent(
-                        status, each -> owner.exception(StatusCodeClassifier.failure(each, description(request))));
+                        status, each -> owner.toException(StatusCodeClassifier.failure(each, description(request))));
                 rerouteOrFail(request, send, failure);
             }
         }
@@ -434,7 +434,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     }
 
     private void failed(Request request, CallFailure failure) {
-        ArgosyException exception = owner.exception(failure);
+        ArgosyException exception = owner.toException(failure);
         for (OrderedMessage send : request.sends) {
             retryOrFail(request, send, hadNoEffect(failure), exception);
         }
@@ -452,7 +452,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         if (nothingHappened) {
             send.sent = send.maybeStored;
         }
-        if ((nothingHappened || request.failover.isPresent()) && endNanos(send, now) - now > 0) {
+        if ((nothingHappened || request.failoverQueue.isPresent()) && retryDeadlineNanos(send, now) - now > 0) {
             send.maybeStored |= !nothingHappened;
             request.toRetry.add(send);
         } else {
@@ -464,7 +464,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
         if (failure instanceof Refused && failure.code() == Code.TOPIC_NOT_FOUND_VALUE && !send.maybeStored) {
             request.misrouted.put(send, failure);
         } else {
-            request.end(send, () -> send.failed(owner, failure));
+            request.finishSend(send, () -> send.failed(owner, failure));
         }
     }
 
@@ -495,7 +495,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             if (to.isPresent()) {
                 moved.computeIfAbsent(to.get(), lane -> new ArrayList<>()).add(send);
             } else {
-                request.end(send, () -> send.failed(owner, failure));
+                request.finishSend(send, () -> send.failed(owner, failure));
             }
         });
         moved.forEach((to, sends) -> {
@@ -517,7 +517,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             // original error, which says the same.
             return Optional.empty();
         }
-        OrderedLane to = queue.group().equals(from.brokerGroup) ? from : from.topic.lane(send.groupHash, queue.group());
+        OrderedLane to =
+                queue.group().equals(from.brokerGroup) ? from : from.topic.chooseLane(send.groupHash, queue.group());
         if (send.groupHash != 0 && !to.equals(from) && to.sentSequenceMax > send.sequence) {
             return Optional.empty();
         }
@@ -531,22 +532,22 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     private void complete(Request request, boolean retryMisrouted) {
         OrderedLane lane = request.lane;
         List<OrderedMessage> dropped = new ArrayList<>(0);
-        change(() -> {
+        updateAndSend(() -> {
             limiter.releaseBytes(request.sizeBytes);
             limiter.releaseRequest(this);
-            lane.groupQueues = request.groupQueuesAfter;
+            lane.fifoQueueCount = request.newFifoQueueCount;
             if (closed) {
-                lane.topic.open -= request.toRetry.size();
+                lane.topic.pendingMessages -= request.toRetry.size();
                 dropped.addAll(request.toRetry);
             } else {
                 for (int i = request.toRetry.size() - 1; i >= 0; i--) {
                     lane.addFirst(request.toRetry.get(i));
                 }
-                request.failover.ifPresent(queue -> move(lane, queue));
+                request.failoverQueue.ifPresent(queue -> failOver(lane, queue));
             }
             reroute(request, retryMisrouted);
             lane.state = SendLane.State.IDLE;
-            lane.topic.open -= request.finished.size();
+            lane.topic.pendingMessages -= request.finishedSends.size();
             if (request.toRetry.isEmpty()) {
                 lane.retries = 0;
             } else {
@@ -555,9 +556,9 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
             }
             markReadyIfDue(lane);
         });
-        release(request.finished);
-        runCallbacks(request.finished, () -> request.outcomes.forEach(Runnable::run));
-        fail(dropped, closedTooEarly());
+        releaseBuffer(request.finishedSends);
+        runCallbacks(request.finishedSends, () -> request.callbacks.forEach(Runnable::run));
+        fail(dropped, closedFailure());
     }
 
     /**
@@ -565,8 +566,8 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
      * messages that may go to any queue are moved. They are placed ahead of the messages already queued there, because
      * they are older. Called with the lock held.
      */
-    private void move(OrderedLane from, QueueRef queue) {
-        OrderedLane to = from.topic.lane(0, queue.group());
+    private void failOver(OrderedLane from, QueueRef queue) {
+        OrderedLane to = from.topic.chooseLane(0, queue.group());
         List<OrderedMessage> moved = from.removeMovable();
         for (int i = moved.size() - 1; i >= 0; i--) {
             moved.get(i).moveTo(queue);
@@ -578,13 +579,13 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     // --- Expiry, flush and close.
 
     @Override
-    protected List<OrderedMessage> takeWaiting(Predicate<OrderedMessage> meant) {
+    protected List<OrderedMessage> takeUnsent(Predicate<OrderedMessage> meant) {
         List<OrderedMessage> taken = new ArrayList<>(0);
         for (TopicLaneSelector topic : topics.values()) {
             topic.lanes().forEach(lane -> {
-                while (!lane.waiting.isEmpty() && meant.test(lane.waiting.element())) {
+                while (!lane.queuedSends.isEmpty() && meant.test(lane.queuedSends.element())) {
                     taken.add(lane.remove());
-                    topic.open--;
+                    topic.pendingMessages--;
                 }
             });
         }
@@ -594,7 +595,7 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     @Override
     protected void skipLinger() {
         for (TopicLaneSelector topic : topics.values()) {
-            topic.lanes().filter(lane -> !lane.waiting.isEmpty()).forEach(lane -> {
+            topic.lanes().filter(lane -> !lane.queuedSends.isEmpty()).forEach(lane -> {
                 lane.skipsLinger = true;
                 markReadyIfDue(lane);
             });
@@ -604,6 +605,6 @@ public final class OrderedSender extends LaneSender<OrderedMessage, OrderedLane>
     @Override
     public void close() {
         super.close();
-        batches.forEach(OrderedBatchSender::close);
+        batchSenders.forEach(OrderedBatchSender::close);
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.client.internal.ordered;
 
-import static io.argosy.client.internal.send.GrpcMessageEncoder.BROKER_CHOOSES;
+import static io.argosy.client.internal.send.GrpcMessageEncoder.ANY_QUEUE_ID;
 
 import io.argosy.client.Message;
 import io.argosy.client.QueueRef;
@@ -34,7 +34,7 @@ final class TopicLaneSelector {
     private record WritableQueues(TopicRoute route, List<RouteQueue> queues, List<String> groups) {
 
         static WritableQueues of(TopicRoute route) {
-            List<RouteQueue> writable = route.writable();
+            List<RouteQueue> writable = route.writableQueues();
             return new WritableQueues(
                     route,
                     writable,
@@ -43,7 +43,7 @@ final class TopicLaneSelector {
     }
 
     final String name;
-    private final Predicate<String> isDown;
+    private final Predicate<String> isGroupDown;
     private volatile WritableQueues writableQueues;
 
     /**
@@ -59,7 +59,7 @@ final class TopicLaneSelector {
      * The number of this topic's messages that the producer has accepted, and that have neither succeeded nor failed
      * yet.
      */
-    int open;
+    int pendingMessages;
 
     long lastSentNanos;
 
@@ -67,14 +67,14 @@ final class TopicLaneSelector {
      * Creates the selector for one topic, with no messages queued.
      *
      * @param firstQueue the initial round-robin position among the topic's queues
-     * @param isDown tests whether a broker group is unreachable
+     * @param isGroupDown tests whether a broker group is unreachable
      */
-    TopicLaneSelector(TopicRoute route, int firstQueue, long nowNanos, Predicate<String> isDown) {
+    TopicLaneSelector(TopicRoute route, int firstQueue, long nowNanos, Predicate<String> isGroupDown) {
         this.name = route.topic();
         this.writableQueues = WritableQueues.of(route);
         this.roundRobin = firstQueue;
         this.lastSentNanos = nowNanos;
-        this.isDown = isDown;
+        this.isGroupDown = isGroupDown;
     }
 
     void updateRoute(TopicRoute route) {
@@ -94,16 +94,16 @@ final class TopicLaneSelector {
             throw MissingQueueErrors.noWritableQueue(name);
         }
         if (message.messageGroup().isPresent()) {
-            return new QueueRef(name, brokerGroupOf(message.messageGroup().get(), now.groups), BROKER_CHOOSES);
+            return new QueueRef(name, brokerGroupOf(message.messageGroup().get(), now.groups), ANY_QUEUE_ID);
         }
-        OptionalInt wanted = Partitioner.of(message, queues.size());
+        OptionalInt wanted = Partitioner.queueIndexOf(message, queues.size());
         if (wanted.isEmpty()) {
-            return Partitioner.ref(next(now));
+            return Partitioner.toQueueRef(nextQueue(now));
         }
         if (wanted.getAsInt() >= queues.size()) {
             throw MissingQueueErrors.noSuchQueue(wanted.getAsInt(), name, queues.size());
         }
-        return Partitioner.ref(queues.get(wanted.getAsInt()));
+        return Partitioner.toQueueRef(queues.get(wanted.getAsInt()));
     }
 
     /**
@@ -112,18 +112,18 @@ final class TopicLaneSelector {
      */
     Optional<QueueRef> failoverTarget(String brokerGroup) {
         WritableQueues now = writableQueues;
-        if (now.queues.isEmpty() || !isDown.test(brokerGroup)) {
+        if (now.queues.isEmpty() || !isGroupDown.test(brokerGroup)) {
             return Optional.empty();
         }
-        return Optional.of(Partitioner.ref(next(now))).filter(queue -> !isDown.test(queue.group()));
+        return Optional.of(Partitioner.toQueueRef(nextQueue(now))).filter(queue -> !isGroupDown.test(queue.group()));
     }
 
     /** Returns the next queue round-robin. Skips unreachable broker groups, unless all of them are unreachable. */
-    private RouteQueue next(WritableQueues now) {
+    private RouteQueue nextQueue(WritableQueues now) {
         int first = roundRobin;
         for (int i = 0; i < now.queues.size() && now.groups.size() > 1; i++) {
             RouteQueue queue = now.queues.get(Math.floorMod(first + i, now.queues.size()));
-            if (!isDown.test(queue.group())) {
+            if (!isGroupDown.test(queue.group())) {
                 return queue;
             }
         }
@@ -138,7 +138,7 @@ final class TopicLaneSelector {
     static String brokerGroupOf(String messageGroup, List<String> brokerGroups) {
         String best = brokerGroups.get(0);
         for (String each : brokerGroups) {
-            int order = Long.compareUnsigned(rank(messageGroup, each), rank(messageGroup, best));
+            int order = Long.compareUnsigned(rendezvousHash(messageGroup, each), rendezvousHash(messageGroup, best));
             if (order > 0 || (order == 0 && each.compareTo(best) < 0)) {
                 best = each;
             }
@@ -146,7 +146,7 @@ final class TopicLaneSelector {
         return best;
     }
 
-    private static long rank(String messageGroup, String brokerGroup) {
+    private static long rendezvousHash(String messageGroup, String brokerGroup) {
         long mixed = ((long) messageGroup.hashCode() << 32) ^ (brokerGroup.hashCode() * 0x9E3779B97F4A7C15L);
         mixed = (mixed ^ (mixed >>> 30)) * 0xBF58476D1CE4E5B9L;
         mixed = (mixed ^ (mixed >>> 27)) * 0x94D049BB133111EBL;
@@ -162,7 +162,7 @@ final class TopicLaneSelector {
      *
      * @param groupHash the hash of the message group, or 0 if there is none
      */
-    OrderedLane lane(int groupHash, String brokerGroup) {
+    OrderedLane chooseLane(int groupHash, String brokerGroup) {
         List<OrderedLane> all = lanes.computeIfAbsent(brokerGroup, group -> {
             List<OrderedLane> fresh = new ArrayList<>();
             for (int i = 0; i < LANES; i++) {
@@ -198,7 +198,7 @@ final class TopicLaneSelector {
         for (Map.Entry<String, List<OrderedLane>> other : lanes.entrySet()) {
             if (other.getValue().get(lane.number).load() > 0
                     && !current.contains(other.getKey())
-                    && !isDown.test(other.getKey())) {
+                    && !isGroupDown.test(other.getKey())) {
                 return true;
             }
         }

@@ -22,7 +22,7 @@ public final class AssignedTopicRouteWatcher {
     private final ClusterLink link;
     private final Function<QueueRef, CompletableFuture<Long>> start;
     private final ObjLongConsumer<QueueRef> startQueue;
-    private final Function<QueueRef, OptionalLong> end;
+    private final Function<QueueRef, OptionalLong> stopQueue;
     private final Consumer<TopicRoute> routes = this::applyRoute;
     private final Map<String, NewQueueAutoAssigner> topics = new ConcurrentHashMap<>();
 
@@ -30,7 +30,7 @@ public final class AssignedTopicRouteWatcher {
      * The read positions of queues that the consumer stopped reading because their broker group was gone. They are kept
      * so that reading can resume there if the group returns.
      */
-    private final Map<QueueRef, SavedPosition> stopped = new ConcurrentHashMap<>();
+    private final Map<QueueRef, SavedPosition> savedPositions = new ConcurrentHashMap<>();
 
     private record SavedPosition(ByteString groupUuid, long position) {}
 
@@ -39,19 +39,19 @@ public final class AssignedTopicRouteWatcher {
      *
      * @param start returns the start offset of a new queue
      * @param startQueue starts reading a queue at an offset; it must not block
-     * @param end stops reading a queue whose broker group has left the route, and returns its position; it must not
+     * @param stopQueue stops reading a queue whose broker group has left the route, and returns its position; it must not
      *     block
      */
     public AssignedTopicRouteWatcher(
             ClusterLink link,
             Function<QueueRef, CompletableFuture<Long>> start,
             ObjLongConsumer<QueueRef> startQueue,
-            Function<QueueRef, OptionalLong> end) {
+            Function<QueueRef, OptionalLong> stopQueue) {
         this.link = link;
         this.start = start;
         this.startQueue = startQueue;
-        this.end = end;
-        link.onRoute(routes);
+        this.stopQueue = stopQueue;
+        link.addRouteListener(routes);
     }
 
     /**
@@ -59,8 +59,8 @@ public final class AssignedTopicRouteWatcher {
      * consumer is already reading.
      */
     public void add(String topic, Collection<QueueRef> queues) {
-        stopped.keySet().removeIf(queue -> queue.topic().equals(topic));
-        topics.computeIfAbsent(topic, first -> new NewQueueAutoAssigner(this::start, this::begin))
+        savedPositions.keySet().removeIf(queue -> queue.topic().equals(topic));
+        topics.computeIfAbsent(topic, first -> new NewQueueAutoAssigner(this::start, this::startReading))
                 .add(queues);
     }
 
@@ -70,24 +70,26 @@ public final class AssignedTopicRouteWatcher {
      * under the same name.
      */
     private CompletableFuture<Long> start(QueueRef queue) {
-        SavedPosition before = stopped.get(queue);
+        SavedPosition before = savedPositions.get(queue);
         if (before == null) {
             return start.apply(queue);
         }
-        return link.uuidNow(queue.group())
+        return link.fetchGroupUuid(queue.group())
                 .thenCompose(uuid -> uuid.equals(before.groupUuid)
                         ? CompletableFuture.completedFuture(before.position)
                         : start.apply(queue));
     }
 
-    private void begin(QueueRef queue, long offset) {
-        stopped.remove(queue);
+    private void startReading(QueueRef queue, long offset) {
+        savedPositions.remove(queue);
         startQueue.accept(queue, offset);
     }
 
     private void end(QueueRef queue) {
-        end.apply(queue)
-                .ifPresent(position -> stopped.put(queue, new SavedPosition(link.uuid(queue.group()), position)));
+        stopQueue
+                .apply(queue)
+                .ifPresent(
+                        position -> savedPositions.put(queue, new SavedPosition(link.uuid(queue.group()), position)));
     }
 
     private void applyRoute(TopicRoute route) {

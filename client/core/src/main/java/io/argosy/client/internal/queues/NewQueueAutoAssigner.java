@@ -62,8 +62,9 @@ public final class NewQueueAutoAssigner {
      */
     void applyRoute(TopicRoute route, Predicate<String> isDown, Consumer<QueueRef> end) {
         appliedRoute = route;
-        Set<QueueRef> queues = route.queues().stream().map(Partitioner::ref).collect(toCollection(LinkedHashSet::new));
-        beginNew(queues).thenRun(() -> {
+        Set<QueueRef> queues =
+                route.queues().stream().map(Partitioner::toQueueRef).collect(toCollection(LinkedHashSet::new));
+        startNewQueues(queues).thenRun(() -> {
             for (QueueRef queue : List.copyOf(knownQueues)) {
                 if (!queues.contains(queue) && isDown.test(queue.group()) && knownQueues.remove(queue)) {
                     end.accept(queue);
@@ -82,24 +83,24 @@ public final class NewQueueAutoAssigner {
      * determined, the next call tries that queue again.
      */
     public void applyRoute(Collection<QueueRef> queues) {
-        beginNew(queues);
+        startNewQueues(queues);
     }
 
     /**
      * Starts reading those of the given queues that are not being read yet. The returned future fails if the start
      * offset of any of them cannot be determined.
      */
-    private CompletableFuture<Void> beginNew(Collection<QueueRef> queues) {
+    private CompletableFuture<Void> startNewQueues(Collection<QueueRef> queues) {
         List<CompletableFuture<Long>> begun = new ArrayList<>();
         for (QueueRef queue : queues) {
             if (knownQueues.add(queue)) {
-                begun.add(begin(queue));
+                begun.add(startReading(queue));
             }
         }
         return CompletableFuture.allOf(begun.toArray(CompletableFuture<?>[]::new));
     }
 
-    private CompletableFuture<Long> begin(QueueRef queue) {
+    private CompletableFuture<Long> startReading(QueueRef queue) {
         return start.apply(queue).whenComplete((offset, failure) -> {
             if (failure == null) {
                 startQueue.accept(queue, offset);

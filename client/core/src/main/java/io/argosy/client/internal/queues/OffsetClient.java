@@ -56,7 +56,7 @@ public final class OffsetClient {
                 MessagingServiceGrpc.getUpdateOffsetMethod(),
                 UpdateOffsetRequest.newBuilder()
                         .setGroup(RouteQueue.resource(signer.namespace(), group))
-                        .setMessageQueue(proto(queue))
+                        .setMessageQueue(toProto(queue))
                         .setOffset(offset)
                         .build(),
                 signer.withExpectedGroup(queue.group(), groupUuid),
@@ -66,7 +66,7 @@ public final class OffsetClient {
     }
 
     /** Returns the committed offset, or empty if the consumer group has never committed one. */
-    public CompletableFuture<OptionalLong> committed(QueueRef queue) {
+    public CompletableFuture<OptionalLong> committedOffset(QueueRef queue) {
         CompletableFuture<GetOffsetResponse> response = new CompletableFuture<>();
         String what = "reading the committed offset of " + queue;
         link.call(
@@ -74,7 +74,7 @@ public final class OffsetClient {
                 MessagingServiceGrpc.getGetOffsetMethod(),
                 GetOffsetRequest.newBuilder()
                         .setGroup(RouteQueue.resource(signer.namespace(), group))
-                        .setMessageQueue(proto(queue))
+                        .setMessageQueue(toProto(queue))
                         .build(),
                 signer,
                 what,
@@ -94,7 +94,7 @@ public final class OffsetClient {
      */
     public CompletableFuture<Long> query(QueueRef queue, QueryOffsetPolicy policy, Instant time) {
         var request =
-                QueryOffsetRequest.newBuilder().setMessageQueue(proto(queue)).setQueryOffsetPolicy(policy);
+                QueryOffsetRequest.newBuilder().setMessageQueue(toProto(queue)).setQueryOffsetPolicy(policy);
         if (policy == QueryOffsetPolicy.TIMESTAMP) {
             request.setTimestamp(ProtoTimes.toProto(time));
         }
@@ -113,14 +113,14 @@ public final class OffsetClient {
      * Returns the offset at which the consumer group resumes reading the queue: its committed offset, or the queue's
      * oldest retained offset if that is higher.
      */
-    public CompletableFuture<Long> next(QueueRef queue) {
-        return committed(queue)
+    public CompletableFuture<Long> resumeOffset(QueueRef queue) {
+        return committedOffset(queue)
                 .thenCombine(
                         query(queue, QueryOffsetPolicy.BEGINNING, Instant.EPOCH),
                         (committed, beginning) -> Math.max(committed.orElse(beginning), beginning));
     }
 
-    private MessageQueue proto(QueueRef queue) {
+    private MessageQueue toProto(QueueRef queue) {
         return RouteQueue.toProto(signer.namespace(), queue.topic(), queue.group(), queue.queueId());
     }
 }

@@ -14,11 +14,11 @@ public interface PullQueuePrefetcher {
      * being read. Also returns empty if the offset is no longer valid, because the broker group was recreated or
      * restored from a backup.
      */
-    OptionalLong end(QueueRef queue);
+    OptionalLong stopQueue(QueueRef queue);
 
     /**
      * Wakes an application thread that is blocked in the consumer's poll, so that it checks again whether it has work
      * to do.
      */
-    void wake();
+    void wakeUpPoll();
 }

@@ -51,12 +51,12 @@ public final class QueueAssignmentPoller {
      * consumer sent the last request that the leader answered. The leader waits 2 s longer before it gives the queues
      * to another consumer.
      */
-    static final Duration LEASE = Duration.ofSeconds(8);
+    static final Duration LEASE_DURATION = Duration.ofSeconds(8);
 
     private static final Duration RESPONSE_TIMEOUT = LONG_POLL.plusSeconds(1);
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(1);
-    private static final long SOON_MILLIS = 20;
-    private static final long BUSY_MILLIS = 100;
+    private static final long SHORT_RETRY_MILLIS = 20;
+    private static final long BUSY_RETRY_MILLIS = 100;
     /**
      * The delay before the next assignment request while the consumer is giving up queues, or after the leader rejected
      * a request.
@@ -71,7 +71,7 @@ public final class QueueAssignmentPoller {
          * Stops reading the queue. Returns the offset after the last polled message, or empty if the queue was not
          * being read.
          */
-        OptionalLong end(QueueRef queue);
+        OptionalLong stopQueue(QueueRef queue);
 
         /**
          * Notifies the consumer that queues were revoked or assigned, or that an assignment request was rejected. The
@@ -80,7 +80,7 @@ public final class QueueAssignmentPoller {
         void onChanged();
 
         /** Returns whether the application has polled the consumer recently enough to keep its assigned queues. */
-        boolean isPolled();
+        boolean wasPolledRecently();
     }
 
     /**
@@ -111,9 +111,9 @@ public final class QueueAssignmentPoller {
     private static final class HeldQueue {
         private final QueueRef queue;
         private State state = State.MINE;
-        private boolean read;
+        private boolean readStarted;
         /** Whether the application's rebalance listener has been told that this queue is assigned. */
-        private boolean notified;
+        private boolean listenerNotified;
 
         HeldQueue(QueueRef queue) {
             this.queue = queue;
@@ -132,7 +132,7 @@ public final class QueueAssignmentPoller {
     // This consumer's queues, by queue ID. Guarded by this object's monitor.
     private final Map<Integer, HeldQueue> heldQueues = new TreeMap<>();
     private final Set<QueueRef> lostQueues = new HashSet<>();
-    private CompletableFuture<Void> releasing = CompletableFuture.allOf();
+    private CompletableFuture<Void> pendingRelease = CompletableFuture.allOf();
     private @Nullable ServerStreamingCall<ShareQueuesRequest, ShareQueuesResponse> call;
     /**
      * A generation number, incremented whenever an assignment request is sent or a timer for the next request is
@@ -142,13 +142,13 @@ public final class QueueAssignmentPoller {
 
     private volatile long leaseEndNanos;
     private @Nullable CallFailure problem;
-    private String reported = "";
+    private String lastReportedError = "";
     /**
      * Whether this consumer is leaving its consumer group, and therefore releases all queues and accepts no new ones.
      */
     private boolean leaving;
 
-    private boolean hasLeft;
+    private boolean leftGroup;
 
     QueueAssignmentPoller(
             ClusterLink link,
@@ -166,7 +166,7 @@ public final class QueueAssignmentPoller {
         this.offsets = offsets;
         this.owner = owner;
         this.description = "sharing topic " + topic + " in broker group " + brokerGroup;
-        this.leaseEndNanos = link.nanoTime() + LEASE.toNanos();
+        this.leaseEndNanos = link.nanoTime() + LEASE_DURATION.toNanos();
     }
 
     /**
@@ -185,7 +185,7 @@ public final class QueueAssignmentPoller {
                 log.debug("{} did not begin reason={}", description, failure.getMessage());
                 pollAfter(RETRY_MILLIS);
             }
-            if (failure instanceof CallFailure reason && !isSilence(reason)) {
+            if (failure instanceof CallFailure reason && !isUnresponsive(reason)) {
                 begun.completeExceptionally(reason);
             } else {
                 begun.complete(null);
@@ -194,7 +194,7 @@ public final class QueueAssignmentPoller {
         return begun;
     }
 
-    private static boolean isSilence(CallFailure failure) {
+    private static boolean isUnresponsive(CallFailure failure) {
         return failure.kind() == CallFailure.Kind.NOT_REACHABLE
                 || failure.kind() == CallFailure.Kind.LOCAL
                 || failure.kind() == CallFailure.Kind.UNKNOWN_OUTCOME;
@@ -227,16 +227,16 @@ public final class QueueAssignmentPoller {
 
     private synchronized void pollAfter(long millis) {
         int mine = ++generation;
-        if (!hasLeft) {
-            link.after(millis, () -> pollLeader(mine));
+        if (!leftGroup) {
+            link.trySchedule(millis, () -> pollLeader(mine));
         }
     }
 
     private synchronized void pollLeader(int expected) {
-        if (hasLeft || generation != expected) {
+        if (leftGroup || generation != expected) {
             return;
         }
-        if (!owner.isPolled()) {
+        if (!owner.wasPolledRecently()) {
             pollAfter(RETRY_MILLIS);
             return;
         }
@@ -259,26 +259,26 @@ public final class QueueAssignmentPoller {
     private synchronized void failed(int asked, CallFailure failure) {
         if (generation == asked) {
             log.debug("{} got no response reason={}", description, failure.getMessage());
-            pollAfter(BUSY_MILLIS);
+            pollAfter(BUSY_RETRY_MILLIS);
         }
     }
 
     private synchronized void onResponse(int asked, long sentNanos, ShareQueuesResponse response) {
-        if (hasLeft || generation != asked) {
+        if (leftGroup || generation != asked) {
             return;
         }
         Status status = response.getStatus();
         if (status.getCode() == Code.OK) {
-            reported = "";
-            keepUntil(sentNanos + LEASE.toNanos());
+            lastReportedError = "";
+            extendLease(sentNanos + LEASE_DURATION.toNanos());
             pollAfter(applyAssignment(Set.copyOf(response.getQueuesList())));
         } else if (StatusCodeClassifier.isRetryable(status.getCode())) {
             log.debug("{} must wait code={} message={}", description, status.getCode(), status.getMessage());
-            pollAfter(BUSY_MILLIS);
+            pollAfter(BUSY_RETRY_MILLIS);
         } else {
             CallFailure rejection = StatusCodeClassifier.failure(status, description);
-            if (!rejection.getMessage().equals(reported)) {
-                reported = rejection.getMessage();
+            if (!rejection.getMessage().equals(lastReportedError)) {
+                lastReportedError = rejection.getMessage();
                 problem = rejection;
                 owner.onChanged();
             }
@@ -309,30 +309,30 @@ public final class QueueAssignmentPoller {
             }
         }
         boolean leaving = this.leaving || heldQueues.values().stream().anyMatch(hold -> hold.state != State.MINE);
-        return leaving ? RETRY_MILLIS : more ? 0 : SOON_MILLIS;
+        return leaving ? RETRY_MILLIS : more ? 0 : SHORT_RETRY_MILLIS;
     }
 
-    private void keepUntil(long nanos) {
+    private void extendLease(long nanos) {
         leaseEndNanos = nanos;
-        link.afterNanos(Math.max(0, nanos - link.nanoTime()), this::checkLease);
+        link.tryScheduleNanos(Math.max(0, nanos - link.nanoTime()), this::checkLease);
     }
 
     // --- Assigned queues.
 
     private void fetchOffset(HeldQueue hold) {
-        offsets.next(hold.queue).whenComplete((offset, failure) -> found(hold, offset, failure));
+        offsets.resumeOffset(hold.queue).whenComplete((offset, failure) -> onOffsetFetched(hold, offset, failure));
     }
 
-    private synchronized void found(HeldQueue hold, @Nullable Long offset, @Nullable Throwable failure) {
+    private synchronized void onOffsetFetched(HeldQueue hold, @Nullable Long offset, @Nullable Throwable failure) {
         if (!isHeld(hold) || hold.state == State.ENDING || hold.state == State.ENDED) {
             return;
         }
         if (offset == null) {
             log.warn("cannot determine the start offset queue={} reason={}", hold.queue, String.valueOf(failure));
-            link.after(RETRY_MILLIS, () -> retryFetchOffset(hold));
+            link.trySchedule(RETRY_MILLIS, () -> retryFetchOffset(hold));
             return;
         }
-        hold.read = true;
+        hold.readStarted = true;
         // Report the assignment before starting to read, so that the application is notified of the queue before it can
         // poll a message from it.
         owner.onChanged();
@@ -353,8 +353,8 @@ public final class QueueAssignmentPoller {
     synchronized Set<QueueRef> takeAssigned() {
         Set<QueueRef> arrived = new HashSet<>();
         for (HeldQueue hold : heldQueues.values()) {
-            if (hold.read && !hold.notified && hold.state == State.MINE) {
-                hold.notified = true;
+            if (hold.readStarted && !hold.listenerNotified && hold.state == State.MINE) {
+                hold.listenerNotified = true;
                 arrived.add(hold.queue);
             }
         }
@@ -382,7 +382,7 @@ public final class QueueAssignmentPoller {
         for (HeldQueue hold : heldQueues.values()) {
             if (hold.state == State.UNWANTED || (this.leaving && hold.state == State.MINE)) {
                 hold.state = State.ENDING;
-                if (hold.notified) {
+                if (hold.listenerNotified) {
                     leaving.add(hold.queue);
                 }
             }
@@ -401,22 +401,22 @@ public final class QueueAssignmentPoller {
                 .filter(hold -> hold.state == State.ENDING)
                 .toList();
         if (ended.isEmpty()) {
-            return releasing;
+            return pendingRelease;
         }
         List<CompletableFuture<?>> commits = new ArrayList<>();
         for (HeldQueue hold : ended) {
             hold.state = State.ENDED;
             // Read the UUID first, so that it cannot be newer than the position.
             ByteString groupUuid = link.uuid(hold.queue.group());
-            OptionalLong position = owner.end(hold.queue);
+            OptionalLong position = owner.stopQueue(hold.queue);
             if (finished && position.isPresent()) {
                 commits.add(commit(hold.queue, position.getAsLong(), groupUuid));
             }
         }
         CompletableFuture<Void> committed = CompletableFuture.allOf(commits.toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> release(ended));
-        releasing = CompletableFuture.allOf(releasing, committed);
-        return releasing;
+        pendingRelease = CompletableFuture.allOf(pendingRelease, committed);
+        return pendingRelease;
     }
 
     /**
@@ -472,7 +472,7 @@ public final class QueueAssignmentPoller {
     }
 
     private synchronized CompletableFuture<ShareQueuesResponse> sendLeave() {
-        hasLeft = true;
+        leftGroup = true;
         generation++;
         if (call != null) {
             call.cancel();
@@ -482,7 +482,7 @@ public final class QueueAssignmentPoller {
     }
 
     /**
-     * Drops all assigned queues if the leader has not responded for {@link #LEASE}, because the leader is then about to
+     * Drops all assigned queues if the leader has not responded for {@link #LEASE_DURATION}, because the leader is then about to
      * assign them to other members of the consumer group.
      */
     void checkLease() {
@@ -492,19 +492,19 @@ public final class QueueAssignmentPoller {
     }
 
     private synchronized void expireLease() {
-        if (hasLeft || heldQueues.isEmpty() || link.nanoTime() - leaseEndNanos < 0) {
+        if (leftGroup || heldQueues.isEmpty() || link.nanoTime() - leaseEndNanos < 0) {
             return;
         }
         log.warn(
                 "{}: queues are released, because {} queues={}",
                 description,
-                owner.isPolled()
-                        ? "no leader has responded for " + LEASE.toSeconds() + " s"
+                owner.wasPolledRecently()
+                        ? "no leader has responded for " + LEASE_DURATION.toSeconds() + " s"
                         : "the application has not polled for too long",
                 heldQueues.keySet());
         for (HeldQueue hold : heldQueues.values()) {
-            OptionalLong unused = owner.end(hold.queue);
-            if (hold.notified && (hold.state == State.MINE || hold.state == State.UNWANTED)) {
+            OptionalLong unused = owner.stopQueue(hold.queue);
+            if (hold.listenerNotified && (hold.state == State.MINE || hold.state == State.UNWANTED)) {
                 lostQueues.add(hold.queue);
             }
         }

@@ -57,9 +57,9 @@ public final class TopicSubscriptions {
      */
     private final Map<QueueRef, Long> unprocessedOffsets = new ConcurrentHashMap<>();
 
-    private final AtomicBoolean changed = new AtomicBoolean();
+    private final AtomicBoolean assignmentChanged = new AtomicBoolean();
     private volatile boolean polling;
-    private volatile long polledNanos;
+    private volatile long lastPollNanos;
 
     /**
      * Creates an empty set of subscriptions.
@@ -81,8 +81,8 @@ public final class TopicSubscriptions {
         this.listener = listener;
         this.reader = reader;
         this.onJoined = onJoined;
-        this.polledNanos = link.nanoTime();
-        link.onRoute(routes);
+        this.lastPollNanos = link.nanoTime();
+        link.addRouteListener(routes);
     }
 
     public Set<String> topics() {
@@ -107,7 +107,7 @@ public final class TopicSubscriptions {
         if (!topics.add(topic)) {
             return CompletableFuture.allOf();
         }
-        polledNanos = link.nanoTime();
+        lastPollNanos = link.nanoTime();
         CompletableFuture<Void> subscribed = link.route(topic, link.settings().requestTimeout())
                 .thenCompose(route -> CompletableFuture.allOf(createPollers(route).stream()
                         .map(QueueAssignmentPoller::start)
@@ -115,7 +115,7 @@ public final class TopicSubscriptions {
         return subscribed.whenComplete((done, failure) -> {
             if (failure != null) {
                 // The application has not been given any queue of this topic yet, so there is no offset to commit.
-                drop(topic).forEach(claim -> claim.leave(false));
+                removeSubscription(topic).forEach(claim -> claim.leave(false));
             }
         });
     }
@@ -159,7 +159,7 @@ public final class TopicSubscriptions {
     /**
      * Records that the application has started a poll. The messages that earlier polls returned now count as processed.
      */
-    public void pollBegins() {
+    public void onPollStarted() {
         unprocessedOffsets.clear();
         polling = true;
         pollers.values().forEach(QueueAssignmentPoller::checkLease);
@@ -177,14 +177,14 @@ public final class TopicSubscriptions {
         unprocessedOffsets.clear();
     }
 
-    public void pollEnds() {
-        polledNanos = link.nanoTime();
+    public void onPollFinished() {
+        lastPollNanos = link.nanoTime();
         polling = false;
     }
 
     /** Returns whether a queue assignment has changed or failed, so that {@link #rebalance} must be called. */
-    public boolean hasChanged() {
-        return changed.get();
+    public boolean needsRebalance() {
+        return assignmentChanged.get();
     }
 
     /**
@@ -193,7 +193,7 @@ public final class TopicSubscriptions {
      * @throws CallFailure if a server rejected the assignment request
      */
     public void rebalance() {
-        if (!changed.getAndSet(false)) {
+        if (!assignmentChanged.getAndSet(false)) {
             return;
         }
         Collection<QueueAssignmentPoller> all = pollers.values();
@@ -206,7 +206,7 @@ public final class TopicSubscriptions {
                 claim.releaseRevoked(finished);
             }
             if (!finished) {
-                changed.set(true); // The next poll must report the remaining assignment changes.
+                assignmentChanged.set(true); // The next poll must report the remaining assignment changes.
             }
         }
         Set<QueueRef> arrived = new HashSet<>();
@@ -217,7 +217,7 @@ public final class TopicSubscriptions {
         for (QueueAssignmentPoller claim : all) {
             Optional<CallFailure> problem = claim.problem();
             if (problem.isPresent()) {
-                changed.set(true); // Check again on the next poll: there may be more errors to report.
+                assignmentChanged.set(true); // Check again on the next poll: there may be more errors to report.
                 throw problem.get();
             }
         }
@@ -232,21 +232,21 @@ public final class TopicSubscriptions {
     }
 
     public void unsubscribe(String topic) {
-        leave(drop(topic));
+        leaveGroup(removeSubscription(topic));
     }
 
     public void close() {
         link.removeRouteListener(routes);
         List<QueueAssignmentPoller> all = new ArrayList<>();
-        List.copyOf(topics).forEach(topic -> all.addAll(drop(topic)));
-        leave(all);
+        List.copyOf(topics).forEach(topic -> all.addAll(removeSubscription(topic)));
+        leaveGroup(all);
     }
 
     /**
      * Removes the topic's subscription, and returns its assignment pollers. They keep running until the caller makes
      * them leave the consumer group.
      */
-    private List<QueueAssignmentPoller> drop(String topic) {
+    private List<QueueAssignmentPoller> removeSubscription(String topic) {
         topics.remove(topic);
         List<QueueAssignmentPoller> dropped = new ArrayList<>();
         pollers.forEach((place, claim) -> {
@@ -257,7 +257,7 @@ public final class TopicSubscriptions {
         return dropped;
     }
 
-    private void leave(List<QueueAssignmentPoller> going) {
+    private void leaveGroup(List<QueueAssignmentPoller> going) {
         if (going.isEmpty()) {
             return;
         }
@@ -270,7 +270,7 @@ public final class TopicSubscriptions {
             boolean read = finished;
             CompletableFuture<?>[] left =
                     going.stream().map(claim -> claim.leave(read)).toArray(CompletableFuture<?>[]::new);
-            if (!CallbackDeadlockGuard.awaitEnd(CompletableFuture.allOf(left), CLOSE_TIMEOUT)) {
+            if (!CallbackDeadlockGuard.awaitCompletion(CompletableFuture.allOf(left), CLOSE_TIMEOUT)) {
                 log.warn(
                         "the leave request did not reach the cluster in time, so queues are reassigned later member={}",
                         member.member());
@@ -286,21 +286,21 @@ public final class TopicSubscriptions {
         }
 
         @Override
-        public OptionalLong end(QueueRef queue) {
-            OptionalLong end = reader.end(queue);
+        public OptionalLong stopQueue(QueueRef queue) {
+            OptionalLong end = reader.stopQueue(queue);
             Long first = unprocessedOffsets.get(queue);
             return first == null || end.isEmpty() ? end : OptionalLong.of(Math.min(first, end.getAsLong()));
         }
 
         @Override
         public void onChanged() {
-            changed.set(true);
-            reader.wake();
+            assignmentChanged.set(true);
+            reader.wakeUpPoll();
         }
 
         @Override
-        public boolean isPolled() {
-            return polling || link.nanoTime() - polledNanos < POLL_PAUSE_MAX.toNanos();
+        public boolean wasPolledRecently() {
+            return polling || link.nanoTime() - lastPollNanos < POLL_PAUSE_MAX.toNanos();
         }
     }
 }

@@ -7,30 +7,30 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class FlushTracker {
 
     /**
-     * The number of unfinished sends, plus one until {@link #complete} is called. That extra 1 keeps the count from
+     * The number of unfinished sends, plus one until {@link #seal} is called. That extra 1 keeps the count from
      * reaching zero while sends can still be added.
      */
-    private final AtomicInteger open = new AtomicInteger(1);
+    private final AtomicInteger pendingSends = new AtomicInteger(1);
 
-    private final CompletableFuture<Void> done = new CompletableFuture<>();
+    private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
-    /** Counts a new send. Must be called before {@link #complete}. */
+    /** Counts a new send. Must be called before {@link #seal}. */
     void onSendStarted() {
-        open.incrementAndGet();
+        pendingSends.incrementAndGet();
     }
 
     void onSendFinished() {
-        if (open.decrementAndGet() == 0) {
-            done.complete(null);
+        if (pendingSends.decrementAndGet() == 0) {
+            completion.complete(null);
         }
     }
 
     /** Declares that no more sends will be added. */
-    void complete() {
+    void seal() {
         onSendFinished();
     }
 
-    CompletableFuture<Void> done() {
-        return done;
+    CompletableFuture<Void> completion() {
+        return completion;
     }
 }

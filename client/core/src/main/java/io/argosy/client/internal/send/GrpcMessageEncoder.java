@@ -16,7 +16,7 @@ import java.util.Optional;
 public final class GrpcMessageEncoder {
 
     /** The queue ID that lets the broker choose the queue. */
-    public static final int BROKER_CHOOSES = -1;
+    public static final int ANY_QUEUE_ID = -1;
 
     private GrpcMessageEncoder() {}
 
@@ -24,7 +24,7 @@ public final class GrpcMessageEncoder {
      * Encodes a message as a RocketMQ protobuf message. {@code half} is true for a transactional message, which
      * RocketMQ calls a half message.
      */
-    public static io.argosy.proto.v2.Message of(
+    public static io.argosy.proto.v2.Message encode(
             Message message, MessageId id, QueueRef queue, boolean half, String namespace, Instant now) {
         Optional<Instant> due =
                 message.deliverAt().or(() -> message.deliverAfter().map(now::plus));
@@ -43,7 +43,7 @@ public final class GrpcMessageEncoder {
         message.tag().ifPresent(system::setTag);
         message.messageGroup().ifPresent(system::setMessageGroup);
         due.ifPresent(time -> system.setDeliveryTimestamp(ProtoTimes.toProto(time)));
-        if (queue.queueId() != BROKER_CHOOSES) {
+        if (queue.queueId() != ANY_QUEUE_ID) {
             system.setQueueId(queue.queueId());
         }
         io.argosy.proto.v2.Message.Builder whole = io.argosy.proto.v2.Message.newBuilder()

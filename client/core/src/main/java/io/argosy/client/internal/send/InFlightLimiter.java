@@ -32,12 +32,12 @@ public final class InFlightLimiter {
         boolean hasReady();
 
         /** Builds the next request. May be called only if {@link #hasReady} is true. */
-        Request next();
+        Request nextRequest();
     }
 
     private static final class SourceState {
         private final RequestSource source;
-        private int requests;
+        private int requestsInFlight;
 
         SourceState(RequestSource source) {
             this.source = source;
@@ -50,7 +50,7 @@ public final class InFlightLimiter {
     private final long bytesMax;
     private final List<SourceState> sources = new ArrayList<>(2);
     private int nextSource;
-    private int requests;
+    private int requestsInFlight;
     private long bytes;
 
     public InFlightLimiter(int requestsMax, long bytesMax) {
@@ -77,12 +77,12 @@ public final class InFlightLimiter {
      */
     public List<Request> takeReady() {
         List<Request> leaving = List.of();
-        while (turnToReady()) {
+        while (advanceToReadySource()) {
             SourceState gate = sources.get(nextSource);
-            Request next = gate.source.next();
-            gate.requests++;
+            Request next = gate.source.nextRequest();
+            gate.requestsInFlight++;
             nextSource = (nextSource + 1) % sources.size();
-            requests++;
+            requestsInFlight++;
             bytes += next.sizeBytes();
             if (leaving.isEmpty()) {
                 leaving = new ArrayList<>(2);
@@ -92,10 +92,10 @@ public final class InFlightLimiter {
         return leaving;
     }
 
-    private boolean turnToReady() {
+    private boolean advanceToReadySource() {
         for (int i = 0; i < sources.size(); i++) {
             SourceState gate = sources.get(nextSource);
-            boolean hasRoom = (requests < requestsMax && bytes < bytesMax) || gate.requests == 0;
+            boolean hasRoom = (requestsInFlight < requestsMax && bytes < bytesMax) || gate.requestsInFlight == 0;
             if (hasRoom && gate.source.hasReady()) {
                 return true;
             }
@@ -122,10 +122,10 @@ public final class InFlightLimiter {
      * The caller must hold the limiter's lock.
      */
     public void releaseRequest(RequestSource source) {
-        requests--;
+        requestsInFlight--;
         for (SourceState gate : sources) {
             if (gate.source == source) {
-                gate.requests--;
+                gate.requestsInFlight--;
             }
         }
     }

@@ -37,20 +37,20 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
     protected final ReentrantLock lock;
     protected final int firstQueue;
     protected final long lingerNanos;
-    protected final long deliveryNanos;
+    protected final long deliveryTimeoutNanos;
     /**
      * A tenth of the delivery timeout. If an unsent message is closer than this to its deadline, the producer fails the
      * message instead of sending it.
      */
-    protected final long tenthNanos;
+    protected final long expiryMarginNanos;
 
     protected FlushTracker flushTracker = new FlushTracker();
     protected boolean closed;
     /** The time at which the queued messages were last checked against their delivery timeouts. */
-    protected long sweptNanos;
+    protected long lastExpiryCheckNanos;
 
-    private CompletableFuture<Void> flushed = CompletableFuture.completedFuture(null);
-    private Runnable stopSweep = () -> {};
+    private CompletableFuture<Void> lastFlush = CompletableFuture.completedFuture(null);
+    private Runnable stopExpiryCheck = () -> {};
 
     protected LaneSender(SenderContext context) {
         this.link = context.link();
@@ -60,9 +60,9 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         this.lock = limiter.lock();
         this.firstQueue = context.firstQueue();
         this.lingerNanos = options.linger().toNanos();
-        this.deliveryNanos = options.deliveryTimeout().toNanos();
-        this.tenthNanos = deliveryNanos / 10;
-        this.sweptNanos = link.nanoTime();
+        this.deliveryTimeoutNanos = options.deliveryTimeout().toNanos();
+        this.expiryMarginNanos = deliveryTimeoutNanos / 10;
+        this.lastExpiryCheckNanos = link.nanoTime();
     }
 
     /**
@@ -70,7 +70,8 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      * in flight. Subclasses call this at the end of their constructor.
      */
     protected final void start() {
-        stopSweep = link.schedulePeriodic(Duration.ofNanos(tenthNanos / 2).plusMillis(1), this::failExpired);
+        stopExpiryCheck =
+                link.schedulePeriodic(Duration.ofNanos(expiryMarginNanos / 2).plusMillis(1), this::failExpired);
         limiter.addSource(this);
     }
 
@@ -100,12 +101,12 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      * early, so the predicate must be like "has timed out": if it does not match an element, it must not match a newer
      * one.
      */
-    protected abstract List<M> takeWaiting(Predicate<M> meant);
+    protected abstract List<M> takeUnsent(Predicate<M> meant);
 
     /**
      * Runs {@code change} with the producer's lock held, and then, outside the lock, sends all requests that are ready.
      */
-    protected final void change(Runnable change) {
+    protected final void updateAndSend(Runnable change) {
         List<InFlightLimiter.Request> leaving;
         lock.lock();
         try {
@@ -128,7 +129,7 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
      * for a larger batch.
      */
     protected final void markReadyIfDue(L lane) {
-        if (lane.isBusy() || lane.waiting.isEmpty()) {
+        if (lane.isBusy() || lane.queuedSends.isEmpty()) {
             return;
         }
         long leftNanos = lingerLeftNanos(lane);
@@ -139,12 +140,12 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         }
     }
 
-    protected final void release(List<M> sends) {
+    protected final void releaseBuffer(List<M> sends) {
         long bytes = 0;
         for (M send : sends) {
-            bytes += send.heldBytes;
+            bytes += send.bufferedBytes;
         }
-        owner.release(bytes);
+        owner.releaseBuffer(bytes);
     }
 
     /**
@@ -161,8 +162,8 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
 
     protected final void fail(List<M> sends, CallFailure reason) {
         if (!sends.isEmpty()) {
-            ArgosyException failure = owner.exception(reason);
-            release(sends);
+            ArgosyException failure = owner.toException(reason);
+            releaseBuffer(sends);
             runCallbacks(sends, () -> sends.forEach(send -> send.failed(owner, failure)));
         }
     }
@@ -176,8 +177,8 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         List<M> late;
         lock.lock();
         try {
-            sweptNanos = link.nanoTime();
-            late = takeWaiting(send -> sweptNanos + tenthNanos - send.deadlineNanos >= 0);
+            lastExpiryCheckNanos = link.nanoTime();
+            late = takeUnsent(send -> lastExpiryCheckNanos + expiryMarginNanos - send.deadlineNanos >= 0);
         } finally {
             lock.unlock();
         }
@@ -202,14 +203,15 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         try {
             ended = flushTracker;
             flushTracker = new FlushTracker();
-            flushed = flushed.isDone() ? ended.done() : CompletableFuture.allOf(flushed, ended.done());
-            all = flushed;
+            lastFlush =
+                    lastFlush.isDone() ? ended.completion() : CompletableFuture.allOf(lastFlush, ended.completion());
+            all = lastFlush;
             skipLinger();
             leaving = limiter.takeReady();
         } finally {
             lock.unlock();
         }
-        ended.complete();
+        ended.seal();
         InFlightLimiter.sendAll(leaving);
         return all;
     }
@@ -220,15 +222,15 @@ public abstract class LaneSender<M extends PendingSend, L extends SendLane<M>>
         lock.lock();
         try {
             closed = true;
-            dropped = takeWaiting(send -> true);
+            dropped = takeUnsent(send -> true);
         } finally {
             lock.unlock();
         }
-        stopSweep.run();
-        fail(dropped, closedTooEarly());
+        stopExpiryCheck.run();
+        fail(dropped, closedFailure());
     }
 
-    protected static CallFailure closedTooEarly() {
+    protected static CallFailure closedFailure() {
         return new CallFailure(CallFailure.Kind.CLOSED, 0, "the producer was closed before the message could be sent");
     }
 }

@@ -1,6 +1,6 @@
 package io.argosy.client.internal.send;
 
-import static io.argosy.wire.name.ShellQuoting.quoteLast;
+import static io.argosy.wire.name.ShellQuoting.quoteLastArgument;
 
 import io.argosy.client.internal.CallFailure;
 import io.argosy.proto.v2.Code;
@@ -16,7 +16,8 @@ public final class MissingQueueErrors {
     public static CallFailure noWritableQueue(String topic) {
         return rejected(
                 Code.FORBIDDEN,
-                "topic " + topic + " has no writable queue; see 'argosy topic describe " + quoteLast(topic) + "'");
+                "topic " + topic + " has no writable queue; see 'argosy topic describe " + quoteLastArgument(topic)
+                        + "'");
     }
 
     public static CallFailure noSuchQueue(int index, String topic, int queues) {

@@ -19,25 +19,25 @@ public final class Partitioner {
      * Returns the index of the queue to which the message must go: its explicit queue index, or else the hash of its
      * partition key. Returns empty if the message has neither.
      */
-    public static OptionalInt of(Message message, int queues) {
+    public static OptionalInt queueIndexOf(Message message, int queues) {
         return message.partitionKey().isPresent() && message.queueIndex().isEmpty()
-                ? OptionalInt.of(of(message.partitionKey().get(), queues))
+                ? OptionalInt.of(queueIndexOf(message.partitionKey().get(), queues))
                 : message.queueIndex();
     }
 
     /** Returns whether the message may go to any queue. */
-    public static boolean isAny(Message message) {
+    public static boolean allowsAnyQueue(Message message) {
         return message.partitionKey().isEmpty() && message.queueIndex().isEmpty();
     }
 
-    public static int of(String key, int queues) {
+    public static int queueIndexOf(String key, int queues) {
         CRC32 crc = new CRC32();
         crc.update(key.getBytes(StandardCharsets.UTF_8));
         return (int) (crc.getValue() % queues);
     }
 
     /** Converts a queue from a topic's route to the queue identifier of the public API. */
-    public static QueueRef ref(RouteQueue queue) {
+    public static QueueRef toQueueRef(RouteQueue queue) {
         return new QueueRef(queue.topic(), queue.group(), queue.queueId());
     }
 }

@@ -17,7 +17,7 @@ public abstract class PendingSend {
     final FlushTracker flushTracker;
 
     /** The number of bytes that this message or batch occupies in the producer's send buffer. */
-    protected long heldBytes;
+    protected long bufferedBytes;
 
     /**
      * Whether an earlier attempt had an unknown outcome, so that the broker may already have stored this message or
@@ -41,7 +41,7 @@ public abstract class PendingSend {
      */
     protected final ArgosyException reportedFailure(SenderToProducerCallbacks owner, ArgosyException failure) {
         return maybeStored && (failure.retryable() || failure instanceof ArgosyException.Refused)
-                ? owner.exception(new CallFailure(
+                ? owner.toException(new CallFailure(
                         CallFailure.Kind.UNKNOWN_OUTCOME,
                         failure.code(),
                         "an earlier attempt may have stored the message; last: " + failure.getMessage()))

@@ -25,7 +25,7 @@ public class SendLane<M> {
         IN_FLIGHT
     }
 
-    public final Deque<M> waiting = new ArrayDeque<>();
+    public final Deque<M> queuedSends = new ArrayDeque<>();
     public State state = State.IDLE;
 
     public final boolean isBusy() {

@@ -12,7 +12,7 @@ import io.argosy.client.internal.CallFailure;
 public interface SenderToProducerCallbacks {
 
     /** Releases the buffer space of completed messages. */
-    void release(long sizeBytes);
+    void releaseBuffer(long sizeBytes);
 
     /**
      * Creates the receipt of a stored message.
@@ -26,5 +26,5 @@ public interface SenderToProducerCallbacks {
     /** Creates the receipt of a delayed or transactional message that was sent in the Argosy client's batch format. */
     SendReceipt receipt(MessageId id, QueueRef queue, PendingMessageTicket ticket);
 
-    ArgosyException exception(CallFailure failure);
+    ArgosyException toException(CallFailure failure);
 }

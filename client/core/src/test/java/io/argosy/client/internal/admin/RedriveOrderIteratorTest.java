@@ -40,7 +40,7 @@ class RedriveOrderIteratorTest {
     void deadLettersThatExistedAtTheStartAreRedrivenInTheirOriginalOrder() {
         RedriveOrderIterator left = new RedriveOrderIterator(new DeadLetters(), 100);
 
-        assertThat(left.isUnknown()).isFalse();
+        assertThat(left.isDlqMissing()).isFalse();
         assertThat(left.next())
                 .extracting(DeadLetter::getOriginQueue, DeadLetter::getOriginOffset)
                 .containsExactly(
@@ -67,7 +67,7 @@ class RedriveOrderIteratorTest {
     @Test
     void missingDeadLetterTopicSuggestsAMistypedGroup() {
         assertThat(new RedriveOrderIterator((queueId, from) -> ListDeadLettersResponse.getDefaultInstance(), 4)
-                        .isUnknown())
+                        .isDlqMissing())
                 .isTrue();
     }
 }

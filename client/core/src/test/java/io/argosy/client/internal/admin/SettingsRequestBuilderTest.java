@@ -16,7 +16,7 @@ final class SettingsRequestBuilderTest {
     private static final long BEHIND_MILLIS = 10;
 
     @Test
-    void brokerGroupThatMissedATopicChangeGetsItWithTheNextChangeRegardlessOfTheClock() {
+    void nextTopicChangeCarriesMissedSettingsDespiteClockSkew() {
         TopicInfo old = TopicInfo.newBuilder()
                 .setRetentionMillis(1)
                 .setChangedMillis(100)
@@ -29,19 +29,19 @@ final class SettingsRequestBuilderTest {
                 .setPermission(TopicPermission.TOPIC_PERMISSION_READ)
                 .build();
 
-        assertThat(SettingsRequestBuilder.ofTopic(change, old, List.of(old, newest), BEHIND_MILLIS)
+        assertThat(SettingsRequestBuilder.alterTopicRequest(change, old, List.of(old, newest), BEHIND_MILLIS)
                         .build())
                 .isEqualTo(change.toBuilder()
                         .setRetentionMillis(2)
                         .setChangedMillis(201)
                         .build());
-        assertThat(SettingsRequestBuilder.ofTopic(change, newest, List.of(old, newest), BEHIND_MILLIS)
+        assertThat(SettingsRequestBuilder.alterTopicRequest(change, newest, List.of(old, newest), BEHIND_MILLIS)
                         .build())
                 .isEqualTo(change.toBuilder().setChangedMillis(201).build());
     }
 
     @Test
-    void consumerGroupIsCreatedWithTheNewestSettingsButForThoseThatChange() {
+    void consumerGroupIsCreatedWithTheNewestSettingsPlusRequestedChanges() {
         ConfigureGroupRequest newest = ConfigureGroupRequest.newBuilder()
                 .setAttempts(5)
                 .setDelays(Delays.newBuilder().addMillis(1))
@@ -54,13 +54,14 @@ final class SettingsRequestBuilderTest {
                 .setPauseMillis(0)
                 .build();
 
-        assertThat(SettingsRequestBuilder.ofGroup(change, Optional.empty(), List.of(newest), BEHIND_MILLIS))
+        assertThat(SettingsRequestBuilder.configureGroupRequest(
+                        change, Optional.empty(), List.of(newest), BEHIND_MILLIS))
                 .isEqualTo(change.toBuilder()
                         .setCreate(true)
                         .setAttempts(5)
                         .setChangedMillis(201)
                         .build());
-        assertThat(SettingsRequestBuilder.ofGroup(change, Optional.of(newest), List.of(newest), 300))
+        assertThat(SettingsRequestBuilder.configureGroupRequest(change, Optional.of(newest), List.of(newest), 300))
                 .isEqualTo(change.toBuilder().setChangedMillis(300).build());
     }
 }

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 
 final class NewQueueAutoAssignerTest {
 
-    private final QueueRef first = new QueueRef("t", "g", 0);
-    private final QueueRef second = new QueueRef("t", "g", 1);
+    private final QueueRef firstQueue = new QueueRef("t", "g", 0);
+    private final QueueRef secondQueue = new QueueRef("t", "g", 1);
     private final List<QueueRef> requestedQueues = new ArrayList<>();
     private final Map<QueueRef, Long> startOffsets = new HashMap<>();
     private CompletableFuture<Long> start = new CompletableFuture<>();
@@ -29,19 +29,19 @@ final class NewQueueAutoAssignerTest {
 
     @Test
     void eachNewQueueIsStartedOnce() {
-        topic.add(List.of(first));
+        topic.add(List.of(firstQueue));
 
-        topic.applyRoute(List.of(first, second));
-        topic.applyRoute(List.of(first, second));
+        topic.applyRoute(List.of(firstQueue, secondQueue));
+        topic.applyRoute(List.of(firstQueue, secondQueue));
         start.complete(7L);
 
-        assertThat(requestedQueues).containsExactly(second);
-        assertThat(startOffsets).containsExactly(Map.entry(second, 7L));
+        assertThat(requestedQueues).containsExactly(secondQueue);
+        assertThat(startOffsets).containsExactly(Map.entry(secondQueue, 7L));
     }
 
     @Test
     void newQueuesAreStartedBeforeRemovedQueuesAreDropped() {
-        topic.add(List.of(first));
+        topic.add(List.of(firstQueue));
         TopicRoute route = new TopicRoute("t", List.of(new RouteQueue("t", "h", 0, true, true)), List.of("h"));
         List<QueueRef> ended = new ArrayList<>();
         assertThat(topic.hasApplied(route)).isFalse();
@@ -51,13 +51,13 @@ final class NewQueueAutoAssignerTest {
         start.complete(0L);
 
         assertThat(startOffsets).containsOnlyKeys(new QueueRef("t", "h", 0));
-        assertThat(ended).containsExactly(first);
+        assertThat(ended).containsExactly(firstQueue);
         assertThat(topic.hasApplied(route)).isTrue();
     }
 
     @Test
-    void queuesThatARouteLeavesOutAreReadForAsLongAsTheirBrokerGroupAnswers() {
-        topic.add(List.of(first, new QueueRef("t", "h", 0)));
+    void queuesMissingFromTheRouteStayAssignedWhileTheirBrokerGroupResponds() {
+        topic.add(List.of(firstQueue, new QueueRef("t", "h", 0)));
         TopicRoute route = new TopicRoute("t", List.of(new RouteQueue("t", "h", 0, true, true)), List.of("h"));
         List<QueueRef> ended = new ArrayList<>();
 
@@ -69,13 +69,13 @@ final class NewQueueAutoAssignerTest {
 
     @Test
     void unreadableQueueIsRetriedWithTheNextRoute() {
-        topic.applyRoute(List.of(first));
+        topic.applyRoute(List.of(firstQueue));
         start.completeExceptionally(new IllegalStateException("no leader"));
         assertThat(startOffsets).isEmpty();
 
         start = CompletableFuture.completedFuture(0L);
-        topic.applyRoute(List.of(first));
+        topic.applyRoute(List.of(firstQueue));
 
-        assertThat(startOffsets).containsOnlyKeys(first);
+        assertThat(startOffsets).containsOnlyKeys(firstQueue);
     }
 }

@@ -10,28 +10,28 @@ final class InFlightLimiterTest {
     /** Has so many requests of ten bytes. */
     private static final class FakeSource implements InFlightLimiter.RequestSource {
         private final String name;
-        private int remaining;
+        private int remainingRequests;
 
-        FakeSource(String name, int remaining) {
+        FakeSource(String name, int remainingRequests) {
             this.name = name;
-            this.remaining = remaining;
+            this.remainingRequests = remainingRequests;
         }
 
         @Override
         public boolean hasReady() {
-            return remaining > 0;
+            return remainingRequests > 0;
         }
 
         @Override
-        public InFlightLimiter.Request next() {
-            remaining--;
+        public InFlightLimiter.Request nextRequest() {
+            remainingRequests--;
             return new FakeRequest(name);
         }
     }
 
     private final FakeSource a = new FakeSource("a", 9);
 
-    private record FakeRequest(String from) implements InFlightLimiter.Request {
+    private record FakeRequest(String sourceName) implements InFlightLimiter.Request {
         @Override
         public long sizeBytes() {
             return 10;
@@ -42,7 +42,7 @@ final class InFlightLimiterTest {
     }
 
     @Test
-    void sourcesTakeTurnsWithinOneBound() {
+    void sourcesShareTheInFlightLimitRoundRobin() {
         InFlightLimiter limiter = limiter(3, 1_000);
 
         assertThat(readyRequests(limiter)).containsExactly("a", "b", "a");
@@ -57,7 +57,7 @@ final class InFlightLimiterTest {
 
     /** Requests to a broker group that is down keep their places. */
     @Test
-    void oneSourceNeverStopsTheOther() {
+    void busySourceDoesNotStarveOtherSources() {
         InFlightLimiter limiter = new InFlightLimiter(3, 1_000);
         limiter.addSource(a);
         assertThat(readyRequests(limiter)).containsExactly("a", "a", "a");
@@ -87,7 +87,7 @@ final class InFlightLimiterTest {
 
     private static List<String> readyRequests(InFlightLimiter limiter) {
         return limiter.takeReady().stream()
-                .map(request -> ((FakeRequest) request).from())
+                .map(request -> ((FakeRequest) request).sourceName())
                 .toList();
     }
 }
