@@ -6,7 +6,7 @@ import java.util.Locale;
 public enum RoleChangeReason {
     /** The leader is shutting down. */
     SHUTDOWN(true),
-    /** A write to the leader's log took longer than the election timeout. */
+    /** The leader's disk lagged far behind the disks of its followers, or a write hung. */
     SLOW_DISK(true),
     /** The leader found corruption in its log or its state. */
     CORRUPT_DATA(true),

@@ -10,11 +10,18 @@ final class DiskHealth {
      */
     private static final int FULL_GRACE_TIMEOUTS = 20;
 
+    /** How many minimum election timeouts a slow disk may lag. A shorter lag delays sends less than a leader change. */
+    private static final int LAG_TIMEOUTS = 4;
+
     private final long electionMinNanos;
     private final long electionMaxNanos;
 
     private boolean slow;
     private long notSlowSinceNanos;
+
+    // A commit index that this disk has yet to reach, and when it was observed.
+    private long awaitedIndex;
+    private long awaitedSinceNanos;
 
     private boolean full;
     private long fullSinceNanos;
@@ -40,6 +47,18 @@ final class DiskHealth {
         } else if (slow && nowNanos - notSlowSinceNanos >= electionMaxNanos) {
             slow = false;
         }
+    }
+
+    void updateLag(long commitIndex, long durableIndex, long nowNanos) {
+        if (durableIndex >= awaitedIndex) {
+            awaitedIndex = commitIndex;
+            awaitedSinceNanos = nowNanos;
+        }
+    }
+
+    /** Returns whether this disk is slow, and still lacks an entry that a majority of the voters wrote long ago. */
+    boolean lagsBehindMajority(long nowNanos) {
+        return slow && nowNanos - awaitedSinceNanos > LAG_TIMEOUTS * electionMinNanos;
     }
 
     void full(boolean fullNow, long nowNanos) {

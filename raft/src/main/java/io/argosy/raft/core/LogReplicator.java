@@ -493,22 +493,6 @@ final class LogReplicator {
     }
 
     /**
-     * Returns whether another voter could take over as the leader: it has responded within the time span, is accepting
-     * entries normally, and has a healthy disk.
-     */
-    boolean hasHealthySuccessor(long nowNanos, long spanNanos) {
-        for (PeerProgress peer : peers) {
-            if (peer.voter
-                    && !peer.diskSlow
-                    && peer.state == ReplicationState.REPLICATE
-                    && nowNanos - peer.lastSeenNanos < spanNanos) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /**
      * Returns whether the peer still has to fetch older log entries that the state machine needs. This includes a peer
      * that is getting a snapshot, because its log will lack the entries before the snapshot.
      */

@@ -404,12 +404,9 @@ public final class RaftCore {
     public void onDiskLatency(long oldestPendingNanos, long nowNanos) {
         readClock(nowNanos);
         disk.updateSlowness(oldestPendingNanos, this.nowNanos);
-        // A follower reports a slow disk after one election timeout, and that report needs time to arrive.
-        boolean slow = oldestPendingNanos > 3 * config.electionMinNanos() / 2;
+        disk.updateLag(commitIndex, durability.durableIndex(), this.nowNanos);
         boolean stalled = oldestPendingNanos > 10 * config.electionMinNanos();
-        // Step down for a slow disk only if another voter's disk is healthy, or if this disk has stalled. If all disks
-        // are equally slow, for example a shared disk, a leader change would only add an outage.
-        if (stalled || (slow && replicator.hasHealthySuccessor(this.nowNanos, config.electionMinNanos()))) {
+        if (stalled || disk.lagsBehindMajority(this.nowNanos)) {
             resign(RoleChangeReason.SLOW_DISK);
         }
     }

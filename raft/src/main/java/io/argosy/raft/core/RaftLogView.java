@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  * <pre>
  * firstIndex - 1             term known, entry trimmed
  * firstIndex ..              on disk only
- * firstCachedIndex ..               on disk and in memory
+ * firstCachedIndex ..        on disk and in memory
  * submitted + 1 .. lastIndex in memory, not yet passed to the log writer
  * </pre>
  */

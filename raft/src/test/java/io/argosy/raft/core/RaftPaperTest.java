@@ -1279,12 +1279,24 @@ class RaftPaperTest {
 
         @Test
         @Tag("R34")
-        void leaderWhoseDiskStallsResignsToAHealthyPeer() {
+        void leaderResignsOnceItsDiskLagsFarBehindTheFollowers() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-
-            node.core.onDiskLatency(449 * MILLI, node.now());
+            node.propose(10);
+            node.takeEffects();
+            // A shared disk stalls for 1.5 s, and the followers' writes finish first.
+            for (long millis = 0; millis <= 2_700; millis += 10) {
+                if (millis == 1_500) {
+                    node.ackAppend(TWO, 12, node.core.lastIndex());
+                    node.ackAppend(THREE, 13, node.core.lastIndex());
+                }
+                node.ackHeartbeat(TWO, 0);
+                node.tickFor(10);
+                node.core.onDiskLatency(millis * MILLI, node.now());
+            }
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
-            node.core.onDiskLatency(451 * MILLI, node.now());
+
+            node.tickFor(10);
+            node.core.onDiskLatency(2_710 * MILLI, node.now());
             node.takeEffects();
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
@@ -1294,9 +1306,6 @@ class RaftPaperTest {
         @Test
         void leaderResignsIfItsDiskHangsButNotIfAllDisksAreSlow() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.onDiskLatency(330 * MILLI, node.now()); // The followers' reports are still in flight.
-            node.receive(TWO, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
-            node.receive(THREE, new HeartbeatResponse(1, 0, 0, 0, 0, true, 1));
 
             node.core.onDiskLatency(2_999 * MILLI, node.now());
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);

@@ -25,7 +25,7 @@ class RoleChangeReasonTest {
 
         switch (reason) {
             case SHUTDOWN -> node.core.resign();
-            case SLOW_DISK -> node.core.onDiskLatency(700 * MILLI, node.now());
+            case SLOW_DISK -> node.core.onDiskLatency(3_001 * MILLI, node.now());
             case CORRUPT_DATA -> node.core.requestSnapshot(2);
             case NO_QUORUM, ELECTION_TIMEOUT -> node.tickFor(700);
             case HIGHER_TERM -> node.becomeFollower(2);
