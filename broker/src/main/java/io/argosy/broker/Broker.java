@@ -47,19 +47,14 @@ import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A running broker: one replica of a broker group, with its listeners for clients and admin tools and its name server
- * registration.
- */
+/** A running replica of a broker group, with its client and admin listeners and its name server registration. */
 public final class Broker implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Broker.class);
 
     private static final String FENCE_CHECK = "backup";
 
-    /**
-     * How long a caller of this class waits for a task that it has handed to one of the broker's background threads.
-     */
+    /** How long a caller waits for a task that it has handed to one of the broker's background threads. */
     private static final Duration TASK_TIMEOUT = Duration.ofMinutes(2);
 
     private final ComponentLifecycle lifecycle;
@@ -119,12 +114,12 @@ public final class Broker implements AutoCloseable {
         leader = replica.createLeaderWiring(lifecycle);
         ports = new BrokerListenerWiring(replica, leader, lifecycle);
         raft = replica.run(ports.clientServer.relayServices(), lifecycle);
-        TransactionCheckProgress askedTransactions = leader.startSchedulers(
+        TransactionCheckProgress transactionChecks = leader.startSchedulers(
                 ports.clientServer.statusChecks()::setSource, ProducerRpcMethods::encodeTransactionCheck, lifecycle);
         registerMetrics(replica, leader);
         RegistrationWiring registration = new RegistrationWiring(replica, leader, ports, lifecycle);
         AdminListener admin = ports.openAdminPort(
-                askedTransactions, registration, raft, new ConfigReloader(source, replica, raft), lifecycle);
+                transactionChecks, registration, raft, new ConfigReloader(source, replica, raft), lifecycle);
         maintenance = startMaintenance(replica, leader, ports, admin, lifecycle);
         registration.start();
         ports.openClientPort(lifecycle);
@@ -208,7 +203,7 @@ public final class Broker implements AutoCloseable {
         Set<ReplicaId> others = new HashSet<>(context.raftConfig.peers().keySet());
         others.remove(context.self);
         Runnable sampleLag = replica.metrics.registerRaft(replica.node::status, others);
-        Runnable looks = () -> {
+        Runnable checks = () -> {
             sampleLag.run();
             replica.clientLimits.enforce();
             context.clientTls.reload();
@@ -220,7 +215,7 @@ public final class Broker implements AutoCloseable {
         MaintenanceScheduler housekeeping = lifecycle.add(
                 "housekeeping",
                 new MaintenanceScheduler(
-                        replica.state.machine(), leader.retention(), looks, context.nanoClock, context::onFatalError));
+                        replica.state.machine(), leader.retention(), checks, context.nanoClock, context::onFatalError));
         housekeeping.start();
         return housekeeping;
     }
@@ -256,10 +251,7 @@ public final class Broker implements AutoCloseable {
                 .anyMatch(replica -> replica.id() == id);
     }
 
-    /**
-     * Returns a future that completes when this broker has stored a new replica ID. The broker must then be restarted
-     * to use that ID.
-     */
+    /** Completes when this broker has stored a new replica ID, which takes effect only after a restart. */
     CompletableFuture<Void> replicaIdChanged() {
         return membership.map(MembershipAgent::idChanged).orElseGet(CompletableFuture::new);
     }

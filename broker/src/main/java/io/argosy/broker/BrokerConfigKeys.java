@@ -359,10 +359,7 @@ final class BrokerConfigKeys {
                         BackupConfigKeys.configOf(c)));
     }
 
-    /**
-     * Returns an error message for each combination of configuration values that contradict each other, such as a
-     * heartbeat interval shorter than the Raft tick. Each message names the keys involved.
-     */
+    /** Returns an error message, which names the keys, for each combination of contradictory values. */
     private static List<String> conflicts(ResolvedConfig config) {
         List<String> conflicts = new ArrayList<>(HostKeys.conflicts(config));
         Duration heartbeat = config.get(HEARTBEAT);
@@ -392,15 +389,15 @@ final class BrokerConfigKeys {
      * with port forwarding, but usually a mistake.
      */
     static List<String> warnings(ResolvedConfig config) {
-        ReplicaAddresses told =
+        ReplicaAddresses advertised =
                 config.get(REPLICA).map(id -> config.get(REPLICAS).get(id)).orElse(null);
-        if (told == null) {
+        if (advertised == null) {
             return HostKeys.warnings(config);
         }
         List<String> warnings = new ArrayList<>();
-        warnOfPortMismatch(config, CLIENT_PORT, "client", told.client(), "clients are", warnings);
-        warnOfPortMismatch(config, PEER_PORT, "peer", told.peer(), "the other replicas are", warnings);
-        warnOfPortMismatch(config, ADMIN_PORT, "admin", told.admin(), "tools are", warnings);
+        warnOfPortMismatch(config, CLIENT_PORT, "client", advertised.client(), "clients are", warnings);
+        warnOfPortMismatch(config, PEER_PORT, "peer", advertised.peer(), "the other replicas are", warnings);
+        warnOfPortMismatch(config, ADMIN_PORT, "admin", advertised.admin(), "tools are", warnings);
         return warnings;
     }
 
@@ -419,12 +416,12 @@ final class BrokerConfigKeys {
             ResolvedConfig config,
             ConfigKey<Integer> own,
             String part,
-            HostPort told,
+            HostPort advertised,
             String whoIsSent,
             List<String> warnings) {
-        if (config.get(own) != 0 && config.get(own) != told.port()) {
+        if (config.get(own) != 0 && config.get(own) != advertised.port()) {
             warnings.add(config.origin(own) + ": " + own.name() + " is " + config.get(own) + ", but replicas."
-                    + config.get(REPLICA).orElseThrow() + "." + part + " is " + told + ": " + whoIsSent
+                    + config.get(REPLICA).orElseThrow() + "." + part + " is " + advertised + ": " + whoIsSent
                     + " sent there. Use the same port for both, unless the port is forwarded");
         }
     }

@@ -49,9 +49,7 @@ public final class MembershipAgent implements AutoCloseable {
 
     private static final Duration INTERVAL = Duration.ofMillis(500);
 
-    /**
-     * The delay before the next attempt to join the Raft group, if the last attempt failed or needs an operator's help.
-     */
+    /** The delay after an attempt to join that failed or needs an operator's help. */
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
@@ -75,11 +73,7 @@ public final class MembershipAgent implements AutoCloseable {
     /** Whether the file that stores this replica's ID is known to exist. Used only on the agent's thread. */
     private boolean idStored;
 
-    /**
-     * Creates an agent that does nothing before {@link #start}.
-     *
-     * @param config a configuration with a host list
-     */
+    /** Creates an agent that does nothing before {@link #start}. The configuration must have a host list. */
     public MembershipAgent(
             BrokerConfig config, RaftServer raft, ReplicaIdFile idFile, PeerProver prover, InstantSource clock) {
         this.config = config;
@@ -94,18 +88,12 @@ public final class MembershipAgent implements AutoCloseable {
                 : Optional.empty();
     }
 
-    /**
-     * Starts the agent. The admin port must already be open, because the Raft leader queries a joining replica on that
-     * port.
-     */
+    /** Starts the agent. The admin port must be open, because the leader queries a joining replica there. */
     public void start() {
         thread.start();
     }
 
-    /**
-     * Returns a future that completes when this replica has stored a new replica ID. The broker must then be restarted
-     * to use that ID.
-     */
+    /** Completes when this replica has stored a new replica ID, which takes effect only after a restart. */
     public CompletableFuture<Void> idChanged() {
         return idChanged;
     }
@@ -193,8 +181,7 @@ public final class MembershipAgent implements AutoCloseable {
                 failures.put(request.getKey(), HostConnections.describeFailure(e));
             }
         }
-        // Read this replica's own status last, so that it is at least as recent as what the other hosts report about
-        // this replica.
+        // Read the local status last, so that it is at least as recent as the other hosts' reports about it.
         reports.put(hosts.ownSlot(), ReplicaReport.of(config.group(), raft.status()));
         History history = groupHistory(reports);
         return new MembershipPlanner(
@@ -261,9 +248,7 @@ public final class MembershipAgent implements AutoCloseable {
         idStored = true;
     }
 
-    /**
-     * Carries out one step toward becoming a Raft voter, and returns how long to wait before choosing the next step.
-     */
+    /** Carries out one step toward becoming a voter, and returns how long to wait before the next. */
     private Duration perform(MembershipStep step)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         int self = config.replica();

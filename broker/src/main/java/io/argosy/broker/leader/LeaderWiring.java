@@ -160,8 +160,7 @@ public final class LeaderWiring {
         leadership = new LeadershipTracker(dependencies.self);
         state.machine().onRoleChange(leadership::onRoleChanged);
         state.machine().onApplied(this::onApplied);
-        // Tell Raft to keep every entry that retention has not deleted, because message bodies are stored only in the
-        // log.
+        // Message bodies are stored only in the log, so Raft must keep every entry that retention has not deleted.
         state.machine().setOldestNeededIndex(() -> state.queues().trimIndex() + 1);
         clients = new ClientRegistry(
                 dependencies.self.value(),
@@ -354,10 +353,12 @@ public final class LeaderWiring {
      * Starts delivering delayed messages and asking producers about the outcome of open transactions. Call this once
      * the Raft node runs.
      *
-     * @param questions a callback that is given the component that generates those requests to producers
+     * @param onCheckSource a callback that is given the component that generates those requests to producers
      */
     public TransactionCheckProgress startSchedulers(
-            Consumer<TransactionCheckSource> questions, StatusCheckEncoder checkEncoder, ComponentLifecycle lifecycle) {
+            Consumer<TransactionCheckSource> onCheckSource,
+            StatusCheckEncoder checkEncoder,
+            ComponentLifecycle lifecycle) {
         DelayedMessageScheduler due = lifecycle.add(
                 "delayed messages",
                 new DelayedMessageScheduler(
@@ -384,7 +385,7 @@ public final class LeaderWiring {
                         dependencies.memory.of(LeaderMemoryBudget.Category.PRODUCER_QUESTIONS),
                         dependencies.clock,
                         dependencies.executors.newTimer("transaction-checks")));
-        questions.accept(transactionChecks);
+        onCheckSource.accept(transactionChecks);
         return transactionChecks;
     }
 
@@ -438,10 +439,7 @@ public final class LeaderWiring {
         return leadership;
     }
 
-    /**
-     * Returns the component that checks whether a topic exists and whether a client may use it. It also works on a
-     * follower.
-     */
+    /** Returns the checker of topic existence and permissions. It also works on a follower. */
     public TopicAccessChecker topicAccess() {
         return topicAccess;
     }
@@ -461,10 +459,7 @@ public final class LeaderWiring {
         };
     }
 
-    /**
-     * Returns the consumer group membership API for RocketMQ remoting consumers. When a consumer joins through it, the
-     * consumer's type and subscribed topics are also recorded.
-     */
+    /** Returns the membership API for remoting consumers, which also records their types and subscribed topics. */
     private GroupMembershipApi members() {
         return (context, request, completion) -> {
             String group = request.group();
@@ -492,19 +487,14 @@ public final class LeaderWiring {
         return noEffectExplainer;
     }
 
-    /**
-     * Resets a consumer group's offsets with {@link ConsumeService#seek}, and notifies the group's RocketMQ remoting
-     * consumers of the new offsets.
-     */
+    /** Calls {@link ConsumeService#seek}, and notifies the group's remoting consumers of the new offsets. */
     public void seek(
             String group, int topicId, ResetMode mode, Map<Integer, Long> offsets, Consumer<Outcome<?>> callback) {
         service.seek(group, topicId, mode, offsets, outcome -> {
             if (outcome.isDone()) {
                 offsets.forEach((queueId, offset) ->
                         remotingGroups().reset(new GroupQueueKey(group, topicId, queueId), offset));
-                dependencies
-                        .state
-                        .topics()
+                state().topics()
                         .topic(topicId)
                         .ifPresent(topic -> members.notifyOffsetReset(group, topic.name(), offsets));
             }
@@ -512,10 +502,7 @@ public final class LeaderWiring {
         });
     }
 
-    /**
-     * Returns the reader of messages that are stored but not yet in a queue (delayed messages and uncommitted
-     * transactional messages). It also works on a follower.
-     */
+    /** Returns the reader of delayed and uncommitted transactional messages. It also works on a follower. */
     public PendingMessageReader pendingMessages() {
         return pendingMessages;
     }

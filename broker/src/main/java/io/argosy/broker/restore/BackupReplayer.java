@@ -1,5 +1,10 @@
 package io.argosy.broker.restore;
 
+import static io.argosy.proto.v1.RestoreState.RESTORE_STATE_FAILED;
+import static io.argosy.proto.v1.RestoreState.RESTORE_STATE_FOLLOWING;
+import static io.argosy.proto.v1.RestoreState.RESTORE_STATE_READY;
+import static io.argosy.proto.v1.RestoreState.RESTORE_STATE_REPLAYING;
+
 import io.argosy.archive.ArchiveException;
 import io.argosy.archive.DamagedObjectException;
 import io.argosy.archive.EntryReader;
@@ -109,7 +114,7 @@ final class BackupReplayer implements Closeable {
     private long reportedNanos;
     private long flushedNanos;
 
-    private volatile Progress progress = new Progress(RestoreState.RESTORE_STATE_REPLAYING, 0, Optional.empty(), 0, "");
+    private volatile Progress progress = new Progress(RESTORE_STATE_REPLAYING, 0, Optional.empty(), 0, "");
     private volatile LogSize logSize = new LogSize(0, 0, false);
     private volatile boolean stopping;
 
@@ -174,7 +179,7 @@ final class BackupReplayer implements Closeable {
         lock.lock();
         try {
             try {
-                if (progress.state != RestoreState.RESTORE_STATE_READY) {
+                if (progress.state != RESTORE_STATE_READY) {
                     Optional<Pass> begun = startPass(false);
                     while (begun.isPresent() && replayNextChunk() && openStore().lastIndex() < begun.get().endIndex) {
                         requireRunning();
@@ -311,7 +316,7 @@ final class BackupReplayer implements Closeable {
                 if (installFailure.isPresent()) {
                     throw new IOException("the replay cannot start again from a checkpoint: " + installFailure.get());
                 }
-                report(RestoreState.RESTORE_STATE_REPLAYING, 0, "");
+                report(RESTORE_STATE_REPLAYING, 0, "");
                 return Optional.empty();
             }
             try {
@@ -500,10 +505,9 @@ final class BackupReplayer implements Closeable {
 
     private void download(Timeline timeline, RestorePlan plan) throws IOException {
         long sizeBytes = plan.checkpoint().sizeBytes();
-        Progress downloading =
-                new Progress(RestoreState.RESTORE_STATE_REPLAYING, 0, Optional.empty(), loadedMillis, "");
+        Progress downloading = new Progress(RESTORE_STATE_REPLAYING, 0, Optional.empty(), loadedMillis, "");
         // A retry keeps showing the earlier failure, unless it has been running for a while.
-        progress = progress.state == RestoreState.RESTORE_STATE_FAILED ? progress : downloading;
+        progress = progress.state == RESTORE_STATE_FAILED ? progress : downloading;
         reportedNanos = nanoClock.getAsLong();
         storage.download(timeline, plan.checkpoint(), doneBytes -> {
             requireRunning();
@@ -542,18 +546,18 @@ final class BackupReplayer implements Closeable {
         }
         write(ReplayTarget::sync);
         if (result instanceof EntryReader.Finished) {
-            report(RestoreState.RESTORE_STATE_READY, 100, "");
+            report(RESTORE_STATE_READY, 100, "");
         } else if (result instanceof EntryReader.UpToDate) {
-            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, idleReason());
+            report(RESTORE_STATE_FOLLOWING, 100, idleReason());
         } else if (result instanceof EntryReader.Sealed) {
             pass = Optional.empty();
-            report(RestoreState.RESTORE_STATE_FOLLOWING, 100, idleReason());
+            report(RESTORE_STATE_FOLLOWING, 100, idleReason());
         } else if (result instanceof EntryReader.Unavailable gap) {
             pass = Optional.empty();
             report(
                     openStore().isConsistent() && config.to().isEmpty()
-                            ? RestoreState.RESTORE_STATE_FOLLOWING
-                            : RestoreState.RESTORE_STATE_REPLAYING,
+                            ? RESTORE_STATE_FOLLOWING
+                            : RESTORE_STATE_REPLAYING,
                     progress.percent,
                     "the backup has a gap at entry " + gap.index() + ": waiting for a checkpoint after it");
         } else {
@@ -582,14 +586,12 @@ final class BackupReplayer implements Closeable {
     private void reportReplayed(Pass current) throws IOException {
         long lastIndex = openStore().lastIndex();
         if (lastIndex >= current.endIndex) {
-            report(
-                    config.to().isPresent() ? RestoreState.RESTORE_STATE_READY : RestoreState.RESTORE_STATE_FOLLOWING,
-                    100,
-                    config.to().isPresent() ? "" : idleReason());
+            boolean hasTarget = config.to().isPresent();
+            report(hasTarget ? RESTORE_STATE_READY : RESTORE_STATE_FOLLOWING, 100, hasTarget ? "" : idleReason());
             return;
         }
         int percent = (int) (100 * (lastIndex - current.fromIndex) / (current.endIndex - current.fromIndex));
-        report(RestoreState.RESTORE_STATE_REPLAYING, percent, "");
+        report(RESTORE_STATE_REPLAYING, percent, "");
         if (isReportDue()) {
             log.info(
                     "replaying percent={} index={} endIndex={} time={}",
@@ -611,7 +613,7 @@ final class BackupReplayer implements Closeable {
         Progress before = progress;
         progress = new Progress(state, percent, position, loadedMillis, problem);
         if (!problem.isEmpty() && !problem.equals(before.problem)) {
-            if (state == RestoreState.RESTORE_STATE_FAILED) {
+            if (state == RESTORE_STATE_FAILED) {
                 log.error("the replay has stopped and will be retried: {}", problem);
             } else {
                 log.warn("the replay has no further entries: {}", problem);
@@ -636,7 +638,7 @@ final class BackupReplayer implements Closeable {
         if (failure instanceof RuntimeException && !reason.equals(progress.problem)) {
             log.warn("the replay failed", failure);
         }
-        report(RestoreState.RESTORE_STATE_FAILED, progress.percent, reason);
+        report(RESTORE_STATE_FAILED, progress.percent, reason);
     }
 
     static String reason(Exception failure) {

@@ -56,10 +56,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
     private volatile AccessTable table = AccessTable.NONE;
     private volatile List<String> managedByAll = List.of();
 
-    /**
-     * The time at which each user's old secret last signed a request to this replica. A user has both an old and a new
-     * secret while the secret is being rotated.
-     */
+    /** When each user's old secret, which is still valid during a rotation, last signed a request here. */
     private final Map<String, Long> olderSecretNanos = new ConcurrentHashMap<>();
 
     private volatile OpenTo openTo = OpenTo.EVERYBODY;
@@ -160,8 +157,8 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      * client. The mark is stored in the identity because the request may be forwarded to the leader, which cannot see
      * the client's address.
      */
-    private AuthenticationResult blockIfAnonymous(AuthenticationResult identity, boolean elsewhere) {
-        return !openTo.requiresUser(elsewhere) || identity.isAuthenticated() ? identity : identity.denyRemote();
+    private AuthenticationResult blockIfAnonymous(AuthenticationResult identity, boolean remote) {
+        return !openTo.requiresUser(remote) || identity.isAuthenticated() ? identity : identity.denyRemote();
     }
 
     @Override
@@ -183,10 +180,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                 : Optional.empty();
     }
 
-    /**
-     * Returns an error if the client is anonymous and {@link OpenTo} requires a user from it. The
-     * request's signature is verified only if the result depends on it.
-     */
+    /** Rejects an anonymous client if {@link OpenTo} requires a user. Verifies the signature only in that case. */
     private Optional<BrokerError> remoteDenial(
             ClientHeaders headers, Function<ClientHeaders, AuthenticationResult> identity) {
         return openTo.requiresUser(headers.remote()) ? remoteDenial(identity.apply(headers)) : Optional.empty();
@@ -283,7 +277,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         return denial(caller, List.of(AccessPermission.to(wanted.action(), wanted.resource(), wanted.name())));
     }
 
-    private BrokerError denial(Caller caller, List<AccessPermission> lacks) {
+    private BrokerError denial(Caller caller, List<AccessPermission> lacking) {
         AuthenticationResult identity = caller.identity();
         if (identity.isRemoteDenied()) {
             return remoteDenial(identity).orElseThrow();
@@ -298,9 +292,9 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         return new BrokerError(
                 ErrorCode.FORBIDDEN,
                 "user '" + identity.user() + "' lacks the permission to "
-                        + lacks.stream().map(AccessPermission::toString).collect(Collectors.joining(", "))
+                        + lacking.stream().map(AccessPermission::toString).collect(Collectors.joining(", "))
                         + "; an operator grants it with 'argosy acl grant " + identity.user() + " "
-                        + lacks.get(0).toArguments()
+                        + lacking.get(0).toArguments()
                         + "'");
     }
 
@@ -320,17 +314,12 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                                 : identity.problem()));
     }
 
-    /**
-     * Checks that a client may use the consumer group and topics that it declares.
-     *
-     * @param address the client's remote address
-     * @return the error for the client, or empty if it is authorized
-     */
+    /** Returns an error unless the client may use the consumer group and the topics that it declares. */
     public Optional<BrokerError> problem(ClientHeaders headers, String address, AccessClaim claim) {
         AccessTable now = table;
-        Optional<BrokerError> keptOut = remoteDenial(headers, this::identify);
-        if (keptOut.isPresent() || now.isOff()) {
-            return keptOut;
+        Optional<BrokerError> denied = remoteDenial(headers, this::identify);
+        if (denied.isPresent() || now.isOff()) {
+            return denied;
         }
         Caller caller = new Session(headers.clientId(), identify(headers), address);
         List<AccessPermission> wanted = new ArrayList<>();
@@ -342,13 +331,13 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
         claim.readTopics().forEach(topic -> wanted.add(AccessPermission.to(Action.SUBSCRIBE, Resource.TOPIC, topic)));
         claim.writeTopics().forEach(topic -> wanted.add(AccessPermission.to(Action.PUBLISH, Resource.TOPIC, topic)));
         // Check every permission, so that the operator sees all missing ones at once.
-        List<AccessPermission> lacks = wanted.stream()
+        List<AccessPermission> lacking = wanted.stream()
                 .filter(permission -> !allows(caller, permission.action(), permission.resource(), permission.name()))
                 .toList();
-        if (lacks.isEmpty() && (now.isLogOnly() || caller.identity().isAuthenticated())) {
+        if (lacking.isEmpty() && (now.isLogOnly() || caller.identity().isAuthenticated())) {
             return Optional.empty();
         }
-        return Optional.of(denial(caller, lacks));
+        return Optional.of(denial(caller, lacking));
     }
 
     /**
@@ -360,9 +349,9 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
      */
     public Optional<BrokerError> routeProblem(ClientHeaders headers, String address, String topic) {
         AccessTable now = table;
-        Optional<BrokerError> keptOut = remoteDenial(headers, this::identifyRelayed);
-        if (keptOut.isPresent() || now.isOff() || now.isLogOnly()) {
-            return keptOut;
+        Optional<BrokerError> denied = remoteDenial(headers, this::identifyRelayed);
+        if (denied.isPresent() || now.isOff() || now.isLogOnly()) {
+            return denied;
         }
         Caller caller = new Session(headers.clientId(), identifyRelayed(headers), address);
         String user = caller.identity().user();
@@ -402,10 +391,7 @@ public final class ClientAuthorizer implements ResourceAuthorizer, RemotingAcces
                 : Optional.of(unauthenticated(identity));
     }
 
-    /**
-     * Returns whether access keys are ignored, because access control is off and anonymous clients may connect from any
-     * machine.
-     */
+    /** Returns whether access control is off and anonymous clients may connect from any machine. */
     public boolean ignoresAccessKeys() {
         return table.isOff() && openTo == OpenTo.EVERYBODY;
     }

@@ -50,24 +50,18 @@ final class ArchiveSession {
         LOST
     }
 
-    /**
-     * The components that can be created only after the backup's journal (its list of uploaded objects) has been
-     * opened.
-     */
+    /** The components that need an open journal. */
     private record OpenJournal(JournalWriter writer, CheckpointUploader checkpoints, BackupMaintenance maintenance) {}
 
     private final SessionContext context;
 
-    /**
-     * The backup's state according to the Raft log, as of the start of this session. It does not reflect anything that
-     * the session has read from the object store.
-     */
+    /** The backup's state in the Raft log when this session started, without anything read from the store since. */
     private final BackupState initialState;
 
     private final TimelineStarter starter;
     private Optional<ProgressReporter> reporter;
 
-    /** Runs the requests that read or append to the backup's journal (its list of uploaded objects), one at a time. */
+    /** Runs the requests that read or append to the backup's journal, one at a time. */
     private final TaskSlot journalTask;
 
     private final TaskSlot barrierTask;
@@ -77,10 +71,7 @@ final class ArchiveSession {
     private Optional<OpenJournal> open = Optional.empty();
     private Optional<ChunkPipeline> chunks = Optional.empty();
 
-    /**
-     * The newest state of the backup's journal (its list of uploaded objects) that is known to be consistent with the
-     * local Raft log.
-     */
+    /** The newest state of the journal that is known to be consistent with the local Raft log. */
     private Optional<JournalHead> journalHead = Optional.empty();
 
     private BackupProgress progress;
@@ -152,18 +143,18 @@ final class ArchiveSession {
 
     /** Polls for a journal that the store did not have, for example because its directory was not mounted yet. */
     private void pollForJournal() {
-        if (journalTask.isReady()
-                && context.hasElapsed(
-                        journalAccessNanos, context.environment.config().interval())) {
+        if (journalTask.isReady() && isJournalPollDue()) {
             journalAccessNanos = context.nanos();
             openJournal();
         }
     }
 
-    /**
-     * Opens the backup's journal (its list of uploaded objects), or creates the journal if there is none yet. Runs on
-     * the I/O executor, and returns the step that the event loop must run next.
-     */
+    private boolean isJournalPollDue() {
+        return context.hasElapsed(
+                journalAccessNanos, context.environment.config().interval());
+    }
+
+    /** Runs on the I/O executor, and returns the step that the event loop must run next. */
     private Runnable openOrCreateJournal() throws IOException {
         Archive archive = context.dependencies.openArchive();
         BackupTimeline timeline = initialState.timeline().orElseThrow();
@@ -220,7 +211,7 @@ final class ArchiveSession {
             onDiverged("the journal ends at record " + head.number() + ", but record " + progress.recordNumber()
                     + " was written: the store has lost objects");
         } else {
-            // Check that this broker group wrote the backup's journal (its list of uploaded objects). The journal was
+            // Check that this broker group wrote the backup's journal. The journal was
             // read before the commit index is confirmed here, so its last log entry must not be above that index.
             afterLeaderCheck(committedIndex -> journalTask.run(
                     "compare the journal with the log", () -> matchesLog(head.last(), committedIndex), matches -> {
@@ -244,10 +235,7 @@ final class ArchiveSession {
      * reject clients. Used when uploads have stopped because the backup no longer matches the local log.
      */
     private void pollForSeal(JournalWriter writer) {
-        if (journalTask.isReady()
-                && writer.head().seal().isEmpty()
-                && context.hasElapsed(
-                        journalAccessNanos, context.environment.config().interval())) {
+        if (journalTask.isReady() && writer.head().seal().isEmpty() && isJournalPollDue()) {
             journalAccessNanos = context.nanos();
             journalTask.run(
                     "read the journal",
@@ -270,10 +258,7 @@ final class ArchiveSession {
         journalTask.await("confirm the leadership", context.confirmLeadership(), action);
     }
 
-    /**
-     * Returns whether the last entry in the backup is also a committed entry of the local Raft log. Runs on the I/O
-     * executor.
-     */
+    /** Returns whether the backup's last entry is committed in the local Raft log. Runs on the I/O executor. */
     private boolean matchesLog(LogPosition last, long committedIndex) {
         if (last.index() > committedIndex) {
             return false;
@@ -376,7 +361,7 @@ final class ArchiveSession {
     }
 
     /**
-     * Starts the most urgent write to the backup's journal (its list of uploaded objects). Recording uploaded log
+     * Starts the most urgent write to the backup's journal. Recording uploaded log
      * entries has a low priority. Under load, some are always waiting, and they would starve the other writes.
      */
     private void writeJournal(OpenJournal parts, ChunkPipeline pipeline, boolean urgent) {
@@ -407,8 +392,7 @@ final class ArchiveSession {
                     () -> writer.commitMarkWithdrawal(context.millis()),
                     report::markChanged);
         } else if (checkpoint.isPresent()) {
-            // Try only once to add this checkpoint (a state snapshot) to the backup, so that repeated failures cannot
-            // block the backup of log entries.
+            // Try only once, so that a checkpoint that keeps failing cannot block the backup of log entries.
             parts.checkpoints.onFinished();
             commit("commit a checkpoint", () -> writer.commitCheckpoint(checkpoint.get(), context.millis()), () -> {
                 parts.maintenance.requestExpiry();
@@ -425,8 +409,7 @@ final class ArchiveSession {
                 restartChunks();
                 report.markChanged();
             });
-        } else if (context.hasElapsed(
-                journalAccessNanos, context.environment.config().interval())) {
+        } else if (isJournalPollDue()) {
             // Poll the journal even with nothing to write, to notice if another cluster has taken over the backup.
             long number = progress.recordNumber();
             commit(
@@ -508,13 +491,10 @@ final class ArchiveSession {
                 .or(overwrites::problem);
         boolean handedOver = isHandOverUploaded() && !needsHandOverMark();
         Optional<ChunkPipeline> working = chunks.filter(any -> phase != Phase.DIVERGED);
+        long sinceMillis = progress.archivedMillis() == 0 ? initialState.sinceMillis() : progress.archivedMillis();
         return new BackupStatus(
                 progress,
-                working.map(ChunkPipeline::pendingSinceMillis)
-                        .orElse(
-                                progress.archivedMillis() == 0
-                                        ? initialState.sinceMillis()
-                                        : progress.archivedMillis()),
+                working.map(ChunkPipeline::pendingSinceMillis).orElse(sinceMillis),
                 working.map(ChunkPipeline::pendingBytes)
                         .orElseGet(() -> ChunkPipeline.estimateBytesAfter(
                                 context.dependencies.raft().status(), progress.archivedIndex())),

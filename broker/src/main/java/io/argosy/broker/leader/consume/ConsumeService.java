@@ -141,20 +141,13 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     /** Whether any consumer has requested messages yet. Until then, the event loop is not notified of new messages. */
     private volatile boolean hasHadConsumers;
 
-    /**
-     * Tests whether a consumer group is reading a topic through remoting, RocketMQ's older TCP protocol. If so, the
-     * group's members that use other protocols receive nothing from that topic.
-     */
     private volatile BiPredicate<String, String> readViaRemoting = (group, topic) -> false;
 
     private volatile RemotingPullCoordinator remoting = RemotingPullCoordinator.NONE;
 
     private volatile Function<String, List<TopicQueues>> remotePlacements = topic -> List.of();
 
-    /**
-     * Limits the number of concurrently waiting long-poll requests. Despite the type's name, it counts requests, not
-     * bytes.
-     */
+    /** Limits the number of waiting long-poll requests. It counts requests, not bytes. */
     private final ByteBudget longPollSlots;
 
     /**
@@ -198,21 +191,18 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 dependencies.proposer(),
                 dependencies.liveness());
         this.term = new LeaderSubscriptions(leases, this::failed);
-        this.deadLetters =
-                new DeadLetterMover(leases, term, dependencies.attempts().dlqRetention());
+        this.deadLetters = new DeadLetterMover(leases, term, retry.dlqRetention());
 
         this.pulls = new PullService(this);
         this.receiveService = new ReceiveAndAckService(this, new MissingTopicWaiters(this));
         term.onEnd(pulls::onTermEnded);
-        replicator.onLost(() -> term.restart(dependencies.leadership().view()));
+        LeadershipView leadership = dependencies.leadership();
+        replicator.onLost(() -> term.restart(leadership.view()));
         loop.onIterationEnd(() -> {
             term.flushReadIndex();
             replicator.flush();
         });
-        dependencies
-                .leadership()
-                .onChange(() -> loop.execute(
-                        () -> term.onLeadershipChanged(dependencies.leadership().view())));
+        leadership.onChange(() -> loop.execute(() -> term.onLeadershipChanged(leadership.view())));
         dependencies.liveness().onGone(clientId -> loop.execute(() -> releaseLeases(clientId)));
         dependencies.liveness().onDisconnected(clientId -> loop.execute(() -> term.onDisconnected(clientId)));
         dependencies.topics().onChange(change -> {
@@ -224,7 +214,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
             }
         });
         loop.execute(() -> {
-            term.onLeadershipChanged(dependencies.leadership().view());
+            term.onLeadershipChanged(leadership.view());
             sweep();
         });
     }
@@ -266,12 +256,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
                 loop::execute);
     }
 
-    /**
-     * Sets the function that returns, for a topic name, the queues that other broker groups of the cluster host for
-     * that topic.
-     */
-    public void setRemotePlacements(Function<String, List<TopicQueues>> places) {
-        remotePlacements = places;
+    /** Sets the function that returns a topic's queues in the other broker groups. */
+    public void setRemotePlacements(Function<String, List<TopicQueues>> placements) {
+        remotePlacements = placements;
     }
 
     List<TopicQueues> remoteQueuesOf(String topic) {
@@ -282,14 +269,11 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * Sets the predicate that tells whether a consumer group is reading a topic through remoting, RocketMQ's older TCP
      * protocol. If so, the group's members that use other protocols receive nothing from that topic.
      */
-    public void setRemotingReadCheck(BiPredicate<String, String> others) {
-        readViaRemoting = others;
+    public void setRemotingReadCheck(BiPredicate<String, String> check) {
+        readViaRemoting = check;
     }
 
-    /**
-     * Sets the coordinator that is consulted on each pull and offset commit of a consumer that uses RocketMQ's remoting
-     * protocol.
-     */
+    /** Sets the coordinator that is consulted on each pull and offset commit of a remoting consumer. */
     public void setPullCoordinator(RemotingPullCoordinator consumers) {
         remoting = consumers;
     }
@@ -334,10 +318,6 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         starts.onSubscribed(group, topic);
     }
 
-    /**
-     * Returns the component that remembers each consumer's last read offset, in order to detect offsets that belong to
-     * a deleted and recreated topic.
-     */
     public RecreatedTopicOffsetGuard offsetGuard() {
         return offsetGuard;
     }
@@ -346,10 +326,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return starts;
     }
 
-    /**
-     * Creates the consumer group if necessary and then runs the action. Fails the request if the creation fails.
-     * Thread-safe.
-     */
+    /** Creates the consumer group if necessary, and then runs the action or fails the request. Thread-safe. */
     public void withGroup(String group, PendingRequest completion, Runnable action) {
         if (dependencies.groupTable().exists(group)) {
             action.run();
@@ -363,9 +340,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         });
     }
 
-    /**
-     * Runs the action on the event loop if this replica is the leader, and otherwise fails the request. Thread-safe.
-     */
+    /** Runs the action on the event loop, or fails the request if this replica is not the leader. Thread-safe. */
     void onLeaderLoop(PendingRequest completion, Runnable action) {
         term.executeAsLeader(action, completion::notLeader);
     }
@@ -386,10 +361,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         });
     }
 
-    /**
-     * Runs the action once all changes to consumer progress that have been proposed so far are committed in the Raft
-     * log. Fails the request if they cannot be committed.
-     */
+    /** Runs the action once all progress changes proposed so far are committed, or else fails the request. */
     void whenCommitted(PendingRequest completion, Runnable action) {
         replicator.onCommit(outcome -> {
             if (outcome.isDone()) {
@@ -414,10 +386,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return new OffsetService(this);
     }
 
-    /**
-     * Returns the service that keeps consumed messages from being redelivered while an atomic send (a combined publish
-     * and acknowledge) is acknowledging them.
-     */
+    /** Returns the service that prevents the redelivery of messages while an atomic send acknowledges them. */
     public AtomicAckClaimer ackClaimer() {
         AtomicSendLeaseExtender claims = new AtomicSendLeaseExtender(this);
         return (inputs, context, callback) -> {
@@ -428,15 +397,9 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     /** How an operator changes the offset of a consumer group. */
     public enum ResetMode {
-        /**
-         * Moves the consumer group to the new offset, and forgets which messages of the queue are in flight or
-         * individually acknowledged.
-         */
+        /** Moves to the new offset, and forgets which messages are in flight or individually acknowledged. */
         SEEK,
-        /**
-         * Skips the messages before the new offset. Later messages that are in flight or already acknowledged keep that
-         * state.
-         */
+        /** Skips the messages before the new offset. Later messages stay in flight or acknowledged. */
         SKIP
     }
 
@@ -450,10 +413,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
 
     /** @param untilMillis the time until which the deletion can be undone; 0 if it is permanent */
     public void deleteGroup(String group, long untilMillis, Consumer<Outcome<?>> callback) {
-        deleteOrRestoreGroup(
-                group,
-                nonce -> new DeleteConsumerGroup(dependencies.clock().millis(), group, nonce, untilMillis),
-                callback);
+        deleteOrRestoreGroup(group, nonce -> new DeleteConsumerGroup(nowMillis(), group, nonce, untilMillis), callback);
     }
 
     /**
@@ -461,7 +421,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
      * consumer is long polling under that name. A successful outcome carries an {@link UndoWindow.Result}. Thread-safe.
      */
     public void undeleteGroup(int groupId, String name, UndoWindow.Action step, Consumer<Outcome<?>> callback) {
-        long now = dependencies.clock().millis();
+        long now = nowMillis();
         deleteOrRestoreGroup(
                 name,
                 nonce -> RestoreOrPurgeDeleted.ofGroup(
@@ -528,14 +488,12 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     private void proposeOffsetDeletion(GroupTopicKey key, Consumer<Outcome<?>> callback) {
-        dependencies
-                .proposer()
-                .propose(
-                        new DeleteTopicProgress(dependencies.clock().millis(), key.group(), key.topicId()),
-                        outcome -> loop.execute(() -> {
-                            term.resume(key);
-                            callback.accept(outcome);
-                        }));
+        Command command = new DeleteTopicProgress(nowMillis(), key.group(), key.topicId());
+        Consumer<Outcome<?>> onOutcome = outcome -> {
+            term.resume(key);
+            callback.accept(outcome);
+        };
+        dependencies.proposer().propose(command, outcome -> loop.execute(() -> onOutcome.accept(outcome)));
     }
 
     /**
@@ -577,23 +535,22 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         // therefore stay marked as in flight. This needs a minimum feature level, because older brokers cannot tell
         // such messages from those delivered after the reset.
         boolean inOrder = policies.retainsFilters()
-                && dependencies
-                        .topics()
+                && leases.topics()
                         .topic(key.topicId())
                         .filter(TopicView::isFifo)
                         .isPresent();
         Map<Integer, QueueProgress> before = dependencies.groupTable().copyOf(key.group(), key.topicId());
         boolean received = before.values().stream().anyMatch(QueueProgress::opened);
         offsets.forEach((queueId, offset) -> {
-            OffsetResetPlan place = new OffsetResetPlan(move, offset, handlesFrom);
+            OffsetResetPlan plan = new OffsetResetPlan(move, offset, handlesFrom);
             QueueProgress known = before.get(queueId);
             List<ProgressChange> changes;
             if (known == null && !received) {
-                changes = place.initialChanges(!before.isEmpty());
+                changes = plan.initialChanges(!before.isEmpty());
             } else if (known != null && inOrder) {
-                changes = place.changes(known, nowMillis());
+                changes = plan.changes(known, nowMillis());
             } else {
-                changes = List.of(place.change());
+                changes = List.of(plan.change());
             }
             changes.forEach(change -> replicator.now(new GroupQueueKey(key.group(), key.topicId(), queueId), change));
         });
@@ -652,10 +609,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         OfflineFilterBacklogCounter.count(leases, group, callback);
     }
 
-    /**
-     * Returns how many of the consumer group's message filters for the topic are still in effect although no connected
-     * consumer uses them. Thread-safe.
-     */
+    /** Counts the consumer group's {@linkplain #listOfflineFilters offline filters} for the topic. Thread-safe. */
     public int countOfflineFilters(String group, TopicView topic) {
         return OfflineFilterBacklogCounter.countFilters(leases, group, topic);
     }
@@ -670,17 +624,14 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     private void proposeReplacement(String group, Command command, Consumer<Outcome<?>> callback) {
+        Consumer<Outcome<?>> onOutcome = outcome -> {
+            // A consumer that arrived during replication may have reloaded the deleted group's offsets.
+            term.onGroupDeleted(group);
+            callback.accept(outcome);
+        };
         dependencies
                 .proposer()
-                .propose(
-                        command,
-                        Object.class,
-                        outcome -> loop.execute(() -> {
-                            // Discard the consumer group's in-memory state a second time. A consumer that arrived while
-                            // the command was being replicated may have reloaded the deleted group's offsets.
-                            term.onGroupDeleted(group);
-                            callback.accept(outcome);
-                        }));
+                .propose(command, Object.class, outcome -> loop.execute(() -> onOutcome.accept(outcome)));
     }
 
     /**
@@ -714,17 +665,12 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return dependencies.clock().millis();
     }
 
-    /**
-     * Returns the details of the pause if an operator has paused the consumer group, and otherwise empty. Thread-safe.
-     */
+    /** Returns the pause that an operator has set for the consumer group, if any. Thread-safe. */
     Optional<Pause> pauseOf(String group) {
         return policies.pauseOf(group, nowMillis());
     }
 
-    /**
-     * Rejects the request if too many updates of consumer progress are waiting to be replicated, and returns whether it
-     * was rejected. Runs on the event loop.
-     */
+    /** Rejects the request and returns true if too many progress updates await replication. Event loop only. */
     boolean rejectIfOverloaded(PendingRequest completion) {
         if (!replicator.overloaded()) {
             return false;
@@ -742,11 +688,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return policies.isLastAttempt(group, attempt);
     }
 
-    /**
-     * Returns the backoff status of a consumer group in a topic. The broker backs off (slows down delivery) while the
-     * group's consumers fail on every message. Returns empty if there is no backoff, or if this replica is not the
-     * leader. Thread-safe.
-     */
+    /** Returns the backoff status; empty if there is no backoff or this replica is not the leader. Thread-safe. */
     public Optional<FailingConsumerBackoff.BackoffStatus> backoff(String group, int topicId) {
         return term.backoff(new GroupTopicKey(group, topicId));
     }
@@ -789,10 +731,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
         return longPollSlots.forUser(caller.identity().user());
     }
 
-    /**
-     * Creates the memory reservation for one response. It counts against the response memory that the caller's user may
-     * use.
-     */
+    /** Creates the memory reservation for one response, which is charged to the caller's user. */
     ResponseMemoryReservation responseMemory(Caller caller) {
         return new ResponseMemoryReservation(
                 dependencies.responseBytes().forUser(caller.identity().user()));
@@ -806,7 +745,7 @@ public final class ConsumeService implements AutoCloseable, DeadLetterOperations
     }
 
     private void releaseLeases(String clientId) {
-        long now = dependencies.clock().millis();
+        long now = nowMillis();
         long visibleAtMillis = now + ConsumeConfig.RELEASE_DELAY.toMillis();
         term.consumers().onDisconnected(clientId);
         for (ActiveSubscription subscription : List.copyOf(term.subscriptions())) {

@@ -116,10 +116,7 @@ final class PullService implements PullByOffsetApi {
 
         private final long requestedOffset;
 
-        /**
-         * The next offset to read. It starts at the requested offset, and advances past messages that do not match the
-         * consumer's filter. Written by one thread at a time.
-         */
+        /** The next offset to read, which advances past filtered messages. Written by one thread at a time. */
         private volatile long nextOffset;
 
         private final int messagesMax;
@@ -134,11 +131,9 @@ final class PullService implements PullByOffsetApi {
         PendingPull(PullRequest request, CallContext context, Completion<PullResult> completion) {
             ConsumeValidator.clientId(context);
             this.context = context;
-            this.group = consumeService.dependencies().topicAccess().group(context, request.group());
-            this.topic = consumeService
-                    .dependencies()
-                    .topicAccess()
-                    .get(context, Use.READ, request.queue().topic());
+            TopicAccessChecker access = consumeService.dependencies().topicAccess();
+            this.group = access.group(context, request.group());
+            this.topic = access.get(context, Use.READ, request.queue().topic());
             this.queueId = ConsumeValidator.queueId(topic, request.queue());
             this.filter = request.filter().compile();
             this.remoting = request.mode() == PullMode.REMOTING_CONSUMER;
@@ -154,10 +149,7 @@ final class PullService implements PullByOffsetApi {
             this.memory = consumeService.responseMemory(context);
         }
 
-        /**
-         * Continues a long-polling pull after new messages have arrived. Fails the pull instead if the caller's
-         * permission was revoked while it waited.
-         */
+        /** Continues after new messages have arrived, or fails if the caller's permission was revoked meanwhile. */
         void resume() {
             Optional<BrokerError> lost =
                     consumeService.dependencies().topicAccess().revokedPermission(context, topic.name(), group);
@@ -183,7 +175,7 @@ final class PullService implements PullByOffsetApi {
             long max = consumeService.queueMessages().maxOffset(topic.topicId(), queueId);
             long min = consumeService.queueMessages().minOffset(topic.topicId(), queueId);
             if (requestedOffset > min
-                    && reader.filter(own -> own.isOfDeletedTopic(requestedOffset))
+                    && reader.filter(position -> position.isOfDeletedTopic(requestedOffset))
                             .isPresent()) {
                 memory.release();
                 completion.complete(PullResult.empty(
@@ -193,7 +185,7 @@ final class PullService implements PullByOffsetApi {
                         min));
                 return;
             }
-            reader.ifPresent(own -> own.recordRead(requestedOffset, nextOffset));
+            reader.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));
             if (nextOffset > max && !leaderConfirmed) {
                 // The requested offset is past the end of the queue. Confirm the leadership before reporting that,
                 // because a deposed leader may lack the newest messages and would wrongly make the client rewind.
@@ -250,43 +242,38 @@ final class PullService implements PullByOffsetApi {
         private CompletableFuture<ScanResult> scanQueue(long max) {
             MessageFilter applied =
                     remoting ? consumeService.remoting().filterOfPull(context, group, topic.name(), filter) : filter;
-            return applied.matchesAll()
-                    ? consumeService
-                            .queueMessages()
-                            .read(topic.topicId(), queueId, nextOffset, messagesMax, memory.loadBytesMax())
-                            .thenApply(messages -> new ScanResult(
-                                    messages.isEmpty()
-                                            ? nextOffset
-                                            : messages.get(messages.size() - 1).offset() + 1,
-                                    messages))
-                    : consumeService
-                            .scanner()
-                            .scanQueue(
-                                    topic.topicId(),
-                                    queueId,
-                                    applied,
-                                    nextOffset,
-                                    max,
-                                    messagesMax,
-                                    memory.loadBytesMax());
+            long bytesMax = memory.loadBytesMax();
+            if (!applied.matchesAll()) {
+                return consumeService
+                        .scanner()
+                        .scanQueue(topic.topicId(), queueId, applied, nextOffset, max, messagesMax, bytesMax);
+            }
+            return consumeService
+                    .queueMessages()
+                    .read(topic.topicId(), queueId, nextOffset, messagesMax, bytesMax)
+                    .thenApply(messages -> new ScanResult(
+                            messages.isEmpty()
+                                    ? nextOffset
+                                    : messages.get(messages.size() - 1).offset() + 1,
+                            messages));
         }
 
-        private void onScanned(ScanResult sight) {
+        private void onScanned(ScanResult scan) {
             List<StoredMessage> messages = ResourceNames.isToolGroup(group)
-                    ? sight.matches().stream()
+                    ? scan.matches().stream()
                             .filter(message -> !message.isLost())
                             .toList()
-                    : sight.matches().stream()
+                    : scan.matches().stream()
                             .filter(message -> message.isVisibleTo(group) && !isRetryOfOthers(message))
                             .toList();
             if (messages.isEmpty()) {
                 // Skip the scanned offsets, because none of their messages is for this consumer. Each one failed the
                 // filter, was just deleted by retention, or was re-published from a dead-letter queue for another
                 // consumer group.
-                nextOffset = Math.max(nextOffset, sight.endOffset());
+                nextOffset = Math.max(nextOffset, scan.endOffset());
                 if (consumeService.loop().nanoTime() - pollUntilNanos >= 0) {
                     memory.release();
-                    reader.ifPresent(own -> own.recordRead(requestedOffset, nextOffset));
+                    reader.ifPresent(position -> position.recordRead(requestedOffset, nextOffset));
                     completeEmpty();
                 } else {
                     load();
@@ -301,19 +288,19 @@ final class PullService implements PullByOffsetApi {
                 return;
             }
             List<DeliveredMessage> delivered = new ArrayList<>();
-            String told = Namespaces.stripPrefix(context.namespace(), topic.name());
+            String localName = Namespaces.stripPrefix(context.namespace(), topic.name());
             for (StoredMessage message : messages) {
                 delivered.add(new DeliveredMessage(
                         message.bytes(),
-                        DeliveryMetadata.forPull(told, queueId, message.offset(), message.timestampMillis())));
+                        DeliveryMetadata.forPull(localName, queueId, message.offset(), message.timestampMillis())));
             }
             if (remoting) {
                 consumeService
                         .remoting()
-                        .onPulled(new GroupQueueKey(group, topic.topicId(), queueId), sight.endOffset());
+                        .onPulled(new GroupQueueKey(group, topic.topicId(), queueId), scan.endOffset());
             }
-            reader.ifPresent(own -> own.recordRead(requestedOffset, sight.endOffset()));
-            completion.complete(new PullResult(delivered, sight.endOffset(), Optional.empty()));
+            reader.ifPresent(position -> position.recordRead(requestedOffset, scan.endOffset()));
+            completion.complete(new PullResult(delivered, scan.endOffset(), Optional.empty()));
             memory.release();
         }
 

@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -69,15 +70,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     private final TopicView topic;
     private final int messagesMax;
     private final boolean autoRenew;
-    /**
-     * Whether the push consumer has announced that it periodically extends the leases of the messages that it is still
-     * processing.
-     */
+    /** Whether the push consumer periodically extends the leases of the messages that it is still processing. */
     private final boolean clientRenewsLeases;
-    /**
-     * How long delivered messages stay hidden from other consumers, as requested by a RocketMQ SimpleConsumer; 0 for a
-     * push consumer.
-     */
+    /** The invisible duration that a RocketMQ SimpleConsumer has requested; 0 for a push consumer. */
     private final long invisibleMillis;
 
     private final long attemptKey;
@@ -104,14 +99,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         this.context = context;
         this.completion = completion;
         this.memory = consumeService.responseMemory(context);
-        this.group = consumeService
-                .dependencies()
-                .topicAccess()
-                .group(context, request.source().group());
-        this.topic = consumeService
-                .dependencies()
-                .topicAccess()
-                .get(context, Use.READ, request.source().topic());
+        TopicAccessChecker access = consumeService.dependencies().topicAccess();
+        this.group = access.group(context, request.source().group());
+        this.topic = access.get(context, Use.READ, request.source().topic());
         this.filter = request.filter().compile();
         this.clientId = consumeService.leaseHolder(context);
         this.messagesMax = ConsumeValidator.batchSize(request.messagesMax());
@@ -124,11 +114,11 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         this.attemptKey = request.attemptId().isEmpty()
                 ? 0
                 : HandleBrokerGroupParser.hashOf(clientId + '\n' + request.attemptId()) | 1;
-        long askedNanos = consumeService.loop().nanoTime() - context.waitedNanos();
+        long arrivalNanos = consumeService.loop().nanoTime() - context.waitedNanos();
         long untilNanos = ConsumeValidator.pollUntilNanos(
                 request.waitMax(), context, consumeService.loop().nanoTime());
-        long turnNanos = autoRenew ? Long.MAX_VALUE : pollLimitNanos();
-        this.pollUntilNanos = untilNanos - askedNanos > turnNanos ? askedNanos + turnNanos : untilNanos;
+        long limitNanos = autoRenew ? Long.MAX_VALUE : pollLimitNanos();
+        this.pollUntilNanos = untilNanos - arrivalNanos > limitNanos ? arrivalNanos + limitNanos : untilNanos;
     }
 
     /**
@@ -141,7 +131,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             return Long.MAX_VALUE;
         }
         boolean drains = consumeService.dependencies().topics().stage() != BrokerGroupStage.SERVING
-                || others.stream().anyMatch(place -> place.group().draining());
+                || others.stream().anyMatch(placement -> placement.group().draining());
         return drains ? DRAINING_POLL_NANOS : POLL_LIMIT_NANOS;
     }
 
@@ -228,8 +218,8 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         }
         SubscriptionDispatcher.LeaseRequest claim = leaseRequest(now);
         LeasedBatch delivery = subscription.leases.leasesForRetry(claim, now);
-        boolean something = !delivery.isEmpty() || subscription.hasMessages();
-        if (something && !memory.reserve()) {
+        boolean hasMessages = !delivery.isEmpty() || subscription.hasMessages();
+        if (hasMessages && !memory.reserve()) {
             awaitMemory();
             return true;
         }
@@ -264,11 +254,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
         return true;
     }
 
-    /**
-     * Builds the parameters for leasing messages to this consumer, such as how long they stay hidden from other
-     * consumers. They are computed at delivery time, because the consumer group's settings can change during a long
-     * poll.
-     */
+    /** Computes the lease at delivery time, because the consumer group's settings can change during a long poll. */
     private SubscriptionDispatcher.LeaseRequest leaseRequest(long nowMillis) {
         Lease.Kind kind;
         long leaseMillis;
@@ -389,7 +375,11 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             return;
         }
         CompletableFuture<Void> confirmed = consumeService.term().confirmation();
-        consumeService.dependencies().workers().execute(() -> loadAndRespond(delivery, confirmed));
+        workers().execute(() -> loadAndRespond(delivery, confirmed));
+    }
+
+    private Executor workers() {
+        return consumeService.dependencies().workers();
     }
 
     /**
@@ -402,10 +392,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
             if (outcome.isDone()) {
                 // No separate quorum check is needed: the successful commit proves that this replica was still the
                 // leader after the request arrived.
-                consumeService
-                        .dependencies()
-                        .workers()
-                        .execute(() -> loadAndRespond(delivery, CompletableFuture.completedFuture(null)));
+                workers().execute(() -> loadAndRespond(delivery, CompletableFuture.completedFuture(null)));
             } else if (outcome.isBusy()) {
                 deliverOnceStored(delivery);
             } else {
@@ -417,13 +404,9 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
     }
 
     private void loadAndRespond(LeasedBatch delivery, CompletableFuture<Void> confirmed) {
-        CompletableFuture<Void> unused = new LeasedMessageLoader(
-                        consumeService.queueMessages(), topic.topicId(), delivery, memory)
-                .load()
-                .thenAcceptBothAsync(
-                        confirmed,
-                        (loaded, done) -> respond(delivery, loaded),
-                        consumeService.dependencies().workers())
+        var loader = new LeasedMessageLoader(consumeService.queueMessages(), topic.topicId(), delivery, memory);
+        CompletableFuture<Void> unused = loader.load()
+                .thenAcceptBothAsync(confirmed, (loaded, done) -> respond(delivery, loaded), workers())
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
                         failed(delivery, failure);
@@ -447,13 +430,13 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 messages.add(toDeliveredMessage(delivery.ranges().get(i), message));
             }
         }
-        boolean reaches = !messages.isEmpty() && completion.completeUnlessCancelled(messages);
-        if (reaches) {
+        boolean delivered = !messages.isEmpty() && completion.completeUnlessCancelled(messages);
+        if (delivered) {
             consumeService.dependencies().liveness().recordReceived(clientId, messages.size());
         }
         memory.release();
-        if (!reaches || messages.size() < delivery.messages()) {
-            consumeService.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), reaches));
+        if (!delivered || messages.size() < delivery.messages()) {
+            consumeService.loop().execute(() -> revokeLeases(delivery, Optional.of(loaded), delivered));
         } else {
             consumeService.term().responses().remove(delivery);
         }
@@ -475,10 +458,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                         autoRenew ? Optional.empty() : Optional.of(Duration.ofMillis(invisibleMillis))));
     }
 
-    /**
-     * Releases messages that were reserved for this receive request but never sent, so that they can be delivered
-     * again. If the request has not been answered yet, this method then retries or fails it.
-     */
+    /** Releases the leased messages that were never sent. Then retries or fails the request if it is unanswered. */
     private void revokeLeases(LeasedBatch delivery, Optional<LeasedMessageLoader> loading, boolean answered) {
         ActiveSubscription opened = active.orElseThrow();
         if (opened.closed()) {
@@ -532,8 +512,7 @@ final class ReceiveOperation implements LeaderSubscriptions.WaitingRequest {
                 return;
             }
             if (lost || skipped) {
-                // The selected messages were deleted by retention or are meant for another consumer group, so look for
-                // other messages.
+                // Retention deleted the selected messages, or they are for another consumer group. Look for others.
                 finished = false;
                 onSubscriptionReady(opened);
                 return;

@@ -57,10 +57,7 @@ public final class DeadLetterMover {
 
     private static final Logger log = LoggerFactory.getLogger(DeadLetterMover.class);
 
-    /**
-     * The maximum number of messages that are being moved to or from dead-letter queues at the same time. Each move
-     * keeps a message of up to 4 MiB in memory.
-     */
+    /** The maximum number of concurrent moves. Each keeps a message of up to 4 MiB in memory. */
     private static final int IN_FLIGHT_MAX = 8;
 
     private static final String NOT_LEADING = "the leader changed";
@@ -71,22 +68,13 @@ public final class DeadLetterMover {
     public enum MoveMode {
         /** Moves to the dead-letter queue, and retries until the move succeeds. */
         THERE,
-        /**
-         * Moves a message to the dead-letter queue, and does not retry on failure, because retention is about to delete
-         * the message.
-         */
+        /** Moves to the dead-letter queue without retries, because retention is about to delete the message. */
         THERE_AT_ONCE,
-        /**
-         * Moves a message to the dead-letter queue at an operator's request, without retries. If another request
-         * changes the message concurrently, the conflict is reported.
-         */
+        /** Moves to the dead-letter queue for an operator, without retries. A concurrent change is reported. */
         BY_OPERATOR,
         /** Moves a message from the dead-letter queue back to its original topic (a redrive), without retries. */
         BACK,
-        /**
-         * Moves a message from the dead-letter queue back to its original topic, but only the consumer group that
-         * dead-lettered it receives it again.
-         */
+        /** Redrives a message so that only the consumer group that dead-lettered it receives it again. */
         BACK_TO_GROUP;
 
         boolean isRedrive() {
@@ -99,10 +87,7 @@ public final class DeadLetterMover {
         }
     }
 
-    /**
-     * The error text for an attempt to move a message that another request has just changed, or that
-     * retention has deleted. It is passed to {@link MoveRequest#onDone}.
-     */
+    /** The failure of a move whose message another request has just changed, or retention has deleted. */
     static final String CONFLICT_TEXT = "another request changed this message concurrently";
 
     /**
@@ -160,8 +145,7 @@ public final class DeadLetterMover {
                 continue; // The next leader will dead-letter this message instead.
             }
             inFlight++;
-            // The log entry that moves the message refers to the message's current lease, so wait until that lease is
-            // committed.
+            // The move's log entry refers to the message's current lease, so wait until that lease is committed.
             leases.replicator().onCommit(outcome -> {
                 if (outcome.isDone()) {
                     leases.workers().execute(() -> move(next));
@@ -172,12 +156,7 @@ public final class DeadLetterMover {
         }
     }
 
-    /**
-     * Ends one attempt to move a message, by scheduling a retry or reporting the result, and starts the next queued
-     * move.
-     *
-     * @param problem the reason why the message was not moved; empty on success
-     */
+    /** Retries a move or reports its problem, which is empty on success. Then starts the next queued move. */
     private void finish(MoveRequest move, String problem) {
         inFlight--;
         if (move.mode == MoveMode.THERE && problem.equals(CONFLICT_TEXT)) {
@@ -236,12 +215,7 @@ public final class DeadLetterMover {
         });
     }
 
-    /**
-     * Reads the message to be moved from the log, and then continues the move on a worker thread.
-     *
-     * @param deadLetters the dead-letter topic to move the message to; empty if the message is moving back to the original
-     *     topic that its properties name
-     */
+    /** Reads the message, and continues the move on a worker thread. For a redrive, {@code deadLetters} is empty. */
     private void load(MoveRequest move, Optional<TopicView> deadLetters) {
         CompletableFuture<?> unused = leases.queueMessages()
                 .read(move.queue.topicId(), move.queue.queueId(), move.offset, 1, 1)
@@ -319,10 +293,7 @@ public final class DeadLetterMover {
                         : CONFLICT_TEXT);
     }
 
-    /**
-     * Abandons the attempt to move a message into or out of the dead-letter queue, because retention has already
-     * deleted the message.
-     */
+    /** Abandons a move, because retention has already deleted the message. */
     private void deleted(MoveRequest move) {
         int queueId = move.queue.queueId();
         updateLeases(
@@ -330,10 +301,7 @@ public final class DeadLetterMover {
         finish(move, CONFLICT_TEXT);
     }
 
-    /**
-     * Applies a change to the consumer group's table of in-flight messages, and wakes up waiting receive requests. Does
-     * nothing if that in-memory state was discarded, for example after a leader change.
-     */
+    /** Changes the leases and wakes waiting requests, unless the subscription's state has been discarded. */
     private static void updateLeases(MoveRequest move, Consumer<LeaseTable> change) {
         if (!move.active.closed()) {
             change.accept(move.active.subscription.leases);
@@ -354,11 +322,7 @@ public final class DeadLetterMover {
         finish(move, outcome == ConditionalEnqueueApplier.Outcome.DONE ? "" : CONFLICT_TEXT);
     }
 
-    /**
-     * Proposes a command to the Raft log as one step of moving a message. If the proposal fails, the move fails.
-     *
-     * @param applied receives the command's result, on the thread that applies log entries
-     */
+    /** Proposes one step of a move, and fails the move if that fails. The callback runs on the applier thread. */
     private <R> void propose(MoveRequest move, Command command, Class<R> type, Consumer<R> applied) {
         leases.proposer().propose(command, type, outcome -> {
             if (outcome instanceof CommandProposer.Outcome.Done<R> done) {
@@ -369,9 +333,7 @@ public final class DeadLetterMover {
         });
     }
 
-    /**
-     * Returns the consumer group from whose dead-letter queue the message is being moved back to its original topic.
-     */
+    /** Returns the consumer group from whose dead-letter queue the message is being redriven. */
     private static String owner(MoveRequest move) {
         return move.queue.group().substring(ResourceNames.REDRIVE_PREFIX.length());
     }
@@ -380,11 +342,7 @@ public final class DeadLetterMover {
         return RedriveJob.destination(owner(move), deadLetter);
     }
 
-    /**
-     * Builds the log command that moves a dead-letter message back to its original topic. Removes the dead-letter
-     * properties, and increments the property that counts how often the message was moved back. A non-numeric count is
-     * treated as 0.
-     */
+    /** Removes the dead-letter properties, and increments the redrive count. A non-numeric count is treated as 0. */
     private ConditionalEnqueue redriveCommand(MoveRequest move, TopicView origin, EditableMessage deadLetter) {
         // Consumers read only queue 0 of a retry topic.
         int queueId = ResourceNames.isRetryTopic(origin.name()) ? 0 : number(deadLetter, ORIGIN_QUEUE);
@@ -414,8 +372,7 @@ public final class DeadLetterMover {
                 .removeProperty(DeadLetterProperties.RETRY_TOPIC);
         String failure = move.lease.failure();
         if (failure.isEmpty()) {
-            // No failure reason is known this time, so remove any that is left over from an earlier move of this
-            // message to a dead-letter queue.
+            // Remove any failure reason that is left over from an earlier move to a dead-letter queue.
             deadLetter.removeProperty(FAILURE).removeProperty(FAILURE_KIND);
         } else {
             deadLetter.putProperty(FAILURE, failure).putProperty(FAILURE_KIND, ConsumerFailureText.kind(failure));

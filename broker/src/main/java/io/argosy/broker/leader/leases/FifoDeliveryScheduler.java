@@ -29,59 +29,37 @@ import java.util.function.LongPredicate;
  * offsets are used up. A blocked group thus takes constant memory and does not delay other groups. For each undelivered
  * offset of a group below {@code scanEndOffset}:
  * <pre>
- * offset &lt; more:   the offset is in the window
- * offset >= more:  the offset is counted in later; later can be too high, never too low
+ * offset &lt; refillOffset:   the offset is in the window
+ * offset >= refillOffset:  the offset is counted in uncachedCount, which can be too high, but never too low
  * </pre>
  */
 final class FifoDeliveryScheduler {
 
-    /**
-     * The number of undelivered offsets that are initially kept in memory for each message group (ordering key).
-     * Further offsets are looked up later in the queue's index.
-     */
+    /** The number of undelivered offsets that are initially cached for each message group. */
     static final int WINDOW = 32;
 
-    /**
-     * The maximum number of undelivered offsets that are cached per ordering key when the cache is refilled from the
-     * queue's index. A response holds at most this many messages, too.
-     */
+    /** The maximum size of a refilled window. A response holds at most this many messages, too. */
     static final int WINDOW_MAX = 1024;
 
-    /**
-     * The scheduler stops reading ahead in the queue once this many ordering keys have a message ready for delivery.
-     */
+    /** Scanning ahead stops once this many message groups have a message ready for delivery. */
     private static final int READY_GROUPS_TARGET = 1024;
 
-    /**
-     * The number of message groups (ordering keys) that can always be tracked per queue, even if the leader's memory
-     * limit for such tracking is reached.
-     */
+    /** The number of message groups that can be tracked per queue even if the leader's memory is exhausted. */
     static final int TRACKED_GROUPS_MIN = 64;
 
-    /**
-     * The maximum number of messages whose message group (ordering key) is looked up in one read of the queue's index.
-     */
+    /** The maximum number of messages in one read of the queue's index. */
     private static final int SCAN_MESSAGES = 4096;
 
-    /**
-     * The estimated heap bytes for tracking one message group (ordering key), excluding the array of its undelivered
-     * offsets.
-     */
+    /** The estimated heap bytes for one message group, excluding its window. */
     private static final int GROUP_BYTES = 144;
 
     private static final int IN_FLIGHT_BYTES = 64;
     private static final long[] NO_OFFSETS = {};
 
-    /**
-     * A range of queue offsets for which the message group (ordering key) of each message must be looked up in the
-     * index.
-     */
+    /** A range of offsets whose message groups must be looked up in the index. */
     record ScanRange(long from, long limit) {}
 
-    /**
-     * The messages of one message group (ordering key) that await delivery. Groups are identified by the hash of their
-     * key. A message without a key gets an instance of its own.
-     */
+    /** The undelivered messages with one message group hash. A message without a group has its own instance. */
     final class PendingGroup {
         private final int hash;
         /**
@@ -170,32 +148,20 @@ final class FifoDeliveryScheduler {
     private final LongPredicate acked;
     private final MemoryCharge memory;
     private final Map<Integer, PendingGroup> groupsByHash = new HashMap<>();
-    /**
-     * The messages that are with a consumer or in a retry delay, by offset. Each maps to its message group (ordering
-     * key), whose later messages it blocks.
-     */
+    /** The messages that are with a consumer or in a retry delay, by offset, each with the group that it blocks. */
     private final NavigableMap<Long, PendingGroup> inFlight = new TreeMap<>();
-    /**
-     * The offsets of in-flight messages whose message group (ordering key) has not been looked up yet. Nothing is
-     * delivered until it has been, because such a message could block any group.
-     */
+    /** The offsets of in-flight messages whose message group has not been looked up yet. */
     private final NavigableSet<Long> unclassifiedOffsets = new TreeSet<>();
 
     private final Deque<PendingGroup> readyGroups = new ArrayDeque<>();
-    /**
-     * The ordering keys that have more undelivered messages, but none of whose offsets is in memory. Their next offsets
-     * must be read from the queue's index.
-     */
+    /** The message groups that have undelivered messages but an empty window. */
     private final Set<PendingGroup> groupsToRefill = new LinkedHashSet<>();
 
     private int trackedCount;
     private long scanEndOffset;
     private Optional<ScanRange> scan = Optional.empty();
     private boolean rescanned;
-    /**
-     * Whether the index lookup in progress began before the last {@link #reset}, in which case its result must be
-     * ignored.
-     */
+    /** Whether the scan in progress began before the last {@link #reset}, so that its result must be ignored. */
     private boolean scanIsStale;
 
     private long windowBytes;
@@ -206,28 +172,19 @@ final class FifoDeliveryScheduler {
         this.memory = memory;
     }
 
-    /**
-     * Returns the offset up to which the message group (ordering key) of every message has been looked up at least
-     * once.
-     */
+    /** Returns the offset up to which every message's group has been looked up at least once. */
     long scanEndOffset() {
         return scanEndOffset;
     }
 
-    /**
-     * Returns whether the message no longer awaits delivery: it is acknowledged, leased, or matches no connected
-     * consumer's filter.
-     */
+    /** Returns whether the message is acknowledged, leased, or matches no connected consumer's filter. */
     private boolean isNotPending(long offset) {
         return acked.test(offset) || inFlight.containsKey(offset);
     }
 
     // ---- scanning ----
 
-    /**
-     * Returns whether the queue's index must be read to find the message groups (ordering keys) of more messages below
-     * offset {@code limit}.
-     */
+    /** Returns whether the message groups of more messages below {@code limit} must be looked up. */
     boolean needsScan(long limit) {
         return scan.isEmpty()
                 && (!unclassifiedOffsets.isEmpty()
@@ -235,10 +192,7 @@ final class FifoDeliveryScheduler {
                         || (scanEndOffset < limit && readyGroups.size() < READY_GROUPS_TARGET));
     }
 
-    /**
-     * Moves the search for deliverable messages forward to the offset, without looking at the messages in between,
-     * which may be millions. The caller must ensure that they are all acknowledged.
-     */
+    /** Advances the scan without reading the messages before the offset, which must all be acknowledged. */
     void skipTo(long offset) {
         if (scan.isEmpty()) {
             scanEndOffset = Math.max(scanEndOffset, offset);
@@ -399,10 +353,7 @@ final class FifoDeliveryScheduler {
 
     // ---- delivery ----
 
-    /**
-     * Returns whether the message group (ordering key) of every in-flight message is known. Until then nothing may be
-     * delivered, because it is unknown which groups are blocked.
-     */
+    /** While this is false, nothing may be delivered, because an in-flight message could block any group. */
     boolean areInFlightGroupsKnown() {
         return unclassifiedOffsets.isEmpty();
     }
@@ -421,10 +372,7 @@ final class FifoDeliveryScheduler {
         return false;
     }
 
-    /**
-     * Removes and returns the next message group (ordering key) that has a message ready for delivery. The caller must
-     * either deliver a message from the group or return it with {@code requeue}.
-     */
+    /** Takes the next ready message group. The caller must deliver from it or {@link #requeue} it. */
     Optional<PendingGroup> pollReadyGroup() {
         if (!hasReadyGroup()) {
             return Optional.empty();
@@ -439,9 +387,9 @@ final class FifoDeliveryScheduler {
      * deliverable if it is the next one for its ordering key and that key is not blocked. The key moves to the front of
      * the delivery order.
      */
-    OptionalLong selectNewest(LongPredicate such) {
+    OptionalLong selectNewest(LongPredicate accepted) {
         Optional<PendingGroup> newest = readyGroups.stream()
-                .filter(group -> isReady(group) && such.test(group.window[group.head]))
+                .filter(group -> isReady(group) && accepted.test(group.window[group.head]))
                 .max(Comparator.comparingLong(group -> group.window[group.head]));
         if (newest.isEmpty()) {
             return OptionalLong.empty();
@@ -452,10 +400,7 @@ final class FifoDeliveryScheduler {
         return OptionalLong.of(group.window[group.head]);
     }
 
-    /**
-     * Puts message groups back in line for delivery after the caller took them with {@link #pollReadyGroup} but delivered
-     * nothing from them.
-     */
+    /** Takes back groups from {@link #pollReadyGroup} from which nothing was delivered. */
     void requeue(List<PendingGroup> groups) {
         groups.forEach(this::enqueueIfReady);
     }
@@ -471,10 +416,7 @@ final class FifoDeliveryScheduler {
         }
     }
 
-    /**
-     * Records that a message was handed to a consumer, which blocks the rest of its message group (ordering key). The
-     * offset must come from {@link PendingGroup#nextOffsets}.
-     */
+    /** Records a delivery, which blocks the group. The offset must come from {@link PendingGroup#nextOffsets}. */
     void onDelivered(PendingGroup group, long offset) {
         group.remove(offset);
         markInFlight(group, offset);
@@ -487,10 +429,7 @@ final class FifoDeliveryScheduler {
         memory.charge(IN_FLIGHT_BYTES);
     }
 
-    /**
-     * Returns the lowest offset, other than {@code offset}, of an in-flight message that blocks the message group
-     * (ordering key) with this hash.
-     */
+    /** Returns the lowest offset of another in-flight message that blocks the message group with this hash. */
     OptionalLong otherBlockingOffset(long offset, int hash) {
         PendingGroup group = groupsByHash.get(hash);
         return group == null || group.inFlightCount == 0
@@ -502,20 +441,14 @@ final class FifoDeliveryScheduler {
                         .findFirst();
     }
 
-    /**
-     * Records that a message is with a consumer or in a retry delay, so that later messages with the same ordering key
-     * must wait.
-     */
+    /** Records that a message is with a consumer or in a retry delay, and so blocks its message group. */
     void block(long offset) {
         if (!inFlight.containsKey(offset) && unclassifiedOffsets.add(offset)) {
             memory.charge(IN_FLIGHT_BYTES);
         }
     }
 
-    /**
-     * Records that an in-flight message is ready for redelivery, so that its message group (ordering key) can be
-     * delivered again, starting with this message.
-     */
+    /** Records that an in-flight message is ready for redelivery, so that its message group continues with it. */
     void unblock(long offset) {
         PendingGroup group = inFlight.remove(offset);
         if (group != null) {
@@ -534,31 +467,23 @@ final class FifoDeliveryScheduler {
         }
     }
 
-    /**
-     * Records that the messages at offsets {@code first} to {@code limit - 1} are acknowledged or deleted, so that they
-     * no longer block later messages with the same ordering key. They are removed lazily from the lists of offsets to
-     * deliver.
-     */
+    /** Unblocks the groups of the acknowledged or deleted offsets [first, limit). Windows are pruned lazily. */
     void onAcked(long first, long limit) {
-        NavigableMap<Long, PendingGroup> over = inFlight.subMap(first, true, limit, false);
-        NavigableSet<Long> unknownOver = unclassifiedOffsets.subSet(first, true, limit, false);
-        if (!unknownOver.isEmpty()) {
-            memory.release((long) IN_FLIGHT_BYTES * unknownOver.size());
-            unknownOver.clear();
+        NavigableMap<Long, PendingGroup> ended = inFlight.subMap(first, true, limit, false);
+        NavigableSet<Long> endedUnclassified = unclassifiedOffsets.subSet(first, true, limit, false);
+        if (!endedUnclassified.isEmpty()) {
+            memory.release((long) IN_FLIGHT_BYTES * endedUnclassified.size());
+            endedUnclassified.clear();
         }
-        while (!over.isEmpty()) {
-            PendingGroup group = over.pollFirstEntry().getValue();
+        while (!ended.isEmpty()) {
+            PendingGroup group = ended.pollFirstEntry().getValue();
             memory.release(IN_FLIGHT_BYTES);
             group.inFlightCount--;
             reclassify(group);
         }
     }
 
-    /**
-     * Updates the status of a message group (the messages with one ordering key) after a change. A group whose next
-     * offsets are in memory is queued for delivery. A group whose next offsets must be read from the queue's index is
-     * marked for that read. A group without messages is forgotten.
-     */
+    /** Queues a changed message group for delivery, marks it for a refill, or drops it if it has no messages. */
     private void reclassify(PendingGroup group) {
         group.prune();
         if (group.size() > 0) {

@@ -45,10 +45,7 @@ public final class LeaderSubscriptions {
     private static final Logger log = LoggerFactory.getLogger(LeaderSubscriptions.class);
     private static final long BARRIER_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /**
-     * How often blocked receive requests are retried when no event will wake them. For example, nothing signals the end
-     * of a consumer group's pause or of a memory shortage.
-     */
+    /** How often blocked receive requests are retried when no event will wake them. */
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -56,10 +53,7 @@ public final class LeaderSubscriptions {
     /** A long-polling request that waits for messages. */
     public interface WaitingRequest {
 
-        /**
-         * Tries to deliver messages to this long-polling request. Returns true if the request should be removed from
-         * the wait list, for example because it was served or cancelled.
-         */
+        /** Tries to deliver messages. Returns true if the request stops waiting, as when served or cancelled. */
         boolean tryDeliver();
 
         /** Fails the request, because this replica is no longer the leader. */
@@ -71,18 +65,12 @@ public final class LeaderSubscriptions {
 
     private enum State {
         FOLLOWING,
-        /**
-         * This replica is the leader, but waits until it has applied all log entries of earlier terms before it serves
-         * consumers. It then enters {@link #LEADING}, or returns to {@link #FOLLOWING} if it loses the leadership.
-         */
+        /** Elected, but not serving consumers until all log entries of earlier terms are applied. */
         CONFIRMING,
         LEADING
     }
 
-    /**
-     * A consumer request that must wait, either until a new leader is ready to serve, or until an operation on its
-     * consumer group (such as an offset reset) has finished.
-     */
+    /** A request that waits until a new leader is ready, or until an operation such as an offset reset ends. */
     private record DeferredRequest(Runnable onLeader, Runnable onNotLeader) {}
 
     public record GroupTopicKey(String group, int topicId) {}
@@ -106,10 +94,7 @@ public final class LeaderSubscriptions {
         private boolean serving;
         private Optional<EventLoop.Timer> expiryTimer = Optional.empty();
         private long expiryMillis = Long.MAX_VALUE;
-        /**
-         * The consumer group's number of unacknowledged messages when the "delivery suspended" warning was last logged;
-         * 0 if it was never logged.
-         */
+        /** The number of unacknowledged messages at the last warning of {@link #logStall}; 0 if there was none. */
         private int unackedAtLastWarning;
 
         private long lastLogNanos;
@@ -129,18 +114,12 @@ public final class LeaderSubscriptions {
             this.subscription = subscription;
         }
 
-        /**
-         * Returns whether this in-memory delivery state has been discarded and must no longer be used, for example
-         * after a leader change, an offset reset or the topic's deletion.
-         */
+        /** Returns whether this state was discarded, as after a leader change, offset reset or topic deletion. */
         public boolean closed() {
             return closed;
         }
 
-        /**
-         * Delivers available messages to the long-polling requests of this consumer group, and schedules a timer for
-         * the next time that an unacknowledged message becomes due for redelivery.
-         */
+        /** Delivers available messages to the long-polling requests, and schedules the next lease expiry. */
         public void wake() {
             if (closed || !open || serving) {
                 return;
@@ -161,10 +140,7 @@ public final class LeaderSubscriptions {
             scheduleExpiry();
         }
 
-        /**
-         * Processes the leases that have expired because a test moved the clock forward. Also replaces the timer for
-         * the next lease expiry, which would otherwise fire too late.
-         */
+        /** Expires leases after a test has advanced the clock, and replaces the timer, which would fire too late. */
         private void wakeAfterTimePassed() {
             expiryTimer.ifPresent(EventLoop.Timer::cancel);
             expiryMillis = Long.MAX_VALUE;
@@ -193,10 +169,7 @@ public final class LeaderSubscriptions {
             }
         }
 
-        /**
-         * Schedules another try of the long-polling requests in a second. This is needed while the consumer group is
-         * paused or memory is short, because no event signals the end of those conditions.
-         */
+        /** Retries the waiting requests in a second, because no event ends a pause or a memory shortage. */
         public void retrySoon() {
             retryAfter(RECHECK_NANOS);
         }
@@ -226,10 +199,10 @@ public final class LeaderSubscriptions {
          * minute, and only after the group's number of unacknowledged messages has dropped by a tenth.
          */
         public void logStall(SubscriptionDispatcher.StallReason shortage) {
-            boolean said = unackedAtLastWarning > 0
+            boolean alreadyLogged = unackedAtLastWarning > 0
                     && (subscription.leases.count() > unackedAtLastWarning - unackedAtLastWarning / 10
                             || loop.nanoTime() - lastLogNanos < LOG_INTERVAL_NANOS);
-            if (said) {
+            if (alreadyLogged) {
                 return;
             }
             unackedAtLastWarning = Math.max(1, subscription.leases.count());
@@ -277,17 +250,11 @@ public final class LeaderSubscriptions {
     private final InFlightReceiveResponses responses = new InFlightReceiveResponses();
     private final Map<GroupTopicKey, ActiveSubscription> subscriptions = new LinkedHashMap<>();
     private final Map<Integer, Set<ActiveSubscription>> activeByTopic = new HashMap<>();
-    /**
-     * The state of each consumer group and topic that must last for the whole Raft term. The map is concurrent because
-     * other threads read the backoff status from it.
-     */
+    /** The state that lasts for the whole Raft term. Other threads read the backoff status from it. */
     private final Map<GroupTopicKey, SubscriptionTermState> termStates = new ConcurrentHashMap<>();
 
     private final Set<String> knownGroups = new HashSet<>();
-    /**
-     * The consumer groups and topics for which delivery is temporarily suspended, for example during an offset reset,
-     * each with the requests that wait for it to resume.
-     */
+    /** The subscriptions that {@link #suspend} has suspended, each with its waiting requests. */
     private final Map<GroupTopicKey, List<DeferredRequest>> suspendedRequests = new HashMap<>();
 
     private Optional<CompletableFuture<Void>> confirmation = Optional.empty();
@@ -303,10 +270,7 @@ public final class LeaderSubscriptions {
         this.consumers = new ConsumerCrashTracker(loop, context.liveness()::closedCleanly);
     }
 
-    /**
-     * Sets the listener that runs whenever this replica stops serving consumers as leader, after its in-memory delivery
-     * state has been discarded.
-     */
+    /** Sets the listener that runs after this replica has stopped serving consumers and discarded their state. */
     public void onEnd(Runnable listener) {
         onEnd = listener;
     }
@@ -324,10 +288,7 @@ public final class LeaderSubscriptions {
         }
     }
 
-    /**
-     * Discards the leader's in-memory consumer state. If this replica is still the leader, it confirms its leadership
-     * with a quorum and rebuilds that state from the replicated state.
-     */
+    /** Discards the in-memory state. A leader then confirms its leadership and reloads the replicated state. */
     public void restart(LeadershipView.View view) {
         if (state != State.FOLLOWING) {
             end();
@@ -335,10 +296,7 @@ public final class LeaderSubscriptions {
         }
     }
 
-    /**
-     * Runs the action on the event loop if this replica is the leader, and otherwise runs {@code notLeader}; see
-     * {@link #deferredRequests}. Thread-safe.
-     */
+    /** Runs {@link #whenLeading} on the event loop. Thread-safe. */
     public void executeAsLeader(Runnable action, Runnable notLeader) {
         loop.execute(() -> whenLeading(action, notLeader));
     }
@@ -355,10 +313,7 @@ public final class LeaderSubscriptions {
         }
     }
 
-    /**
-     * Returns a new ID for a message lease. The ID is unique across all replicas, because its upper half is the Raft
-     * term and each term has only one leader.
-     */
+    /** Returns a new lease ID. It is unique across replicas, because its upper half is the leader's Raft term. */
     public long nextNonce() {
         return term << 32 | (++nonceCounter & 0xffff_ffffL);
     }
@@ -374,10 +329,7 @@ public final class LeaderSubscriptions {
         return confirmation.get();
     }
 
-    /**
-     * Starts one Raft ReadIndex request for all callers that are waiting in {@link #confirmation} for proof of
-     * leadership. Called at the end of each event loop iteration.
-     */
+    /** Starts one ReadIndex request for all callers of {@link #confirmation}. Called after each loop iteration. */
     public void flushReadIndex() {
         long confirmed = term;
         confirmation.ifPresent(waiting -> readIndex(failure -> {
@@ -401,10 +353,7 @@ public final class LeaderSubscriptions {
         }
     }
 
-    /**
-     * Runs the action with the consumer group's in-memory delivery state for the topic, after loading that state if
-     * necessary. Must be called only while this replica is the leader.
-     */
+    /** Runs the action with the subscription's delivery state, which is loaded if necessary. Leader only. */
     public void withSubscription(
             String group, TopicView topic, Consumer<ActiveSubscription> action, Runnable notLeader) {
         GroupTopicKey key = new GroupTopicKey(group, topic.topicId());
@@ -427,10 +376,7 @@ public final class LeaderSubscriptions {
         }
     }
 
-    /**
-     * Returns whether this leader has the consumer group's delivery state for the topic in memory. The state is loaded
-     * when a consumer of the group first polls the topic.
-     */
+    /** Returns whether the subscription's delivery state is in memory. A consumer's first poll loads it. */
     public boolean isLoaded(GroupTopicKey key) {
         return subscriptions.containsKey(key);
     }
@@ -474,10 +420,7 @@ public final class LeaderSubscriptions {
                 .ifPresentOrElse(topic -> load(key, topic), termState.deliveryNanos::clear);
     }
 
-    /**
-     * Lets message leases expire as if the given time had passed, for application tests. The caller must already have
-     * moved the wall clock forward.
-     */
+    /** Lets leases expire in application tests. The caller must already have advanced the wall clock. */
     public void advanceTime(Duration time) {
         consumers.advanceTime(time);
         if (time.compareTo(LeaseRenewalTerms.TOTAL_LEASE_MAX) < 0) {
@@ -487,26 +430,17 @@ public final class LeaderSubscriptions {
         List.copyOf(subscriptions.values()).forEach(ActiveSubscription::wakeAfterTimePassed);
     }
 
-    /**
-     * Updates each consumer group's backoff status, which says whether delivery is slowed down because all messages
-     * fail. Operators then see the current status even while no consumer polls. Call this method every few seconds.
-     */
+    /** Keeps the backoff status current for operators even while no consumer polls. Call it every few seconds. */
     public void refreshBackoffs() {
         termStates.values().forEach(termState -> termState.backoff.isActive());
     }
 
-    /**
-     * Returns the backoff status if delivery of the topic to the consumer group is slowed down because all its messages
-     * fail, and otherwise empty. Thread-safe.
-     */
+    /** Returns the subscription's backoff status; empty if delivery is not slowed down. Thread-safe. */
     public Optional<FailingConsumerBackoff.BackoffStatus> backoff(GroupTopicKey key) {
         return Optional.ofNullable(termStates.get(key)).flatMap(termState -> termState.backoff.status());
     }
 
-    /**
-     * Handles the end of a client's connection. The messages recently sent to that client may have been lost with the
-     * connection, so their leases are shortened to redeliver them sooner.
-     */
+    /** Shortens the leases of messages recently sent to the client, which may have been lost with its connection. */
     public void onDisconnected(String clientId) {
         consumers.onDisconnected(clientId);
         for (ActiveSubscription active : List.copyOf(subscriptions.values())) {
@@ -520,10 +454,7 @@ public final class LeaderSubscriptions {
         return subscriptions.values();
     }
 
-    /**
-     * Records a queue's new end offset, and delivers the new messages to the receive requests that are long-polling the
-     * topic.
-     */
+    /** Records a queue's new end offset, and delivers the new messages to long-polling requests. */
     public void onAppended(int topicId, int queueId, long maxOffset) {
         for (ActiveSubscription active : activeByTopic.getOrDefault(topicId, Set.of())) {
             if (active.open) {
@@ -561,10 +492,7 @@ public final class LeaderSubscriptions {
         return active != null && !active.waiters.isEmpty();
     }
 
-    /**
-     * Discards the leader's in-memory state of a deleted consumer group. A later request for a group of that name loads
-     * it afresh from the replicated state.
-     */
+    /** Discards a deleted consumer group's in-memory state. A later request reloads the replicated state. */
     public void onGroupDeleted(String group) {
         knownGroups.remove(group);
         termStates.keySet().removeIf(key -> key.group.equals(group));
@@ -594,18 +522,12 @@ public final class LeaderSubscriptions {
         return true;
     }
 
-    /**
-     * Returns whether delivery of the topic to the consumer group is suspended. All suspensions end when this replica
-     * loses its leadership.
-     */
+    /** Returns whether delivery is suspended. All suspensions end when this replica loses its leadership. */
     public boolean isSuspended(GroupTopicKey key) {
         return suspendedRequests.containsKey(key);
     }
 
-    /**
-     * Resumes delivery of a topic to a consumer group after {@link #suspend}, and runs the requests that were deferred.
-     * They reload the group's delivery state from the replicated state.
-     */
+    /** Undoes {@link #suspend} and runs the deferred requests, which reload the replicated state. */
     public void resume(GroupTopicKey key) {
         Optional.ofNullable(suspendedRequests.remove(key)).ifPresent(held -> held.forEach(call -> call.onLeader.run()));
     }
@@ -659,11 +581,7 @@ public final class LeaderSubscriptions {
         }));
     }
 
-    /**
-     * Confirms this replica's leadership with a Raft ReadIndex request.
-     *
-     * @param listener receives the failure, or empty on success; called on any thread
-     */
+    /** Confirms the leadership with a ReadIndex request. The listener gets the failure, if any, on any thread. */
     private void readIndex(Consumer<Optional<Throwable>> listener) {
         CompletableFuture<Long> unused = context.raft()
                 .readIndex()
@@ -711,13 +629,13 @@ public final class LeaderSubscriptions {
     private ActiveSubscription load(GroupTopicKey key, TopicView known) {
         TopicView topic = context.topics().topic(key.topicId).orElse(known);
         Map<Integer, QueueProgress> progress = groupTable.copyOf(key.group, key.topicId);
-        FilterScanScheduler filterLooks = new FilterScanScheduler(context, key.group, topic);
+        FilterScanScheduler filterScans = new FilterScanScheduler(context, key.group, topic);
         if (policies.retainsFilters()
                 && progress.values().stream().anyMatch(QueueProgress::opened)
                 && groupTable.retainedFilters(key.group, key.topicId).isEmpty()) {
             // Filters are stored only once some member of a consumer group uses one. This consumer group has read the
             // topic but has no stored filter, so its members must have subscribed to all messages.
-            filterLooks.onUnfilteredUse();
+            filterScans.onUnfilteredUse();
         }
         LeaseTable.ProgressJournal journal = (queue, change) -> {
             if (change instanceof ProgressChange.Acked) {
@@ -726,7 +644,7 @@ public final class LeaderSubscriptions {
                 replicator.enqueue(queue, change);
             }
         };
-        var ends = new GroupAttemptLimit(key.group, topic.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
+        var attemptLimit = new GroupAttemptLimit(key.group, topic.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));
         SubscriptionTermState termState = termStates.computeIfAbsent(
                 key,
                 first -> new SubscriptionTermState(new FailingConsumerBackoff(
@@ -743,14 +661,14 @@ public final class LeaderSubscriptions {
                 context.config(),
                 context.memory(),
                 journal,
-                filterLooks,
-                ends,
+                filterScans,
+                attemptLimit,
                 termState.backoff,
                 consumers);
         subscription.leases.handlesFrom(groupTable.handlesFrom(key.group));
         ActiveSubscription active = new ActiveSubscription(key, topic.name(), subscription, termState);
-        ends.active = Optional.of(active);
-        filterLooks.attach(active);
+        attemptLimit.active = Optional.of(active);
+        filterScans.attach(active);
         subscriptions.put(key, active);
         activeByTopic.computeIfAbsent(key.topicId, id -> new LinkedHashSet<>()).add(active);
         boolean latest = progress.isEmpty() && policies.startsAtLatest(key.group);
@@ -762,10 +680,7 @@ public final class LeaderSubscriptions {
         return active;
     }
 
-    /**
-     * Applies a consumer group's limit on delivery attempts, and dead-letters messages that reach it. Messages in a
-     * dead-letter topic have no such limit.
-     */
+    /** Dead-letters messages that reach a consumer group's attempt limit. Dead-letter topics have no limit. */
     private final class GroupAttemptLimit implements LeaseTable.AttemptLimit {
 
         private final String group;
@@ -801,8 +716,7 @@ public final class LeaderSubscriptions {
             if (end > 0 || latest || progress.containsKey(queueId) || topic.whenFull() == FullLogPolicy.REFUSE) {
                 long start = latest ? end : context.queueMessages().minOffset(topic.topicId(), queueId);
                 QueueProgress known = progress.getOrDefault(queueId, new QueueProgress());
-                // If pull consumers of this consumer group have committed an offset in this queue, do not start before
-                // it.
+                // Do not start before an offset that the consumer group's pull consumers have committed.
                 found.add(new QueueSnapshot(
                         queueId, known, end, Math.max(start, known.pullOffset().orElse(0))));
             }

@@ -26,10 +26,7 @@ import java.util.Set;
  */
 public final class LeaseTable {
 
-    /**
-     * The estimated heap bytes per delivered but unacknowledged message, counting both this table and the replicated
-     * state.
-     */
+    /** The estimated heap bytes per unacknowledged message, in this table and the replicated state together. */
     public static final int BYTES_PER_LEASE = 300;
 
     /**
@@ -39,28 +36,16 @@ public final class LeaseTable {
      */
     private static final int EXCUSED_FAILURES_MAX = 5;
 
-    /**
-     * The maximum number of times that the same messages are sent again to a client that retries its receive request
-     * after a lost response.
-     */
+    /** How often the same messages are resent to a client that retries its receive request after a lost response. */
     private static final int RESENDS_MAX = 5;
 
-    /**
-     * A client may retry a receive request many times without ever getting the response. The messages of that response
-     * are then delayed by this time, so that later messages can be delivered first.
-     */
+    /** The delay of messages that have reached {@link #RESENDS_MAX}, so that later messages are delivered first. */
     private static final long NEVER_ARRIVED_MILLIS = 10_000;
 
-    /**
-     * If the wall clock shifts by more than this relative to the monotonic clock, it is considered to have jumped, and
-     * lease expiry times are adjusted.
-     */
+    /** A larger shift of the wall clock relative to the monotonic clock counts as a jump. */
     private static final long CLOCK_JUMP_MILLIS = 1_000;
 
-    /**
-     * Receives each change of a consumer group's progress, such as a new lease or an acknowledgement, so that it can be
-     * replicated through the Raft log.
-     */
+    /** Replicates each change of a consumer group's progress, such as a new lease or an acknowledgement. */
     interface ProgressJournal {
         void record(GroupQueueKey queue, ProgressChange change);
     }
@@ -77,10 +62,7 @@ public final class LeaseTable {
         void failed(GroupQueueKey queue, long offset, Lease lease, String reason);
     }
 
-    /**
-     * A listener that is notified when messages may have become available for delivery, for example because a lease has
-     * expired.
-     */
+    /** Is notified when messages may have become deliverable, for example because a lease has expired. */
     interface AvailabilityListener {
 
         void onRedeliverable(UnackedMessage delivery);
@@ -94,10 +76,7 @@ public final class LeaseTable {
         VALID,
         /** The message is already acknowledged, and the handle has not expired. */
         ACKNOWLEDGED,
-        /**
-         * The receipt handle has expired, its message has since been redelivered, or it does not refer to any delivered
-         * message.
-         */
+        /** The handle has expired, its message has been redelivered, or it refers to no delivered message. */
         INVALID
     }
 
@@ -150,10 +129,7 @@ public final class LeaseTable {
         this.pushLeases = new PushLeaseAdjuster(this, index, consumers);
     }
 
-    /**
-     * Initializes this table for one queue from the consumer group's replicated progress. Must be called before any
-     * other use of that queue.
-     */
+    /** Initializes a queue from the replicated progress. Must be called before any other use of that queue. */
     QueueDeliveryState openQueue(int queueId, QueueProgress progress, long end) {
         QueueDeliveryState queue = new QueueDeliveryState(
                 new GroupQueueKey(group, topicId, queueId), progress, end, fifo, groupBytes, consumers);
@@ -164,10 +140,7 @@ public final class LeaseTable {
         return queue;
     }
 
-    /**
-     * Releases this table's reserved memory, and subtracts its messages from each consumer's count of unacknowledged
-     * messages.
-     */
+    /** Releases this table's memory, and subtracts its messages from each consumer's unacknowledged count. */
     void close() {
         queues.values()
                 .forEach(queue -> queue.deliveries.values().stream()
@@ -194,10 +167,7 @@ public final class LeaseTable {
         return Optional.ofNullable(queue(queueId).deliveries.get(offset));
     }
 
-    /**
-     * Returns the consumer group's progress in a queue as the leader sees it, including changes that are not replicated
-     * yet.
-     */
+    /** Returns the progress in a queue, including changes that are not replicated yet. */
     public Optional<QueueProgress> progress(int queueId) {
         return Optional.ofNullable(queues.get(queueId)).map(queue -> queue.progress);
     }
@@ -213,10 +183,7 @@ public final class LeaseTable {
         groupBytes.chargeTo(user);
     }
 
-    /**
-     * Returns whether the memory for tracking unacknowledged messages is exhausted, either in total or for the user
-     * that this table is charged to.
-     */
+    /** Returns whether the memory for unacknowledged messages is exhausted, in total or for the charged user. */
     boolean isFull() {
         return index.isFull();
     }
@@ -255,11 +222,7 @@ public final class LeaseTable {
 
     // ---- failed attempts ----
 
-    /**
-     * Ends a delivery attempt that was not acknowledged.
-     *
-     * @param visibleAtMillis the time from which the message can be redelivered, unless this was the last attempt
-     */
+    /** Ends an unacknowledged attempt. Unless it was the last, the message is redelivered from the given time. */
     private void endAttempt(UnackedMessage delivery, DeliveryFailureKind end, long visibleAtMillis) {
         if (delivery.lease.isStale()) {
             endStaleLease(delivery);
@@ -288,19 +251,19 @@ public final class LeaseTable {
         for (Optional<UnackedMessage> next = index.firstExpired(nowMillis);
                 next.isPresent();
                 next = index.firstExpired(nowMillis)) {
-            UnackedMessage over = next.get();
-            if (over.lease.isStale()) {
-                endStaleLease(over);
+            UnackedMessage expired = next.get();
+            if (expired.lease.isStale()) {
+                endStaleLease(expired);
                 continue;
             }
-            if (!over.lease.clientId().isEmpty()) {
-                endAttempt(over, consumers.classifyExpiry(over), over.lease.visibleAtMillis());
+            if (!expired.lease.clientId().isEmpty()) {
+                endAttempt(expired, consumers.classifyExpiry(expired), expired.lease.visibleAtMillis());
             }
-            if (attemptLimit.isLastAttempt(over.lease.attempt())) {
-                unlease(over, UnackedMessage.State.TO_LETTERS);
-                attemptLimit.failed(over.queue.key, over.offset, over.lease, over.outcome.reason());
+            if (attemptLimit.isLastAttempt(expired.lease.attempt())) {
+                unlease(expired, UnackedMessage.State.TO_LETTERS);
+                attemptLimit.failed(expired.queue.key, expired.offset, expired.lease, expired.outcome.reason());
             } else {
-                requeue(over);
+                requeue(expired);
             }
         }
     }
@@ -327,10 +290,7 @@ public final class LeaseTable {
         }
     }
 
-    /**
-     * Ends the leases of a push consumer that has gone away, so that its unacknowledged messages can be redelivered no
-     * later than the given time.
-     */
+    /** Ends the leases of a departed push consumer no later than the given time. */
     void release(String clientId, long visibleAtMillis) {
         if (index.hasAutoRenewing(clientId)) {
             index.unexpired(known ->
@@ -342,10 +302,7 @@ public final class LeaseTable {
         }
     }
 
-    /**
-     * Makes messages available again that were leased to a consumer but never sent to it. This does not count as a
-     * delivery attempt.
-     */
+    /** Releases messages that were leased to a consumer but never sent, without counting a delivery attempt. */
     public void undoLeases(int queueId, long first, int count, Lease delivered) {
         QueueDeliveryState queue = queue(queueId);
         for (UnackedMessage known :
@@ -378,16 +335,16 @@ public final class LeaseTable {
     public LeasedBatch leasesForRetry(SubscriptionDispatcher.LeaseRequest claim, long nowMillis) {
         adjustForClockJump(nowMillis);
         LeasedBatch delivery = new LeasedBatch(true);
-        List<UnackedMessage> had = index.messagesOfAttempt(claim.attemptKey()).stream()
+        List<UnackedMessage> sent = index.messagesOfAttempt(claim.attemptKey()).stream()
                 .filter(known -> known.lease.visibleAtMillis() > nowMillis)
                 .toList();
-        boolean arrivesNever = had.stream().anyMatch(known -> known.resends >= RESENDS_MAX);
+        boolean resendsExhausted = sent.stream().anyMatch(known -> known.resends >= RESENDS_MAX);
         DeliveryFailureKind end =
-                had.size() > 1 ? DeliveryFailureKind.CONSUMER_ENDED_WITH_SEVERAL : DeliveryFailureKind.CONSUMER_ENDED;
-        for (UnackedMessage known : had) {
+                sent.size() > 1 ? DeliveryFailureKind.CONSUMER_ENDED_WITH_SEVERAL : DeliveryFailureKind.CONSUMER_ENDED;
+        for (UnackedMessage known : sent) {
             if (known.lease.isStale()) {
                 endStaleLease(known);
-            } else if (arrivesNever) {
+            } else if (resendsExhausted) {
                 endAttempt(known, end, nowMillis + NEVER_ARRIVED_MILLIS);
             } else if (delivery.messages() < claim.messagesMax()) {
                 known.maybeLost = false;
@@ -407,24 +364,15 @@ public final class LeaseTable {
         return delivery;
     }
 
-    /**
-     * Records that messages are being sent again to a client that retried its receive request (see {@link #leasesForRetry}).
-     * Each message can be resent in this way only a limited number of times.
-     */
+    /** Counts the sending of a batch from {@link #leasesForRetry} toward {@link #RESENDS_MAX}. */
     public void onResent(LeasedBatch delivery) {
         delivery.ranges().forEach(slice -> stillLeased(slice).forEach(known -> known.resends++));
     }
 
-    /**
-     * Returns the messages in the given offset range that still have the lease with which the range was delivered,
-     * omitting those that were acknowledged or redelivered since.
-     */
+    /** Returns the messages of the range that have been neither acknowledged nor redelivered since. */
     List<UnackedMessage> stillLeased(LeasedBatch.LeasedRange slice) {
-        return queue(slice.queue().key.queueId())
-                .deliveries
-                .subMap(slice.firstOffset(), slice.firstOffset() + slice.count())
-                .values()
-                .stream()
+        QueueDeliveryState queue = queue(slice.queue().key.queueId());
+        return queue.deliveries.subMap(slice.firstOffset(), slice.firstOffset() + slice.count()).values().stream()
                 .filter(known -> known.lease.handleNonce() == slice.lease().nonce())
                 .toList();
     }
@@ -442,10 +390,7 @@ public final class LeaseTable {
 
     // ---- receipt handles ----
 
-    /**
-     * Sets the lowest lease ID (nonce) that a receipt handle may have. Handles with a lower ID were issued to a deleted
-     * consumer group of the same name, and are rejected.
-     */
+    /** Sets the lowest valid nonce. Lower ones were issued to a deleted consumer group of the same name. */
     void handlesFrom(long nonce) {
         minHandleNonce = nonce;
     }
@@ -461,13 +406,13 @@ public final class LeaseTable {
      */
     public HandleStatus validateHandle(ReceiptHandle handle, long nowMillis) {
         adjustForClockJump(nowMillis);
-        HandleStatus verdict = validate(handle, nowMillis);
-        if (verdict != HandleStatus.VALID && owns(handle)) {
+        HandleStatus status = validate(handle, nowMillis);
+        if (status != HandleStatus.VALID && owns(handle)) {
             find(handle.queueId(), handle.offset())
                     .filter(known -> known.lease.isStale() && known.lease.handleNonce() == handle.nonce())
                     .ifPresent(this::endStaleLease);
         }
-        return verdict;
+        return status;
     }
 
     boolean owns(ReceiptHandle handle) {
@@ -478,10 +423,7 @@ public final class LeaseTable {
                 && handle.nonce() >= minHandleNonce;
     }
 
-    /**
-     * Returns whether the receipt handle refers to a message of this topic, and was issued after the consumer group's
-     * last offset reset or deletion.
-     */
+    /** Returns whether the handle is for this topic, and newer than the consumer group's last reset or deletion. */
     private boolean isSinceLastReset(ReceiptHandle handle) {
         if (!owns(handle)) {
             return false;
@@ -498,10 +440,10 @@ public final class LeaseTable {
         }
         QueueDeliveryState queue = queue(handle.queueId());
         long offset = handle.offset();
-        boolean inItsTime = handle.visibleAtMillis() > nowMillis;
+        boolean unexpired = handle.visibleAtMillis() > nowMillis;
         Optional<Lease> lease = queue.progress.lease(offset);
         if (queue.progress.isAcked(offset) || lease.filter(Lease::isSkipped).isPresent()) {
-            return inItsTime ? HandleStatus.ACKNOWLEDGED : HandleStatus.INVALID;
+            return unexpired ? HandleStatus.ACKNOWLEDGED : HandleStatus.INVALID;
         }
         if (lease.isPresent() && lease.get().nonce() == handle.nonce()) {
             return lease.get().visibleAtMillis() > nowMillis ? HandleStatus.VALID : HandleStatus.INVALID;
@@ -510,8 +452,8 @@ public final class LeaseTable {
         // previous leader delivered the message and failed before replicating the lease. To tell which is newer,
         // compare the lease IDs (nonces), which increase with every delivery. Attempt numbers would not work, because
         // some deliveries do not count as attempts.
-        boolean unheardOf = lease.map(Lease::nonce).orElse(0L) < handle.nonce();
-        return unheardOf && inItsTime ? HandleStatus.VALID : HandleStatus.INVALID;
+        boolean newerThanLease = lease.map(Lease::nonce).orElse(0L) < handle.nonce();
+        return newerThanLease && unexpired ? HandleStatus.VALID : HandleStatus.INVALID;
     }
 
     /**
@@ -550,10 +492,7 @@ public final class LeaseTable {
         ackOrSkip(queue, new ProgressChange.Acked(handle.offset(), 1));
     }
 
-    /**
-     * Records a push consumer's negative acknowledgement, in order to detect a consumer group that fails on every
-     * message. The caller must then schedule the redelivery with {@link #changeVisibility}.
-     */
+    /** Reports a negative acknowledgement to the backoff. The caller must then call {@link #changeVisibility}. */
     public void onNacked(ReceiptHandle handle) {
         backoff.failed(handle.queueId(), handle.offset(), DeliveryFailureKind.REFUSED);
     }
@@ -597,19 +536,13 @@ public final class LeaseTable {
                 handle.autoRenew());
     }
 
-    /**
-     * Keeps a delivered message hidden from other consumers until the given time, without invalidating the client's
-     * receipt handle.
-     */
+    /** Hides a delivered message from other consumers until the given time. Its receipt handle stays valid. */
     public Lease extendLease(ReceiptHandle handle, String clientId, long visibleAtMillis) {
         Lease lease = new Lease(handle.attempt(), visibleAtMillis, handle.nonce(), clientId, 0, false);
         return lease(queue(handle.queueId()), handle.offset(), 1, lease).lease;
     }
 
-    /**
-     * Ensures that the message that the receipt handle refers to stays hidden from other consumers at least until the
-     * given time. Extends or recreates its lease if necessary.
-     */
+    /** Extends or recreates the message's lease if necessary, so that it lasts at least until the given time. */
     public void ensureLeased(ReceiptHandle handle, String clientId, long untilMillis) {
         boolean isHeld = find(handle.queueId(), handle.offset())
                 .filter(known -> known.lease.nonce() == handle.nonce() && known.lease.visibleAtMillis() >= untilMillis)
@@ -621,10 +554,7 @@ public final class LeaseTable {
 
     // ---- moves to and from the dead-letter queue ----
 
-    /**
-     * Returns the offsets of the queue's messages that were delivered but are not acknowledged, in ascending order.
-     * Only offsets lower than {@code below} are included.
-     */
+    /** Returns the offsets of delivered but unacknowledged messages below the given one, in ascending order. */
     public List<Long> unackedOffsets(int queueId, long below) {
         return queue(queueId).deliveries.headMap(below, false).values().stream()
                 .filter(known -> known.lease.wasDelivered() && !known.lease.isStale())
@@ -662,10 +592,7 @@ public final class LeaseTable {
         return reserve(queueId, offset, visibleAtMillis);
     }
 
-    /**
-     * Returns the offset of an in-flight message, other than the one at {@code offset}, that blocks the message group
-     * (ordering key) with the given hash.
-     */
+    /** Returns the offset of another in-flight message that blocks the message group with the given hash. */
     public OptionalLong otherBlockingOffset(int queueId, long offset, int hash) {
         return queue(queueId)
                 .groups
@@ -721,10 +648,7 @@ public final class LeaseTable {
         }
     }
 
-    /**
-     * Stops tracking the messages below {@code minOffset} because retention has deleted them, and advances the consumer
-     * group's progress to that offset.
-     */
+    /** Drops the messages below {@code minOffset}, which retention has deleted, and advances the progress. */
     public void dropBelow(int queueId, long minOffset) {
         QueueDeliveryState queue = queue(queueId);
         if (minOffset > queue.progress.base()) {
@@ -735,10 +659,7 @@ public final class LeaseTable {
 
     // ---- state changes ----
 
-    /**
-     * Applies and replicates a change that acknowledges or skips messages. Then rechecks the queue, because later
-     * messages with the same ordering key may now be deliverable.
-     */
+    /** Applies and replicates the change, and rechecks the queue, because a message group may now be unblocked. */
     private void ackOrSkip(QueueDeliveryState queue, ProgressChange done) {
         applyAndRecord(queue, done);
         listener.checkQueue(queue);
@@ -748,10 +669,7 @@ public final class LeaseTable {
         lease(delivery.queue, delivery.offset, 1, lease);
     }
 
-    /**
-     * Assigns the lease to {@code count} consecutive messages, which hides them from other consumers, and replicates
-     * that change. Returns the last of those messages.
-     */
+    /** Leases {@code count} consecutive messages, replicates the change, and returns the last message. */
     UnackedMessage lease(QueueDeliveryState queue, long first, int count, Lease lease) {
         UnackedMessage last = null;
         for (long offset = first; offset < first + count; offset++) {

@@ -50,22 +50,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     /** Selects which previously failed messages are redelivered before any new message is delivered. */
     private enum Redelivery {
         LOWEST,
-        /**
-         * Redelivers no failed message. Used while a consumer group fails on every message, to test with a new message
-         * whether it has recovered.
-         */
+        /** No failed message, so that a consumer group in backoff is probed with a new message. */
         NONE,
-        /**
-         * Redelivers the failed messages in rotation. Used while a consumer group fails on every message, so that each
-         * test of whether it has recovered uses a different message.
-         */
+        /** The failed messages in rotation, so that each probe of a consumer group in backoff uses another. */
         IN_TURN
     }
 
-    /**
-     * The number of unacknowledged messages that a consumer group may always have in a topic. This holds even if other
-     * consumer groups have used up the leader's memory for tracking such messages.
-     */
+    /** The unacknowledged messages that a subscription may have even if the leader's memory is exhausted. */
     public static final int IN_FLIGHT_MIN = 64;
 
     public final LeaseTable leases;
@@ -77,16 +68,10 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
     private final SubscriptionFilters filters;
     private final SubscriptionFilters.FilterEnvironment environment;
     private final Deque<QueueDeliveryState> readyQueues = new ArrayDeque<>();
-    /**
-     * Whether the last {@link #lease} was cut short by memory: the queue had more messages, but the leader had no memory
-     * to track them.
-     */
+    /** Whether the last {@link #lease} left messages in a queue because there was no memory to track them. */
     private boolean backlogLimited;
 
-    /**
-     * The user who sent the most recent receive request. The memory that this dispatcher uses counts toward that user's
-     * share of the leader's memory limit.
-     */
+    /** The user of the most recent receive request, who is charged for this dispatcher's memory. */
     private String chargedUser = "";
 
     SubscriptionDispatcher(
@@ -138,10 +123,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    /**
-     * Handles a message whose delivery has failed. Makes it available for redelivery, or skips it if no member of the
-     * consumer group has a matching filter any more.
-     */
+    /** Makes a failed message available for redelivery, or skips it if no member's filter matches it any more. */
     @Override
     public void onRedeliverable(UnackedMessage delivery) {
         QueueDeliveryState queue = delivery.queue;
@@ -180,10 +162,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         return filters.hasFilters();
     }
 
-    /**
-     * Returns whether the consumer group has reached its limit of unacknowledged messages. It then gets only
-     * redeliveries and no new messages.
-     */
+    /** Returns whether the limit of unacknowledged messages is reached, so that only redeliveries are possible. */
     boolean isFull() {
         return capacity() <= 0;
     }
@@ -203,10 +182,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             this.reason = reason;
         }
 
-        /**
-         * Returns whether delivery is stalled because the leader is short of memory. Such a stall can end when other
-         * consumer groups release memory.
-         */
+        /** Returns whether the stall can end when other consumer groups release memory. */
         public boolean isMemoryShortage() {
             return this == MEMORY_FOR_HELD || this == MEMORY_FOR_BACKLOG;
         }
@@ -222,10 +198,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         return backlogLimited ? StallReason.MEMORY_FOR_BACKLOG : StallReason.NONE;
     }
 
-    /**
-     * Returns how many more messages may be delivered for the first time before the consumer group reaches its limit of
-     * unacknowledged messages. Redeliveries are not limited, because they are already counted.
-     */
+    /** Returns how many new messages fit the limit of unacknowledged ones. Redeliveries are already counted. */
     private int capacity() {
         return (leases.isFull() ? Math.min(IN_FLIGHT_MIN, config.leasesMax()) : config.leasesMax()) - leases.count();
     }
@@ -245,19 +218,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         filteredBytes.close();
     }
 
-    /**
-     * Handles a client that has gone away: removes its message filter and, if it is a push consumer, makes its
-     * unacknowledged messages available for redelivery no later than the given time.
-     */
+    /** Removes a departed client's filter, and {@linkplain LeaseTable#release releases} its messages. */
     public void releaseClient(String clientId, long visibleAtMillis) {
         filters.onClientGone(clientId);
         leases.release(clientId, visibleAtMillis);
     }
 
-    /**
-     * Selects the messages for a receive request and leases them to its consumer, which hides them from the rest of the
-     * consumer group. Takes messages from the topic's queues in round-robin order, up to the requested number.
-     */
+    /** Leases up to the requested number of messages to a consumer, visiting the queues in round-robin order. */
     public LeasedBatch lease(LeaseRequest claim) {
         chargeTo(ClientKey.user(claim.clientId));
         filters.setFilter(claim.clientId, claim.filter);
@@ -429,10 +396,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         scanMore(queue, matches);
     }
 
-    /**
-     * Selects messages from a queue of a FIFO topic for a receive request. It takes the oldest undelivered messages of
-     * each message group (ordering key) that has no message in flight.
-     */
+    /** Leases the oldest undelivered messages of each message group that has no message in flight. */
     private void leaseInOrder(
             QueueDeliveryState queue,
             FifoDeliveryScheduler groups,
@@ -463,7 +427,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             Redelivery redelivery,
             LeaseRequest claim,
             LeasedBatch batch) {
-        Optional<FilterMatchOffsets> ahead =
+        Optional<FilterMatchOffsets> matching =
                 claim.filter.matchesAll() ? Optional.empty() : Optional.of(filters.matchesOf(queue, claim.filter));
         boolean unwanted = false;
         List<FifoDeliveryScheduler.PendingGroup> aside = new ArrayList<>();
@@ -475,7 +439,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
             int before = batch.messages();
             for (long offset : next.get().nextOffsets(claim.onePerGroup ? 1 : claim.messagesMax - before)) {
                 Optional<UnackedMessage> known = Optional.ofNullable(queue.deliveries.get(offset));
-                boolean wanted = ahead.isEmpty() || ahead.get().matches(offset);
+                boolean wanted = matching.isEmpty() || matching.get().matches(offset);
                 unwanted |= !wanted;
                 if (!wanted
                         || (known.isEmpty() && capacity(redelivery) <= 0)
@@ -493,7 +457,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         groups.requeue(aside);
         boolean isShort = batch.messages() < claim.messagesMax;
         if (isShort) {
-            ahead.ifPresent(look -> scanMore(queue, look));
+            matching.ifPresent(filterMatches -> scanMore(queue, filterMatches));
         }
         return isShort && unwanted;
     }
@@ -524,19 +488,13 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         return !queue.progress.isAcked(offset) && queue.progress.lease(offset).isEmpty();
     }
 
-    /**
-     * Receives the result of searching a queue for messages that match a consumer's filter. The search stopped before
-     * offset {@code end}, and {@code wanted} lists the matching offsets that it found.
-     */
+    /** Receives the matching offsets that a filter scan has found below {@code end}. */
     void onScanned(int queueId, FilterMatchOffsets matches, long end, List<Long> wanted) {
         matches.onScanned(end, wanted);
         applyFilters(leases.queue(queueId));
     }
 
-    /**
-     * Checks the backlog of every queue against the consumer group's message filters again. This is needed because the
-     * set of filters can change, or become known, without a new message arriving.
-     */
+    /** Filters every queue's backlog again, because filters can change or become known without a new message. */
     void reapplyFilters() {
         if (filters.hasFilters()) {
             leases.queues().stream()
@@ -556,10 +514,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         checkQueue(queue);
     }
 
-    /**
-     * In a FIFO topic, sets aside the messages that match no connected consumer's filter, so that they do not block
-     * later messages with the same ordering key.
-     */
+    /** Sets aside FIFO messages that match no connected consumer, so that they do not block their message group. */
     private static void deferUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches matches) {
         if (queue.groups.isPresent()) {
             if (!queue.onlineMatches.containsAll(matches.online())) {
@@ -570,23 +525,19 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    private void skipUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches judges) {
-        long decided = judges.scannedUpTo();
+    private void skipUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches queueMatches) {
+        long decided = queueMatches.scannedUpTo();
         if (decided > queue.filteredUpTo) {
             long from = Math.max(queue.filteredUpTo, queue.progress.base());
-            skipUnmatched(queue, judges, from, decided);
+            skipUnmatched(queue, queueMatches, from, decided);
             queue.filteredUpTo = decided;
-            judges.offline().forEach(matches -> matches.removeBelow(decided));
+            queueMatches.offline().forEach(matches -> matches.removeBelow(decided));
         }
     }
 
-    /**
-     * Acknowledges, without delivering them, the messages in the offset range that no consumer wants. These match
-     * neither the filter of a connected consumer nor that of a consumer that left recently.
-     */
+    /** Skips the messages in the range that match no filter of a connected or recently departed consumer. */
     private void skipUnmatched(QueueDeliveryState queue, SubscriptionFilters.QueueMatches matches, long from, long to) {
-        // Jump directly to the next unacknowledged offset, because millions of messages in between may already be
-        // acknowledged.
+        // Jump to the next unacknowledged offset, because millions in between may already be acknowledged.
         long first = queue.progress.nextUnacked(from);
         while (first < to) {
             long wanted = matches.nextMatch(first, to);
@@ -611,10 +562,7 @@ public final class SubscriptionDispatcher implements LeaseTable.AvailabilityList
         }
     }
 
-    /**
-     * Acknowledges a range of messages that match no consumer's filter, without delivering them. Messages that a
-     * consumer is still processing are left alone.
-     */
+    /** Acknowledges a range of messages without delivering them, except those that a consumer is processing. */
     private void skip(QueueDeliveryState queue, long from, long to) {
         long first = from;
         for (UnackedMessage delivery :

@@ -61,16 +61,10 @@ public record CompactBatchPublisher(
      */
     private static final int HOST_BYTES_MAX = 255;
 
-    /**
-     * A produce request must contain at least this many batches before several of them are combined into one Raft log
-     * entry. With fewer batches, combining gains little.
-     */
+    /** The minimum number of batches in a request for combining them into one log entry. Fewer gain little. */
     private static final int MULTI_BATCHES_MIN = 16;
 
-    /**
-     * The maximum size of a batch that may be combined with batches for other queues into one Raft log entry. It
-     * applies to both the compressed and the uncompressed size.
-     */
+    /** The maximum size, compressed and uncompressed, of a batch that may share a log entry with other queues. */
     private static final int PART_BYTES_MAX = 8 << 10;
 
     /**
@@ -86,10 +80,10 @@ public record CompactBatchPublisher(
     private void publish(
             Caller caller, String topic, byte[] bytes, int batchAt, int batchBytes, Completion<Long> completion) {
         ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
-        Optional<BrokerError> broken = validate(payload, () -> topics.rejection(caller, topic))
+        Optional<BrokerError> invalid = validate(payload, () -> topics.rejection(caller, topic))
                 .or(() -> checkVersion(CompactBatch.of(payload)));
-        if (broken.isPresent()) {
-            completion.reject(broken.get());
+        if (invalid.isPresent()) {
+            completion.reject(invalid.get());
             return;
         }
         boolean hasGroups = CompactBatch.of(payload).hasMessageGroups();
@@ -126,10 +120,7 @@ public record CompactBatchPublisher(
 
         private final Caller caller;
         private final String topic;
-        /**
-         * The request's topic if small batches may be combined into one log entry; empty if each batch gets its own
-         * entry.
-         */
+        /** The topic if small batches may share a log entry; empty if each batch gets its own. */
         private final Optional<TopicView> sharedTopic;
 
         private final long timestampMillis = clock.millis();
@@ -154,11 +145,10 @@ public record CompactBatchPublisher(
                 return;
             }
             ByteBuffer payload = ByteBuffer.wrap(bytes, batchAt, batchBytes).slice();
-            // Pass a no-op permission check, because the caller's permission to publish was already checked once for
-            // the whole request.
-            Optional<BrokerError> broken = validate(payload, Optional::empty);
-            if (broken.isPresent()) {
-                completion.reject(broken.get());
+            // The permission to publish was already checked for the whole request.
+            Optional<BrokerError> invalid = validate(payload, Optional::empty);
+            if (invalid.isPresent()) {
+                completion.reject(invalid.get());
                 return;
             }
             if (sizeBytes + partBytes > MULTI_BYTES_MAX) {
@@ -206,24 +196,24 @@ public record CompactBatchPublisher(
      */
     private static Optional<BrokerError> validate(ByteBuffer payload, Supplier<Optional<BrokerError>> authorization) {
         CompactBatch.CheckResult checked = CompactBatch.check(payload);
-        if (checked instanceof CompactBatch.CheckResult.Invalid broken) {
-            return error(ErrorCode.MESSAGE_CORRUPTED, broken.problem());
+        if (checked instanceof CompactBatch.CheckResult.Invalid invalid) {
+            return error(ErrorCode.MESSAGE_CORRUPTED, invalid.problem());
         }
-        CompactBatch.CheckResult.Valid sound = (CompactBatch.CheckResult.Valid) checked;
-        if (sound.shortestBodyBytes() == 0) {
+        CompactBatch.CheckResult.Valid valid = (CompactBatch.CheckResult.Valid) checked;
+        if (valid.shortestBodyBytes() == 0) {
             return error(ErrorCode.MESSAGE_BODY_EMPTY, "a body is empty");
         }
-        if (sound.longestBodyBytes() > BODY_BYTES_MAX) {
+        if (valid.longestBodyBytes() > BODY_BYTES_MAX) {
             return error(
                     ErrorCode.MESSAGE_BODY_TOO_LARGE,
-                    "a body has " + sound.longestBodyBytes() + " bytes, at most " + BODY_BYTES_MAX + " are allowed");
+                    "a body has " + valid.longestBodyBytes() + " bytes, at most " + BODY_BYTES_MAX + " are allowed");
         }
         if (payload.remaining() > REQUEST_BYTES_MAX) {
             return error(
                     ErrorCode.PAYLOAD_TOO_LARGE,
                     "the batch has " + payload.remaining() + " bytes, at most " + REQUEST_BYTES_MAX + " are allowed");
         }
-        CompactBatch batch = sound.batch();
+        CompactBatch batch = valid.batch();
         if (batch.hasMessageGroups() && CompactBatchExpander.bytesMax(batch) > EXPANDED_BYTES_MAX) {
             return error(
                     ErrorCode.PAYLOAD_TOO_LARGE,
@@ -236,8 +226,7 @@ public record CompactBatchPublisher(
                     "the host name must be at most " + HOST_BYTES_MAX
                             + " bytes in a batch of half or delayed messages");
         }
-        // Test the decompression before the batch is stored, because a corrupt batch would block all consumers of its
-        // queue.
+        // Test the decompression first, because a corrupt batch would block all consumers of its queue.
         if (batch.codec() != BodyCompressionCodec.NONE) {
             Optional<BrokerError> unauthorized = authorization.get();
             if (unauthorized.isPresent()) {

@@ -41,16 +41,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class MessagePublisher implements Publisher {
 
-    /**
-     * The maximum total size of the messages in one Raft log entry. It is well below
-     * {@link LogEntry#PAYLOAD_BYTES_MAX}, but large enough for a message of the maximum size.
-     */
+    /** Well below {@link LogEntry#PAYLOAD_BYTES_MAX}, but large enough for a message of the maximum size. */
     private static final int ENTRY_MESSAGE_BYTES_MAX = 6 << 20;
 
-    /**
-     * A suffix for error messages that tells the client when to retry. RocketMQ gRPC clients ignore it and use their
-     * own backoff.
-     */
+    /** Tells the client when to retry. RocketMQ gRPC clients ignore it and use their own backoff. */
     private static final String RETRY_HINT = "; retry-after=1000ms";
 
     private final SendBatcher entries;
@@ -88,10 +82,7 @@ public final class MessagePublisher implements Publisher {
         private final List<IncomingMessage> messages = new ArrayList<>(1);
         private String topicName = "";
 
-        /**
-         * The ID by which the messages of a RocketMQ remoting producer are deduplicated; 0 for other producers, which
-         * are identified by their client ID.
-         */
+        /** The deduplication ID of a remoting producer; 0 for other producers, which use their client ID. */
         private final long sender;
 
         /**
@@ -123,10 +114,7 @@ public final class MessagePublisher implements Publisher {
             }
         }
 
-        /**
-         * Scans and validates the messages. Returns an error if the whole request is invalid. An error that concerns
-         * one message is recorded in that message.
-         */
+        /** Validates the messages. Returns an error of the whole request; a message's error is recorded in it. */
         private Optional<BrokerError> readRequest() {
             if (request.messages().size() > ClientListenerFactory.MESSAGES_MAX) {
                 return error(
@@ -231,8 +219,7 @@ public final class MessagePublisher implements Publisher {
          */
         private String client() {
             if (sender != 0) {
-                // Identify a RocketMQ remoting producer by its sender ID. Its client ID is unsuitable, because it
-                // differs from replica to replica.
+                // A remoting producer's client ID differs from replica to replica, so use its sender ID.
                 return (delays.supportsUserNames() ? context.identity().user() : "") + '#' + sender;
             }
             return delays.supportsUserNames() ? context.client() : context.clientId();
@@ -276,10 +263,7 @@ public final class MessagePublisher implements Publisher {
             return parts;
         }
 
-        /**
-         * Returns the batch to add the message to. To preserve order, only the last batch for the message's queue is
-         * considered. If it is full or missing, a new batch is started.
-         */
+        /** Returns the queue's last batch, to preserve order, or a new batch if the last is full or missing. */
         private QueueBatch batchFor(IncomingMessage message, List<QueueBatch> parts) {
             for (int i = parts.size() - 1; i >= 0; i--) {
                 QueueBatch part = parts.get(i);
@@ -296,8 +280,8 @@ public final class MessagePublisher implements Publisher {
         }
 
         private void propose(TopicView topic, QueueBatch part, Producer producer, long nowMillis) {
-            LaneKey way = new LaneKey(context.client(), topic.topicId(), part.queueId, part.batchingKey());
-            RequestPart share = new RequestPart(part.messages, part.messageBytes, (outcome, first) -> {
+            LaneKey lane = new LaneKey(context.client(), topic.topicId(), part.queueId, part.batchingKey());
+            RequestPart requestPart = new RequestPart(part.messages, part.messageBytes, (outcome, first) -> {
                 if (outcome instanceof Outcome.Done<PublishOutcome> done) {
                     onCommitted(part, topic, done.result(), first);
                 } else {
@@ -305,7 +289,7 @@ public final class MessagePublisher implements Publisher {
                 }
                 close();
             });
-            entries.add(way, producer, share, nowMillis);
+            entries.add(lane, producer, requestPart, nowMillis);
         }
 
         /**
@@ -333,10 +317,7 @@ public final class MessagePublisher implements Publisher {
             }
         }
 
-        /**
-         * Sets the result of a stored message that has no queue offset yet. A transactional message gets its
-         * transaction ID, and a delayed message gets the handle with which the producer can cancel it.
-         */
+        /** Gives a stored transactional message its transaction ID, and a delayed message its recall handle. */
         private void setPendingResult(
                 IncomingMessage message, PendingReleaseCondition condition, TopicView topic, long ticket) {
             long clientTicket = delays.pendingTable().tickets().toClient(ticket);
@@ -350,21 +331,21 @@ public final class MessagePublisher implements Publisher {
             }
         }
 
-        private void failed(Outcome<?> outcome, List<IncomingMessage> concerned) {
+        private void failed(Outcome<?> outcome, List<IncomingMessage> affected) {
             if (outcome instanceof Outcome.NotLeader) {
                 notLeader = true;
             } else if (outcome instanceof Outcome.Unknown) {
                 outcomeUnknown = true;
             } else if (outcome instanceof Outcome.Busy<?> busy) {
-                reject(concerned, BrokerError.retryLater(busy.reason() + RETRY_HINT));
+                reject(affected, BrokerError.retryLater(busy.reason() + RETRY_HINT));
             } else {
-                reject(concerned, outcome.error().orElseThrow());
+                reject(affected, outcome.error().orElseThrow());
             }
         }
 
         /** Sets the error on each message that has none yet. */
-        private static void reject(List<IncomingMessage> concerned, BrokerError rejection) {
-            for (IncomingMessage message : concerned) {
+        private static void reject(List<IncomingMessage> affected, BrokerError rejection) {
+            for (IncomingMessage message : affected) {
                 if (!message.isRejected()) {
                     message.error = Optional.of(rejection);
                 }

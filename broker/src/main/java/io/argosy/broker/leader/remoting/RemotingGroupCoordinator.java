@@ -89,10 +89,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         MonotonicScheduler.Handle unused = timers.schedule(0, action);
     }
 
-    /**
-     * Returns whether the consumer group is reading the topic through RocketMQ's remoting protocol. While it is, its
-     * members that use other protocols may not read that topic.
-     */
+    /** Returns whether remoting members read the topic, in which case the consumer group's other members may not. */
     public boolean isConsuming(String group, String topic) {
         return registry.membership(group).subscribesTo(topic);
     }
@@ -128,9 +125,9 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
      * @param offsets the new offsets by queue ID
      */
     public void notifyOffsetReset(String group, String topic, Map<Integer, Long> offsets) {
-        SoughtPlaces places =
+        SoughtPlaces reset =
                 SoughtPlaces.newBuilder().setTopic(topic).putAllOffsets(offsets).build();
-        execute(() -> Optional.ofNullable(groups.get(group)).ifPresent(known -> known.onOffsetReset(places)));
+        execute(() -> Optional.ofNullable(groups.get(group)).ifPresent(known -> known.onOffsetReset(reset)));
     }
 
     private void handleWatch(
@@ -199,10 +196,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         ended.forEach(Group::end);
     }
 
-    /**
-     * One connection of a member. It exists during the member's long polls for membership changes, and in the short
-     * gaps between them.
-     */
+    /** One connection of a member, which exists during its long polls and in the short gaps between them. */
     private static final class MemberConnection {
         final String member;
         final RemotingGroupMember details;
@@ -270,10 +264,7 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             this.name = name;
         }
 
-        /**
-         * Adds a placeholder for a member that the previous leader knew and that has not reconnected yet. The
-         * placeholder expires with the new leader's {@link #GRACE_PERIOD}.
-         */
+        /** Stands in for a member of the previous leader until it reconnects or the {@link #GRACE_PERIOD} ends. */
         void addPlaceholder(String user, RemotingGroupMember member) {
             ByteBudget share = connectionSlots.forUser(user);
             String connection = PLACEHOLDER_PREFIX + member.id();
@@ -282,10 +273,10 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             if (!member.mode().getBroadcasting()
                     && !share.isFull()
                     && !connections.containsKey(connection)
-                    && connections.values().stream().noneMatch(place -> place.member.equals(member.id()))) {
-                MemberConnection place = new MemberConnection(connection, member, share);
-                connections.put(connection, place);
-                place.expiryTimer = timers.schedule(graceEndNanos - timers.nanoTime(), () -> remove(connection, place));
+                    && connections.values().stream().noneMatch(entry -> entry.member.equals(member.id()))) {
+                MemberConnection entry = new MemberConnection(connection, member, share);
+                connections.put(connection, entry);
+                entry.expiryTimer = timers.schedule(graceEndNanos - timers.nanoTime(), () -> remove(connection, entry));
             }
         }
 
@@ -328,11 +319,11 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             completion.onCancel(() -> execute(() -> onCancelled(call)));
         }
 
-        void onOffsetReset(SoughtPlaces moved) {
+        void onOffsetReset(SoughtPlaces offsetReset) {
             members()
                     .forEach(member -> pendingResets
                             .computeIfAbsent(member, first -> new ArrayList<>())
-                            .add(moved));
+                            .add(offsetReset));
             for (PendingWatch call : List.copyOf(watches)) {
                 if (pendingResets.containsKey(memberOf(call))) {
                     completeWatch(call);
@@ -341,19 +332,19 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         }
 
         private String memberOf(PendingWatch call) {
-            MemberConnection place = connections.get(call.connection);
-            return place == null ? "" : place.member;
+            MemberConnection entry = connections.get(call.connection);
+            return entry == null ? "" : entry.member;
         }
 
         private List<String> members() {
             Set<String> members = new TreeSet<>();
-            connections.values().forEach(place -> members.add(place.member));
+            connections.values().forEach(entry -> members.add(entry.member));
             return List.copyOf(members);
         }
 
         private void onMembersChanged() {
             membership = new GroupMembership(
-                    connections.values().stream().map(place -> place.details).toList());
+                    connections.values().stream().map(entry -> entry.details).toList());
             registry.setMembership(name, membership);
             pendingResets.keySet().retainAll(members());
             for (PendingWatch call : List.copyOf(watches)) {
@@ -382,10 +373,10 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
         }
 
         private void respond(PendingWatch call) {
-            MemberConnection place = connections.get(call.connection);
-            if (place != null) {
-                place.expiryTimer.cancel();
-                place.expiryTimer = timers.schedule(IDLE_TIMEOUT.toNanos(), () -> remove(call.connection, place));
+            MemberConnection entry = connections.get(call.connection);
+            if (entry != null) {
+                entry.expiryTimer.cancel();
+                entry.expiryTimer = timers.schedule(IDLE_TIMEOUT.toNanos(), () -> remove(call.connection, entry));
             }
             List<SoughtPlaces> resets =
                     Optional.ofNullable(pendingResets.remove(memberOf(call))).orElse(List.of());
@@ -395,20 +386,17 @@ public final class RemotingGroupCoordinator implements GroupMembershipApi {
             }
         }
 
-        /**
-         * Removes a member's connection after its long poll was cancelled, which means that the member has disconnected
-         * or unregistered.
-         */
+        /** Removes the connection of a cancelled long poll, because its member has disconnected or unregistered. */
         private void onCancelled(PendingWatch call) {
-            MemberConnection place = connections.get(call.connection);
-            if (removeWatch(call) && place != null) {
-                remove(call.connection, place);
+            MemberConnection entry = connections.get(call.connection);
+            if (removeWatch(call) && entry != null) {
+                remove(call.connection, entry);
             }
         }
 
-        private void remove(String connection, MemberConnection place) {
-            if (connections.remove(connection, place)) {
-                place.release();
+        private void remove(String connection, MemberConnection entry) {
+            if (connections.remove(connection, entry)) {
+                entry.release();
                 onMembersChanged();
             }
         }

@@ -61,16 +61,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     private static final long REPORTED_LATE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /**
-     * How long a new leader treats unknown clients as alive. The slowest RocketMQ gRPC client sends a heartbeat every
-     * 30 s.
-     */
+    /** How long a new leader treats unknown clients as alive. RocketMQ gRPC heartbeats are up to 30 s apart. */
     public static final Duration NEW_LEADER_GRACE = Duration.ofSeconds(35);
 
-    /**
-     * The maximum number of tracked clients. Further clients are treated as dead, except shortly after a leader change,
-     * when all unknown clients count as alive.
-     */
+    /** Clients beyond this limit are not tracked, and count as dead after {@link #NEW_LEADER_GRACE}. */
     private static final int CLIENTS_MAX = 200_000;
 
     /**
@@ -85,10 +79,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      */
     private static final int LISTS_BYTES_MAX = 1 << 20;
 
-    /**
-     * The maximum number of invalid subscription filters that are shown to operators for one consumer group. The others
-     * appear once those are fixed.
-     */
+    /** The maximum number of invalid filters that operators see at once for one consumer group. */
     static final int INVALID_FILTERS_MAX = 20;
 
     private final LongSupplier nanoClock;
@@ -113,9 +104,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     private volatile long graceEndNanos;
     private volatile long ledSinceNanos;
-    /**
-     * The time at which this replica last reported its clients to the leader. Only one thread creates these reports.
-     */
+    /** When this replica last reported its clients to the leader. Only one thread creates these reports. */
     private long lastReportNanos;
 
     /**
@@ -136,18 +125,12 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     private static final class TrackedClient {
         volatile long lastSeenNanos;
-        /**
-         * The time of the client's last request to this replica. Activity that other replicas report does not update
-         * it.
-         */
+        /** The time of the client's last request to this replica, ignoring the reports of other replicas. */
         volatile long seenLocallyNanos;
 
         volatile boolean seenLocally;
         volatile boolean gone;
-        /**
-         * Whether the client is considered dead only because it lost its connection to this replica. It may still be
-         * using another replica.
-         */
+        /** Whether the client is gone only because it disconnected from this replica. It may be using another. */
         volatile boolean goneLocally;
 
         volatile ClientKind type = ClientKind.UNSPECIFIED;
@@ -155,10 +138,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         /** The client's subscriptions; empty if they are unknown. Written while holding this object's lock. */
         volatile Optional<TopicList> subscriptions = Optional.empty();
 
-        /**
-         * The topics that the client has announced to this replica for publishing. Written while holding this object's
-         * lock.
-         */
+        /** The topics that the client has announced here for publishing. Written under this object's lock. */
         volatile Optional<TopicList> publishTopics = Optional.empty();
 
         /** The topics that the client publishes to, as reported by another replica. */
@@ -172,29 +152,18 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         /** Whether the client was removed and its topic lists were released. Guarded by this. */
         boolean removed;
 
-        /**
-         * Whether the client's current type, consumer group and subscriptions still have to be reported to the leader.
-         */
+        /** Whether the leader has yet to be told the client's current type, consumer group and subscriptions. */
         volatile boolean needsReport = true;
 
-        /**
-         * The time of the client's last activity, as of the last full report about this client to the leader. A new
-         * full report is sent once the client has been active for long enough after that time.
-         */
+        /** The client's last activity as of its last full report, from which {@link #REPORT_REFRESH} counts. */
         volatile long reportedSeenNanos;
 
-        /**
-         * The connections on which the client's requests arrive. They are compared by identity; the list is copied on
-         * write.
-         */
+        /** The connections on which the client's requests arrive. Compared by identity, and copied on write. */
         volatile List<Object> connections = List.of();
 
         volatile long disconnectedNanos;
 
-        /**
-         * The rate at which this client receives messages; empty before the first message. Written while holding this
-         * object's lock.
-         */
+        /** The rate of received messages; empty before the first. Written under this object's lock. */
         volatile Optional<EventRateMeter> rate = Optional.empty();
 
         /** Returns whether the client has announced its type. Programs that only query routes never do. */
@@ -220,7 +189,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
      *     connection ends
      */
     public boolean touch(String clientId, Object connection) {
-        TrackedClient client = getAndTouch(clientId);
+        TrackedClient client = getOrAdd(clientId);
+        touch(client);
         if (client.hasConnection(connection)) {
             return false;
         }
@@ -264,10 +234,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return clientCountsByUser.getOrDefault(user, 0);
     }
 
-    /**
-     * Records that one of a client's connections has ended. If it was the last one, the client is considered dead
-     * unless it is active again soon.
-     */
+    /** Records the end of a connection. After a client's last one, {@link #DISCONNECTED_EXPIRY} applies. */
     public void onConnectionEnded(String clientId, Object connection) {
         TrackedClient client = clients.get(clientId);
         if (client == null || !client.hasConnection(connection)) {
@@ -292,13 +259,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     /** Records a direct or forwarded request of the client. This is on the hot path of every request. */
     public void touch(String clientId) {
-        getAndTouch(clientId);
-    }
-
-    private TrackedClient getAndTouch(String clientId) {
-        TrackedClient client = getOrAdd(clientId);
-        touch(client);
-        return client;
+        touch(getOrAdd(clientId));
     }
 
     private void touch(TrackedClient client) {
@@ -344,10 +305,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         }
     }
 
-    /**
-     * Replaces the client's list of subscribed or published topics. Lists are reference-counted, and this method takes
-     * over the caller's reference to the new list.
-     */
+    /** Replaces the subscribed or published topics, and takes over the caller's counted reference to the list. */
     private void setTopics(TrackedClient client, Optional<TopicList> list, boolean reads) {
         Optional<TopicList> unused = list;
         synchronized (client) {
@@ -382,10 +340,8 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         if (client != null) {
             Map<String, RawFilterExpression> written = new HashMap<>();
             topics.forEach(topic -> written.put(topic, RawFilterExpression.ALL));
-            setTopics(
-                    client,
-                    written.isEmpty() ? Optional.empty() : lists.acquire(ClientKey.user(clientId), written),
-                    false);
+            String user = ClientKey.user(clientId);
+            setTopics(client, written.isEmpty() ? Optional.empty() : lists.acquire(user, written), false);
         }
     }
 
@@ -440,14 +396,14 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         TrackedClient client = clients.get(clientId);
         if (client != null) {
             long nowNanos = nanoClock.getAsLong();
-            Optional<EventRateMeter> taking = client.rate;
-            if (taking.isEmpty()) {
+            Optional<EventRateMeter> meter = client.rate;
+            if (meter.isEmpty()) {
                 synchronized (client) {
-                    taking = client.rate.or(() -> Optional.of(new EventRateMeter(nowNanos)));
-                    client.rate = taking;
+                    meter = client.rate.or(() -> Optional.of(new EventRateMeter(nowNanos)));
+                    client.rate = meter;
                 }
             }
-            taking.get().add(messages, nowNanos);
+            meter.get().add(messages, nowNanos);
         }
     }
 
@@ -483,10 +439,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         goneListeners.add(listener);
     }
 
-    /**
-     * Returns the sorted client IDs of the consumer group's live members. On the leader, this includes those connected
-     * to other replicas.
-     */
+    /** Returns the sorted client IDs of the consumer group's live members. */
     public List<String> clientsOf(String group) {
         return keysOf(group).stream().map(ClientKey::clientId).toList();
     }
@@ -501,10 +454,10 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         SortedMap<String, SortedSet<String>> found = new TreeMap<>();
         clients.forEach((key, client) -> {
             if (client.type == ClientKind.PULL_CONSUMER && isAlive(client)) {
-                boolean told = client.subscriptions
+                boolean subscribed = client.subscriptions
                         .filter(list -> list.filters().containsKey(topic))
                         .isPresent();
-                if (told || hasProgress.test(client.group)) {
+                if (subscribed || hasProgress.test(client.group)) {
                     found.computeIfAbsent(client.group, first -> new TreeSet<>())
                             .add(ClientKey.clientId(key));
                 }
@@ -586,7 +539,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
                 client.library,
                 client.replica,
                 Duration.ofNanos(Math.max(0, nowNanos - client.lastSeenNanos)),
-                client.rate.map(taking -> taking.perSecond(nowNanos)).orElse(0.0),
+                client.rate.map(meter -> meter.perSecond(nowNanos)).orElse(0.0),
                 DepartureKind.NONE,
                 Duration.ZERO);
     }
@@ -604,10 +557,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         }
     }
 
-    /**
-     * Returns the number of live members of each consumer group. On the leader, this includes those connected to other
-     * replicas.
-     */
+    /** Returns the number of live members of each consumer group. */
     public Map<String, Integer> countByGroup() {
         Map<String, Integer> counts = new HashMap<>();
         clients.forEach((clientId, client) -> {
@@ -618,10 +568,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return counts;
     }
 
-    /**
-     * Returns the consumer groups that have a live client whose type and client library match the predicate. Each group
-     * is mapped to the user of one such client.
-     */
+    /** Maps each consumer group that has a matching live client to the user of one such client. */
     public Map<String, String> usersByGroup(BiPredicate<ClientKind, ClientLibraryInfo> matches) {
         Map<String, String> users = new HashMap<>();
         clients.forEach((key, client) -> {
@@ -632,26 +579,24 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         return users;
     }
 
-    /**
-     * Returns the subscriptions of each consumer group's live members. On the leader, this includes those connected to
-     * other replicas.
-     */
+    /** Returns the subscriptions of each consumer group's live members. */
     public Map<String, GroupSubscriptions> subscriptionsByGroup() {
-        Map<String, GroupSubscriptions> readings = new HashMap<>();
+        Map<String, GroupSubscriptions> byGroup = new HashMap<>();
         clients.forEach((clientId, client) -> {
             if (!client.group.isEmpty() && isAlive(client)) {
-                GroupSubscriptions reading = readings.computeIfAbsent(client.group, first -> new GroupSubscriptions());
-                client.subscriptions.ifPresentOrElse(reading::add, reading::markIncomplete);
+                GroupSubscriptions subscribedTopics =
+                        byGroup.computeIfAbsent(client.group, first -> new GroupSubscriptions());
+                client.subscriptions.ifPresentOrElse(subscribedTopics::add, subscribedTopics::markIncomplete);
             }
         });
-        return readings;
+        return byGroup;
     }
 
     /** Returns the consumer groups in which a live consumer has an invalid filter. */
     public Set<String> groupsWithInvalidFilter() {
-        Map<String, GroupSubscriptions> readings = subscriptionsByGroup();
-        readings.values().removeIf(reading -> !reading.hasInvalidFilter());
-        return readings.keySet();
+        Map<String, GroupSubscriptions> byGroup = subscriptionsByGroup();
+        byGroup.values().removeIf(subscribedTopics -> !subscribedTopics.hasInvalidFilter());
+        return byGroup.keySet();
     }
 
     /** A client's invalid filter expression for a topic. The client receives no messages from that topic. */
@@ -706,10 +651,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
         });
     }
 
-    /**
-     * Decides whether a disconnected client is gone, and notifies the listeners if so. Returns false while the client
-     * may still reconnect.
-     */
+    /** Marks a disconnected client as gone once it has expired. Returns false while it may still reconnect. */
     private boolean resolveDisconnect(String clientId, long nowNanos) {
         TrackedClient client = clients.get(clientId);
         // Do not declare the client dead if it has reconnected, or in two other cases. First, if it disconnected before
@@ -734,14 +676,15 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
 
     /** Merges another replica's report about its clients into this registry. */
     public void merge(ClientReport report) {
-        Function<String, List<String>> withId = report.getTellsUsers() ? List::of : keysById();
+        Function<String, List<String>> keysWithId = report.getTellsUsers() ? List::of : keysById();
         for (ClientSighting sighting : report.getSeenList()) {
-            withId.apply(ClientKey.of(sighting.getUser(), sighting.getClientId()))
+            keysWithId
+                    .apply(ClientKey.of(sighting.getUser(), sighting.getClientId()))
                     .forEach(key -> merge(key, sighting));
         }
         for (int i = 0; i < report.getGoneCount(); i++) {
             String user = i < report.getGoneUsersCount() ? report.getGoneUsers(i) : "";
-            withId.apply(ClientKey.of(user, report.getGone(i))).forEach(this::markGone);
+            keysWithId.apply(ClientKey.of(user, report.getGone(i))).forEach(this::markGone);
         }
     }
 
@@ -766,8 +709,7 @@ public final class ClientRegistry implements ClientActivityListener, ClientLiven
             client.gone = false;
             client.goneLocally = false;
         }
-        // A report without the client's type only says that the client was active. In that case, keep the details that
-        // are already known.
+        // A report without the client's type only says that the client was active, so keep the known details.
         if (sighting.getClientType() != ClientKind.UNSPECIFIED.number() && clients.get(key) == client) {
             client.type = ClientKind.ofNumber(sighting.getClientType()).orElse(ClientKind.UNSPECIFIED);
             client.group = sighting.getGroup();

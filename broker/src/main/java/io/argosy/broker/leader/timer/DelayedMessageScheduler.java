@@ -16,7 +16,6 @@ import io.argosy.broker.state.store.StoreClosedException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -37,27 +36,16 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DelayedMessageScheduler.class);
 
     private static final int SCAN_MAX = 8192;
-    /**
-     * The minimum number of due messages that one scan looks for. A minimum is needed because the scan size is
-     * estimated from the average message size, and the due messages may be much smaller than average.
-     */
+    /** The minimum scan size, because the due messages may be much smaller than the average that sizes a scan. */
     private static final int SCAN_MIN = 256;
 
     private static final long RETRY_MILLIS = 100;
-    /**
-     * A new leader postpones the delivery of delayed messages until it has compared its clock with the other replicas.
-     * This is the maximum number of postponements, which add up to two seconds.
-     */
+    /** How often a new leader postpones deliveries until its clock is compared with the others: 2 s in total. */
     private static final int CLOCK_CHECKS_MAX = 20;
-    /**
-     * The maximum interval between scans for due messages. A timer alone is not enough, because the wall clock may be
-     * adjusted.
-     */
+    /** The maximum interval between scans. A timer alone is not enough, because the wall clock may be adjusted. */
     private static final long RESCAN_MILLIS = 1000;
 
     private static final DueTicket BEGINNING = new DueTicket(0, 0);
-    private static final Comparator<DueTicket> ORDER =
-            Comparator.comparingLong(DueTicket::millis).thenComparingLong(DueTicket::ticket);
 
     private final CommandProposer proposer;
     private final LeadershipView leadership;
@@ -69,23 +57,15 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     private final ScheduledTaskThread timer;
 
     // The following fields are accessed only on the timer thread.
-    private final TreeSet<DueTicket> inFlight = new TreeSet<>(ORDER);
+    private final TreeSet<DueTicket> inFlight = new TreeSet<>();
     private final DelayedDeliveryPacer pacer;
-    /**
-     * The position, in order of delivery time, at which the next scan for due messages starts. All earlier messages are
-     * enqueued, being enqueued or unreadable.
-     */
+    /** Where the next scan starts. All messages that are due earlier are enqueued, being enqueued or unreadable. */
     private DueTicket scanStart = BEGINNING;
-    /**
-     * The earliest due message that could not be delivered, because the log entry that holds its body is unreadable.
-     */
+    /** The earliest due message whose log entry is unreadable. */
     private Optional<DueTicket> firstUnreadable = Optional.empty();
 
     private boolean rewindScheduled;
-    /**
-     * Whether the last attempt to move due messages into their queues has failed. If so, the next scan for due messages
-     * waits for the retry timer.
-     */
+    /** Whether the last proposal has failed, so that the next scan waits for the retry timer. */
     private boolean lastProposalRejected;
 
     private boolean leading;
@@ -158,7 +138,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
     }
 
     private void rewindTo(DueTicket earlier) {
-        if (ORDER.compare(earlier, scanStart) < 0) {
+        if (earlier.compareTo(scanStart) < 0) {
             scanStart = earlier;
         }
     }
@@ -167,8 +147,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         boolean leads = leadership.view().isLeader();
         if (leads != leading) {
             leading = leads;
-            // Scan from the beginning, because a snapshot may have added delayed messages without notifying this
-            // scheduler.
+            // A snapshot may have added delayed messages without notifying this scheduler.
             scanStart = BEGINNING;
             clockChecksLeft = CLOCK_CHECKS_MAX;
         }
@@ -218,23 +197,17 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         }
     }
 
-    /**
-     * Estimates how many due messages fit into the given number of bytes, so that a scan does not visit many more than
-     * can be enqueued now.
-     */
+    /** Estimates how many due messages fit, so that a scan does not visit many more than can be enqueued now. */
     private long messagesThatFit(long freeBytes) {
         PendingMessageTable.Totals totals = pendingTable.totals();
         long averageBytes = Math.max(0, totals.bytes()) / Math.max(1, totals.messages());
         return Math.max(SCAN_MIN, Math.min(SCAN_MAX, freeBytes / DelayedDeliveryPacer.costBytes(1, averageBytes)));
     }
 
-    /**
-     * Proposes to enqueue due messages, up to a total size of about {@code freeBytes}. Returns the first message that
-     * did not fit.
-     */
+    /** Proposes to enqueue about {@code freeBytes} of due messages. Returns the first that did not fit. */
     private Optional<DueTicket> enqueueDue(List<DueTicket> due, long freeBytes, long nowMillis) {
         PendingEnqueueBatcher releases = new PendingEnqueueBatcher(nowMillis, this::propose);
-        List<DueTicket> over = new ArrayList<>();
+        List<DueTicket> expired = new ArrayList<>();
         PendingMessageBodyReader reads = new PendingMessageBodyReader(pendingReader);
         Optional<DueTicket> left = Optional.empty();
         LongFunction<Optional<PendingMessage>> finder = pendingTable.cachingFinder();
@@ -268,7 +241,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             takenBytes += DelayedDeliveryPacer.costBytes(1, message.bytes().remaining());
             if (!message.isPending()) {
                 if (features.isOn(Feature.ATOMIC_SEND)) {
-                    over.add(next);
+                    expired.add(next);
                 } else {
                     propose(message.cancelCommand(nowMillis), List.of(next), 0);
                 }
@@ -277,7 +250,7 @@ public final class DelayedMessageScheduler implements AutoCloseable {
             releases.add(message);
         }
         releases.flush();
-        expireOutcomes(over, nowMillis);
+        expireOutcomes(expired, nowMillis);
         return left;
     }
 
@@ -299,10 +272,10 @@ public final class DelayedMessageScheduler implements AutoCloseable {
         scan();
     }
 
-    private void expireOutcomes(List<DueTicket> over, long nowMillis) {
-        if (!over.isEmpty()) {
-            List<Long> tickets = over.stream().map(DueTicket::ticket).toList();
-            propose(new ExpirePendingOutcomes(nowMillis, tickets), List.copyOf(over), 0);
+    private void expireOutcomes(List<DueTicket> expired, long nowMillis) {
+        if (!expired.isEmpty()) {
+            List<Long> tickets = expired.stream().map(DueTicket::ticket).toList();
+            propose(new ExpirePendingOutcomes(nowMillis, tickets), List.copyOf(expired), 0);
         }
     }
 

@@ -43,10 +43,7 @@ public final class TransactionResolver {
 
     private static final int ROUNDS_MAX = 4;
     private static final int ROUND_ENDS_MAX = 1024;
-    /**
-     * The maximum number of commits and rollbacks that wait to be proposed. Further ones are rejected, which happens
-     * while the log or the state machine is stalled.
-     */
+    /** Further commits and rollbacks are rejected, which happens while the log or the state machine is stalled. */
     private static final int QUEUED_MAX = 100_000;
 
     private static final Logger log = LoggerFactory.getLogger(TransactionResolver.class);
@@ -152,10 +149,7 @@ public final class TransactionResolver {
         }
     }
 
-    /**
-     * Tries to commit all transactional messages of one producer batch with a single log entry. If that does not commit
-     * every message, falls back to committing each transaction individually.
-     */
+    /** Tries to commit a producer's batch with one log entry, and otherwise commits each transaction separately. */
     private void commitWholeBatch(TicketRange run, ObjIntConsumer<EndResult> response, Runnable singly) {
         OptionalLong firstTicket = pendingTable.tickets().fromClient(run.firstTicket());
         Optional<CompactBatch> batch =
@@ -211,20 +205,14 @@ public final class TransactionResolver {
         new Round(ends).start();
     }
 
-    /**
-     * A batch of commits and rollbacks whose log entries are proposed together. Only a limited number of batches may be
-     * in flight. A batch counts as in flight until all its entries have been applied or have failed.
-     */
+    /** Commits and rollbacks that are proposed together. In flight until all its entries are applied or fail. */
     private final class Round {
 
         private final List<Decision> decisions;
         private final Map<Decision, List<Consumer<EndResult>>> pendingCallbacks;
         private final long nowMillis = clock.millis();
         private final PendingMessageBodyReader reads = new PendingMessageBodyReader(pendingReader);
-        /**
-         * The number of this batch's log entries that are neither applied nor failed yet. The count includes an extra 1
-         * while entries are still being proposed, so that it cannot reach zero early.
-         */
+        /** The unfinished log entries, plus 1 while entries are being proposed, so that it cannot reach 0 early. */
         private final AtomicInteger outstandingEntries = new AtomicInteger(1);
 
         Round(Map<Decision, List<Consumer<EndResult>>> ends) {
@@ -272,40 +260,31 @@ public final class TransactionResolver {
         private void respondAfterConfirmation(Decision decision) {
             outstandingEntries.incrementAndGet();
             var unused = proposer.confirmLeadership()
-                    .whenCompleteAsync(
-                            (index, failure) -> {
-                                try {
-                                    runSafely(decision, () -> {
-                                        // If the leadership is unconfirmed or the transaction exists by now, respond
-                                        // with NOT_LEADER so that the request is retried.
-                                        boolean comesAgain = failure != null
-                                                || find(decision).isPresent();
-                                        respond(
-                                                decision,
-                                                comesAgain ? EndResult.NOT_LEADER : EndResult.UNKNOWN_TRANSACTION);
-                                    });
-                                } finally {
-                                    onPartFinished();
-                                }
-                            },
-                            workers);
+                    .whenCompleteAsync((index, failure) -> onLeadershipChecked(decision, failure == null), workers);
+        }
+
+        private void onLeadershipChecked(Decision decision, boolean confirmed) {
+            try {
+                runSafely(decision, () -> {
+                    // NOT_LEADER makes the request be retried, which is also right if the transaction exists by now.
+                    boolean retry = !confirmed || find(decision).isPresent();
+                    respond(decision, retry ? EndResult.NOT_LEADER : EndResult.UNKNOWN_TRANSACTION);
+                });
+            } finally {
+                onPartFinished();
+            }
         }
 
         private Optional<PendingMessage> find(Decision decision) {
             return pendingTable.find(decision.ticket).filter(message -> message.topicId() == decision.topicId);
         }
 
-        /**
-         * Runs the task for one transaction. A failure is reported for that transaction only, so the others still get a
-         * response.
-         */
+        /** Reports a failure of the task for this transaction only, so that the others still get a response. */
         private void runSafely(Decision decision, Runnable task) {
             try {
                 task.run();
             } catch (PendingMessageReader.UnreadableException e) {
-                respond(
-                        decision,
-                        EndResult.UNREADABLE); // The error is logged once for the whole batch of transactions.
+                respond(decision, EndResult.UNREADABLE); // The error is logged once for the whole round.
             } catch (StoreClosedException e) {
                 respond(decision, EndResult.OUTCOME_UNKNOWN);
             } catch (RuntimeException e) {
@@ -322,8 +301,7 @@ public final class TransactionResolver {
         private void onOutcome(List<Decision> decisions, CommandProposer.Outcome<?> outcome) {
             try {
                 for (Decision decision : decisions) {
-                    // Another log entry may have committed or rolled back the transaction first, so read the outcome
-                    // from the state store.
+                    // Another log entry may have ended the transaction first, so read the outcome from the state store.
                     runSafely(
                             decision,
                             () -> respond(

@@ -42,11 +42,8 @@ final class MessageEventCollector {
 
     private static final int EVENTS_MAX = 2000;
 
-    /**
-     * The commit time of a log entry is estimated from a later event, such as a delivery. An estimate more than this
-     * long after the entry's own timestamp is too imprecise, and is not reported.
-     */
-    private static final long PROOF_MILLIS_MAX = 1000;
+    /** An estimated commit time more than this long after the entry's timestamp is too imprecise to report. */
+    private static final long COMMIT_DELAY_MILLIS_MAX = 1000;
 
     /** The events after which a consumer group is finished with a message, unless the group's offset is reset. */
     private static final Set<EventType> TERMINAL_EVENTS =
@@ -54,10 +51,7 @@ final class MessageEventCollector {
 
     private static final Lease NO_LEASE = new Lease(0, 0, 0, "", 0, false);
 
-    /**
-     * A consumer group and one queue position of the message. A message can have several positions, for example if it
-     * was copied to a dead-letter queue.
-     */
+    /** A consumer group and one of the message's queue positions, which may include a dead-letter queue. */
     record GroupPosition(String group, QueuePosition position) {}
 
     private final MessageSearch messages;
@@ -65,18 +59,12 @@ final class MessageEventCollector {
     private final List<Event> events = new ArrayList<>();
     private final Set<QueuePosition> positions = new HashSet<>();
     private final Map<QueuePosition, String> targetGroups = new HashMap<>();
-    /**
-     * The log entries that stored the message as a delayed or uncommitted transactional message. The key is the
-     * internal ID that the broker gave the message when it stored that entry.
-     */
+    /** The log entries that stored the message as a delayed or uncommitted transactional message, by ticket. */
     private final Map<Long, MessageLogOccurrence> pendingOccurrences = new HashMap<>();
 
     private final Map<GroupPosition, Lease> leases = new HashMap<>();
 
-    /**
-     * The index of the last log entry in which an operator changed a consumer group's offset. The key is the consumer
-     * group and the message's queue position.
-     */
+    /** The index of the last log entry in which an operator changed the consumer group's offset. */
     private final Map<GroupPosition, Long> lastResets = new HashMap<>();
 
     private final ProtoMessageValidator validator = new ProtoMessageValidator();
@@ -119,12 +107,12 @@ final class MessageEventCollector {
      * long after the entry's timestamp, because a replica that was down may have applied the entry minutes late.
      */
     private Event withCommitTime(Event event) {
-        LongStream taken = events.stream()
+        LongStream deliveryTimes = events.stream()
                 .filter(other ->
                         other.logIndex() > event.logIndex() && !other.group().isEmpty())
                 .mapToLong(Event::millis);
-        return event.withCommitTime(LongStream.concat(taken, event.committedMillis().stream())
-                .filter(proof -> proof >= event.millis() && proof - event.millis() <= PROOF_MILLIS_MAX)
+        return event.withCommitTime(LongStream.concat(deliveryTimes, event.committedMillis().stream())
+                .filter(estimate -> estimate >= event.millis() && estimate - event.millis() <= COMMIT_DELAY_MILLIS_MAX)
                 .min());
     }
 
@@ -142,16 +130,16 @@ final class MessageEventCollector {
         if (message.isEmpty()) {
             return;
         }
-        Set<Long> marks = new HashSet<>();
+        Set<Long> hashes = new HashSet<>();
         positions.forEach(position -> {
-            marks.add(SearchIndexHashes.ofPosition(position.topicId(), position.queueId(), position.offset()));
-            marks.add(SearchIndexHashes.ofQueue(position.topicId(), position.queueId()));
+            hashes.add(SearchIndexHashes.ofPosition(position.topicId(), position.queueId(), position.offset()));
+            hashes.add(SearchIndexHashes.ofQueue(position.topicId(), position.queueId()));
         });
-        pendingOccurrences.keySet().forEach(ticket -> marks.add(SearchIndexHashes.ofTicket(ticket)));
+        pendingOccurrences.keySet().forEach(ticket -> hashes.add(SearchIndexHashes.ofTicket(ticket)));
         complete &= scanner.entries(
                         Math.max(firstLogIndex, messages.firstIndex()),
                         last,
-                        part -> part.mightContainAny(marks),
+                        part -> part.mightContainAny(hashes),
                         entry -> {
                             onEntry(entry);
                             return events.size() < EVENTS_MAX;
@@ -160,10 +148,7 @@ final class MessageEventCollector {
         complete &= events.size() < EVENTS_MAX && scanner.reader().corruptCount() == 0;
     }
 
-    /**
-     * Returns whether the consumer group receives the copy of the message at this queue position. A copy that was
-     * resent from a dead-letter queue may be addressed to a single group.
-     */
+    /** Returns whether the consumer group receives this copy. A redriven copy may be for a single group. */
     boolean isVisibleToGroup(String group, QueuePosition position) {
         return targetGroups.getOrDefault(position, group).equals(group);
     }
@@ -185,14 +170,11 @@ final class MessageEventCollector {
         firstLogIndex = Math.min(firstLogIndex, occurrence.logIndex());
         if (occurrence.condition().isPresent()) {
             pendingOccurrences.put(occurrence.ticket(), occurrence.withoutBytes());
-            PendingReleaseCondition condition = occurrence.condition().get();
-            add(
-                    occurrence,
-                    condition instanceof PendingReleaseCondition.Time
-                            ? EventType.WAITS_FOR_TIME
-                            : EventType.WAITS_FOR_COMMIT,
-                    QueuePosition.NONE,
-                    condition instanceof PendingReleaseCondition.Time time ? time.millis() : 0);
+            if (occurrence.condition().get() instanceof PendingReleaseCondition.Time time) {
+                add(occurrence, EventType.WAITS_FOR_TIME, QueuePosition.NONE, time.millis());
+            } else {
+                add(occurrence, EventType.WAITS_FOR_COMMIT, QueuePosition.NONE, 0);
+            }
             return events.size() < EVENTS_MAX;
         }
         OptionalLong offset = messages.sources()
@@ -227,9 +209,9 @@ final class MessageEventCollector {
 
     private boolean wasRejected(LogEntry entry, AtomicSend atomic) {
         return atomic.targets().stream()
-                .filter(place -> place.count() > 0)
+                .filter(target -> target.count() > 0)
                 .findFirst()
-                .filter(place -> wasRejected(place.topicId(), place.queueId(), entry.index(), 0))
+                .filter(target -> wasRejected(target.topicId(), target.queueId(), entry.index(), 0))
                 .isPresent();
     }
 
@@ -378,10 +360,7 @@ final class MessageEventCollector {
         }
     }
 
-    /**
-     * Records that the consumer group skipped the message, unless it had already acknowledged, skipped or dead-lettered
-     * the message.
-     */
+    /** Records that the consumer group skipped the message, unless it had already finished with it. */
     private void onSkipped(LogEntry entry, GroupPosition reader) {
         // When an operator moves a consumer group forward in a FIFO queue, the log entry has two steps. It first resets
         // the offset back to the oldest in-flight message, and then moves it forward. The first step is internal, so
@@ -394,10 +373,7 @@ final class MessageEventCollector {
         }
     }
 
-    /**
-     * Returns the consumer group's last event for the message, up to and including the given log entry; empty if there
-     * is none.
-     */
+    /** Returns the consumer group's last event for the message, up to and including the given log entry. */
     private Optional<EventType> lastEventType(LogEntry entry, GroupPosition reader) {
         return events.stream()
                 .filter(event -> event.logIndex() <= entry.index() && reader.equals(groupPositionOf(event)))
@@ -414,24 +390,19 @@ final class MessageEventCollector {
             onSkipped(entry, reader);
         }
         Lease before = leases.put(reader, lease);
-        if (lease.isStale()
-                || (before == null
-                        && lease.clientId().isEmpty()
-                        && lease.failure().isEmpty())) {
+        boolean unassigned = lease.clientId().isEmpty();
+        if (lease.isStale() || (before == null && unassigned && lease.failure().isEmpty())) {
             return; // No consumer holds the message.
         }
         boolean same = before != null
                 && before.attempt() == lease.attempt()
                 && before.clientId().equals(lease.clientId());
-        if (same
-                && (before.visibleAtMillis() == lease.visibleAtMillis()
-                        || lease.clientId().isEmpty())) {
+        if (same && (before.visibleAtMillis() == lease.visibleAtMillis() || unassigned)) {
             return; // Not an event: the entry only confirms a delivery, or hides a message during a move.
         }
-        EventType type =
-                lease.clientId().isEmpty() || lease.visibleAtMillis() <= Command.timestampMillisOf(entry.payload())
-                        ? EventType.RETURNED
-                        : same ? EventType.EXTENDED : EventType.TAKEN;
+        EventType type = unassigned || lease.visibleAtMillis() <= Command.timestampMillisOf(entry.payload())
+                ? EventType.RETURNED
+                : same ? EventType.EXTENDED : EventType.TAKEN;
         add(entry, type, reader.position, reader.group, lease);
     }
 

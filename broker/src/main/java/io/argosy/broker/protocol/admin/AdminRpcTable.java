@@ -112,8 +112,7 @@ final class AdminRpcTable {
                 atLeader((request, call) -> ChangeSimulation.check(dependencies, clock, request, call)));
 
         UndeleteHandler deleted = new UndeleteHandler(dependencies, clock);
-        // The list of deleted resources is served by the leader, because a follower may not have applied the latest
-        // deletion yet.
+        // The leader serves this list, because a follower may not have applied the latest deletion yet.
         addUnaudited(AdminGrpc.getListDeletedMethod(), RequiredAccess.none(), atLeader(deleted::list));
         row(
                 AdminGrpc.getUndeleteTopicMethod(),
@@ -168,8 +167,7 @@ final class AdminRpcTable {
         addUnaudited(AdminGrpc.getListGroupsMethod(), RequiredAccess.none(), groups::listGroups);
         row(
                 AdminGrpc.getSeekGroupMethod(),
-                // Also requires the permission to describe the topic, because the response reveals the topic's start
-                // and end offsets.
+                // The response reveals the topic's start and end offsets, so it needs the permission to describe it.
                 RequiredAccess.permissions(request -> List.of(
                         group(request.getDryRun() ? Action.DESCRIBE : Action.MANAGE, request.getGroup()),
                         topic(Action.DESCRIBE, request.getTopic()))),
@@ -184,8 +182,7 @@ final class AdminRpcTable {
                 new MessageSearchCommands(dependencies.topics(), dependencies.messages(), changes.auditor());
         addUnaudited(
                 AdminGrpc.getFindMessagesMethod(),
-                // Searching by key, tag or SQL also requires the subscribe permission, because a match reveals message
-                // content.
+                // A match by key, tag or SQL reveals message content, so it needs the subscribe permission.
                 RequiredAccess.permissions(
                         request -> !request.getMessageId().isEmpty() || MessageSearchCommands.isInAllTopics(request)
                                 ? List.of()

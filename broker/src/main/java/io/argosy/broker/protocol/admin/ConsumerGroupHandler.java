@@ -6,9 +6,11 @@ import io.argosy.broker.leader.session.GroupSubscriptions;
 import io.argosy.broker.state.command.RetainedFilter;
 import io.argosy.broker.state.command.StoreConsumerFilters;
 import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.group.ConsumerGroupTable;
 import io.argosy.broker.state.group.ConsumerGroupViews.GroupView;
 import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
 import io.argosy.broker.state.group.GroupQueueKey;
+import io.argosy.broker.state.queue.QueueIndex;
 import io.argosy.broker.state.topic.TopicView;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ConsumerMode;
@@ -53,20 +55,26 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
 
     private static final int LEASE_HOLDERS_MAX = 20;
 
+    private ConsumerGroupTable groupTable() {
+        return dependencies.state().progress();
+    }
+
+    private Optional<Integer> topicId(String name) {
+        return dependencies.topics().topic(name).map(TopicView::topicId);
+    }
+
     void listGroups(ListGroupsRequest request, AdminCall<ListGroupsResponse> call) {
         AdminCaller operator = AdminCaller.current();
-        Map<String, GroupSubscriptions> readings =
+        Map<String, GroupSubscriptions> subscriptionsByGroup =
                 dependencies.leader().clients().subscriptionsByGroup();
-        SortedSet<String> all = new TreeSet<>(dependencies.state().progress().groups());
-        // Also list the consumer groups whose consumers sent an invalid filter. Such a group may have no stored state
-        // yet, and would otherwise be missing.
-        readings.forEach((name, reading) -> {
-            if (reading.hasInvalidFilter()) {
+        SortedSet<String> all = new TreeSet<>(groupTable().groups());
+        // A consumer group with an invalid filter may have no stored state yet.
+        subscriptionsByGroup.forEach((name, subscriptions) -> {
+            if (subscriptions.hasInvalidFilter()) {
                 all.add(name);
             }
         });
-        // Also list the consumer groups of connected remoting (TCP protocol) clients. A group in broadcast mode has no
-        // stored state, and would otherwise be missing.
+        // A remoting consumer group in broadcast mode has no stored state.
         all.addAll(dependencies.leader().remotingGroups().names());
         List<String> after = all.stream()
                 .filter(name -> name.compareTo(request.getAfter()) > 0)
@@ -79,9 +87,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
                 .addAllGroups(page)
                 .setMore(after.size() > page.size());
         for (String name : page) {
-            dependencies
-                    .state()
-                    .progress()
+            groupTable()
                     .settings(name)
                     .pause()
                     .filter(pause -> pause.untilMillis() > clock.millis())
@@ -97,14 +103,14 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         }
         call.runOnLeaderOr(
                 names,
-                () -> call.respond(
-                        response.addAllFigures(new TopicAndGroupStatistics(dependencies).ofGroups(page, readings))
-                                .setFiguresMillis(clock.millis())
-                                .build()));
+                () -> call.respond(response.addAllFigures(
+                                new TopicAndGroupStatistics(dependencies).ofGroups(page, subscriptionsByGroup))
+                        .setFiguresMillis(clock.millis())
+                        .build()));
     }
 
     void describeGroup(DescribeGroupRequest request, AdminCall<DescribeGroupResponse> call) {
-        if (dependencies.state().progress().group(request.getName()).isPresent()) {
+        if (groupTable().group(request.getName()).isPresent()) {
             describeAfterApply(request, call);
         } else {
             // The consumer group may be in use but not stored yet, because a consumer gets its first messages shortly
@@ -119,9 +125,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         Optional<ConsumerMode> mode = remoting.mode(request.getName());
         // A consumer group can exist without stored state: it may be in broadcast mode, where clients keep their own
         // offsets, or all its filters may have been rejected.
-        Optional<GroupView> found = dependencies
-                .state()
-                .progress()
+        Optional<GroupView> found = groupTable()
                 .group(request.getName())
                 .or(() -> rejected.isEmpty() && mode.isEmpty()
                         ? Optional.empty()
@@ -148,8 +152,8 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         MessageRedactionPolicy redaction = new MessageRedactionPolicy(AdminCaller.current(), dependencies.topics());
         CompletableFuture<List<FailingMessage>> failing = new FailingMessageReporter(
                         dependencies.consumeService().queueMessages(), this::topicName, redaction)
-                .describe(dependencies.state().progress().failingMessages(request.getName(), FAILING_OF_QUEUE_MAX));
-        response.addAllFailures(new FailureReasonCounter(dependencies.state().progress(), dependencies.topics())
+                .describe(groupTable().failingMessages(request.getName(), FAILING_OF_QUEUE_MAX));
+        response.addAllFailures(new FailureReasonCounter(groupTable(), dependencies.topics())
                 .countByReason(request.getName(), redaction));
         for (QueueView queue : found.get().queues()) {
             response.addQueues(GroupQueueInfo.newBuilder()
@@ -183,24 +187,17 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
 
     private long lastConsumedMillis(QueueView queue) {
         long offset = queue.base() - 1;
-        return offset < dependencies.state().queues().minOffset(queue.topicId(), queue.queueId())
+        QueueIndex queues = dependencies.state().queues();
+        return offset < queues.minOffset(queue.topicId(), queue.queueId())
                 ? 0
-                : dependencies
-                        .state()
-                        .queues()
-                        .millisAt(queue.topicId(), queue.queueId(), offset)
-                        .orElse(0);
+                : queues.millisAt(queue.topicId(), queue.queueId(), offset).orElse(0);
     }
 
     void dropFilter(DropFilterRequest request, AdminCall<DropFilterResponse> call) {
         String group = request.getGroup();
         String expression = request.getExpression().strip();
-        int topicId = dependencies
-                .topics()
-                .topic(request.getTopic())
-                .map(TopicView::topicId)
-                .orElse(0);
-        List<RetainedFilter> found = dependencies.state().progress().retainedFilters(group, topicId).stream()
+        int topicId = topicId(request.getTopic()).orElse(0);
+        List<RetainedFilter> found = groupTable().retainedFilters(group, topicId).stream()
                 .filter(kept -> kept.expression().strip().equals(expression))
                 .toList();
         boolean inUse = filters(group, request.getTopic()).stream()
@@ -232,7 +229,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
 
     void deleteGroup(DeleteGroupRequest request, AdminCall<DeleteGroupResponse> call) {
         String name = request.getName();
-        boolean stored = dependencies.state().progress().group(name).isPresent();
+        boolean stored = groupTable().group(name).isPresent();
         if (!stored && !dependencies.leader().noEffectExplainer().isRecordedAsBroadcast(name)) {
             call.end(noSuchGroup(name));
             return;
@@ -244,8 +241,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         dependencies.leader().remotingGroups().discardCommits(name, anyTopic -> true);
         dependencies.leader().noEffectExplainer().onGroupDeleted(name);
         if (!stored) {
-            // A consumer group in broadcast mode has no stored offsets. It is fully deleted by now, and there is
-            // nothing to keep for a later restore.
+            // A consumer group in broadcast mode has no stored offsets to keep for a later restore.
             call.end(AdminResponses.OK);
             return;
         }
@@ -272,10 +268,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
         return !clients.isEmpty() || rejectAfterFailover(dependencies, name, call);
     }
 
-    /**
-     * Rejects the request and returns true if the leader has just changed and may not know all members of the consumer
-     * group yet.
-     */
+    /** Rejects the request and returns true if a new leader may not know all of the consumer group's members yet. */
     private static boolean rejectAfterFailover(AdminDependencies dependencies, String name, AdminCall<?> call) {
         return call.failsPrecondition(dependencies.leader().noEffectExplainer().failoverProblem(name));
     }
@@ -288,24 +281,21 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
     }
 
     private void deleteOffsetsAfterApply(String group, String topic, AdminCall<ForgetTopicResponse> call) {
-        Optional<GroupView> found = dependencies.state().progress().group(group);
+        Optional<GroupView> found = groupTable().group(group);
         if (found.isEmpty()) {
             call.end(noSuchGroup(group));
             return;
         }
-        Optional<Integer> topicId = dependencies
-                .topics()
-                .topic(topic)
-                .map(TopicView::topicId)
-                .filter(id -> found.get().queues().stream().anyMatch(queue -> queue.topicId() == id));
+        Optional<Integer> topicId =
+                topicId(topic).filter(id -> found.get().queues().stream().anyMatch(queue -> queue.topicId() == id));
         if (topicId.isEmpty()) {
             call.end(AdminResponses.notFound("consumer group " + group + " has not consumed from topic " + topic
                     + "; run 'argosy group describe' to list its topics"));
             return;
         }
-        GroupSubscriptions reading =
+        GroupSubscriptions subscriptions =
                 dependencies.leader().clients().subscriptionsByGroup().get(group);
-        if (reading != null && reading.subscribesTo(topic)) {
+        if (subscriptions != null && subscriptions.subscribesTo(topic)) {
             call.end(AdminResponses.failedPrecondition("consumer group " + group + " is still reading topic " + topic
                     + ": stop its consumers first. A killed consumer is considered connected for up to 2 minutes"));
             return;
@@ -357,8 +347,7 @@ record ConsumerGroupHandler(AdminDependencies dependencies, InstantSource clock)
     }
 
     private List<GroupFilter> filters(GroupView group) {
-        // Include the subscribed topics as well as those with stored offsets, because broadcasting consumers store no
-        // offsets.
+        // Include the subscribed topics, because broadcasting consumers store no offsets.
         Stream<Integer> subscribed = dependencies.leader().remotingGroups().topics(group.name()).stream()
                 .flatMap(name -> dependencies.topics().topic(name).stream())
                 .map(TopicView::topicId);

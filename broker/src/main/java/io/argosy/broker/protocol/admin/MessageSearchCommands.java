@@ -54,10 +54,7 @@ final class MessageSearchCommands {
     private static final class SearchLimiter {
         private final Semaphore searchPermits;
 
-        /**
-         * Lets one further search wait when the limit on concurrent searches is reached. Waiting is worthwhile because
-         * most searches are short.
-         */
+        /** Lets one further search wait at the limit, because most searches are short. */
         private final Semaphore waitPermits = new Semaphore(1);
 
         SearchLimiter(int searchPermits) {
@@ -88,21 +85,14 @@ final class MessageSearchCommands {
 
     private final SearchLimiter clusterSecretLimiter = new SearchLimiter(2);
 
-    /**
-     * Limits the concurrent searches of all users together. A single user can occupy at most two of these three slots,
-     * and so cannot block all other users.
-     */
+    /** Limits the searches of all users together. One user can occupy at most two slots, and so cannot block all. */
     private final SearchLimiter userLimiter = new SearchLimiter(3);
 
     private final TopicCatalog topics;
     private final AdminDependencies.MessageLookup messages;
     private final AccessAuditor auditor;
 
-    /**
-     * Creates the handler.
-     *
-     * @param auditor records in the audit log which caller reads which topic
-     */
+    /** @param auditor records in the audit log which caller reads which topic */
     MessageSearchCommands(TopicCatalog topics, AdminDependencies.MessageLookup messages, AccessAuditor auditor) {
         this.auditor = auditor;
         this.topics = topics;
@@ -138,18 +128,12 @@ final class MessageSearchCommands {
         });
     }
 
-    /**
-     * Returns whether the request searches all topics by key. Such a search needs no permission, because it covers only
-     * topics that the caller may read.
-     */
+    /** A search of all topics by key needs no permission, because it covers only those that the caller may read. */
     static boolean isInAllTopics(FindMessagesRequest request) {
         return request.getTopic().isEmpty() && !request.getKey().isEmpty();
     }
 
-    /**
-     * Returns the topics that the caller may read. Other topics are excluded before the search, so that limits and
-     * paging reveal nothing about them.
-     */
+    /** Other topics are excluded before the search, so that limits and paging reveal nothing about them. */
     private Set<Integer> readableTopics() {
         MessageRedactionPolicy redaction = new MessageRedactionPolicy(AdminCaller.current(), topics);
         return topics.all().stream()
@@ -166,10 +150,7 @@ final class MessageSearchCommands {
         return AdminCaller.current().isUser() && !idOrKey.isEmpty();
     }
 
-    /**
-     * Returns the request's filter. A search by ID ignores the filter, because a match would reveal the message's
-     * content.
-     */
+    /** A search by ID ignores the filter, because a match would reveal the message's content. */
     private static MessageFilter filter(FindMessagesRequest request) {
         if (!request.getMessageId().isEmpty()) {
             return MessageFilter.ofTags("");
@@ -192,10 +173,7 @@ final class MessageSearchCommands {
         });
     }
 
-    /**
-     * Adds the search hits that the caller may see to the response. Other hits are omitted, so that a search by ID
-     * cannot reveal other users' topics.
-     */
+    /** Adds only the hits that the caller may see, so that a search by ID cannot reveal other users' topics. */
     private void add(List<MessageSearchHit> found, FindMessagesResponse.Builder response) {
         if (found.isEmpty()) {
             return;
@@ -214,10 +192,7 @@ final class MessageSearchCommands {
         read.forEach(topic -> auditor.recordRead(operator.toProto(), topic));
     }
 
-    /**
-     * Adds the part of a message's history that the caller may see to the response. Access to the message is decided by
-     * the caller's permissions on the topic to which it was first sent.
-     */
+    /** Adds the history that the caller may see. The permissions on the message's original topic decide access. */
     private void addHistory(MessageHistory history, ExplainMessageResponse.Builder response) {
         Optional<MessageHistory.QueuePosition> origin = Stream.concat(
                         history.events().stream().map(MessageHistory.Event::position),
@@ -232,11 +207,11 @@ final class MessageSearchCommands {
         if (!redaction.canSee(topicId)) {
             return; // Respond as if the message did not exist.
         }
-        Optional<AccessPermission> lacks = redaction.missingReadPermission(topicId);
-        lacks.ifPresent(permission -> response.setLacks(permission.toString()));
+        Optional<AccessPermission> missing = redaction.missingReadPermission(topicId);
+        missing.ifPresent(permission -> response.setLacks(permission.toString()));
         history.message()
-                .ifPresent(message -> response.setMessage(MessageRedactionPolicy.redacted(message, lacks.isEmpty())));
-        if (history.message().isPresent() && lacks.isEmpty()) {
+                .ifPresent(message -> response.setMessage(MessageRedactionPolicy.redacted(message, missing.isEmpty())));
+        if (history.message().isPresent() && missing.isEmpty()) {
             auditor.recordRead(operator.toProto(), redaction.storedName(topicId));
         }
         Predicate<MessageHistory.QueuePosition> seen = position -> redaction.canSee(position.topicId());
@@ -246,22 +221,22 @@ final class MessageSearchCommands {
                 .filter(event -> event.group().isEmpty() || operator.canSeeGroup(event.group()))
                 .forEach(event -> response.addEvents(toProto(event, redaction)));
         history.groupStatuses().stream()
-                .filter(fate -> seen.test(fate.position()) && operator.canSeeGroup(fate.group()))
-                .forEach(fate -> response.addFates(toProto(fate)));
+                .filter(groupStatus -> seen.test(groupStatus.position()) && operator.canSeeGroup(groupStatus.group()))
+                .forEach(groupStatus -> response.addFates(toProto(groupStatus)));
     }
 
     private <T> void respond(
             StreamObserver<T> responses,
             Consumer<AdminStatus> status,
             Supplier<T> response,
-            Supplier<AdminStatus> question) {
+            Supplier<AdminStatus> search) {
         SearchLimiter limiter = AdminCaller.current().isUser() ? userLimiter : clusterSecretLimiter;
         if (!limiter.acquire()) {
             responses.onError(busyError("this replica is busy with other searches: try again in a moment"));
             return;
         }
         try {
-            status.accept(runSearch(question));
+            status.accept(runSearch(search));
         } catch (NotCommittedException e) {
             log.debug("the log is being replaced", e);
             responses.onError(busyError("this replica is copying its log from another replica: try again in a moment"));
@@ -280,9 +255,9 @@ final class MessageSearchCommands {
         return Status.RESOURCE_EXHAUSTED.withDescription(reason).asRuntimeException();
     }
 
-    private static AdminStatus runSearch(Supplier<AdminStatus> question) {
+    private static AdminStatus runSearch(Supplier<AdminStatus> search) {
         try {
-            return question.get();
+            return search.get();
         } catch (NotCommittedException | StatusRuntimeException | StoreClosedException e) {
             throw e;
         } catch (IllegalFilterException | IllegalArgumentException e) {
@@ -294,20 +269,20 @@ final class MessageSearchCommands {
     }
 
     private FoundMessage toFoundMessage(MessageSearchHit message, MessageRedactionPolicy redaction) {
-        Optional<AccessPermission> lacks = redaction.missingReadPermission(message.topicId());
+        Optional<AccessPermission> missing = redaction.missingReadPermission(message.topicId());
         FoundMessage.Builder found = FoundMessage.newBuilder()
-                .setMessage(MessageRedactionPolicy.redacted(message.bytes(), lacks.isEmpty()))
+                .setMessage(MessageRedactionPolicy.redacted(message.bytes(), missing.isEmpty()))
                 .setTopic(topics.nameOf(message.topicId()))
                 .setQueueId(message.queueId())
                 .setStoredMillis(message.storedMillis());
-        lacks.ifPresent(permission -> found.setLacks(permission.toString()));
+        missing.ifPresent(permission -> found.setLacks(permission.toString()));
         message.offset().ifPresent(found::setOffset);
         message.dueMillis().ifPresent(found::setDueMillis);
         return found.build();
     }
 
     private LifeEvent toProto(MessageHistory.Event event, MessageRedactionPolicy redaction) {
-        LifeEvent.Builder told = LifeEvent.newBuilder()
+        LifeEvent.Builder builder = LifeEvent.newBuilder()
                 .setWhat(event.type().name())
                 .setMillis(event.millis())
                 .setLogIndex(event.logIndex())
@@ -320,33 +295,33 @@ final class MessageSearchCommands {
                 .setReason(event.reason())
                 .setLast(event.lastAttempt());
         if (redaction.canReadFailures(event.position().topicId(), event.group())) {
-            told.setFailure(event.failure());
+            builder.setFailure(event.failure());
         }
-        event.destination().ifPresent(position -> told.setTo(toProto(position)));
-        event.committedMillis().ifPresent(told::setCommittedMillis);
-        return told.build();
+        event.destination().ifPresent(position -> builder.setTo(toProto(position)));
+        event.committedMillis().ifPresent(builder::setCommittedMillis);
+        return builder.build();
     }
 
-    private MessageFate toProto(MessageHistory.GroupStatus fate) {
+    private MessageFate toProto(MessageHistory.GroupStatus groupStatus) {
         return MessageFate.newBuilder()
-                .setGroup(fate.group())
-                .setPlace(toProto(fate.position()))
-                .setState(fate.state().name())
-                .setAttempts(fate.attempts())
-                .setClient(fate.client())
-                .setUntilMillis(fate.untilMillis())
-                .addAllFilters(fate.filters())
-                .setLast(fate.lastAttempt())
+                .setGroup(groupStatus.group())
+                .setPlace(toProto(groupStatus.position()))
+                .setState(groupStatus.state().name())
+                .setAttempts(groupStatus.attempts())
+                .setClient(groupStatus.client())
+                .setUntilMillis(groupStatus.untilMillis())
+                .addAllFilters(groupStatus.filters())
+                .setLast(groupStatus.lastAttempt())
                 .build();
     }
 
     private MessagePlace toProto(MessageHistory.QueuePosition position) {
-        MessagePlace.Builder told = MessagePlace.newBuilder()
+        MessagePlace.Builder builder = MessagePlace.newBuilder()
                 .setTopic(topics.nameOf(position.topicId()))
                 .setQueueId(position.queueId());
         if (position.offset() >= 0) {
-            told.setOffset(position.offset());
+            builder.setOffset(position.offset());
         }
-        return told.build();
+        return builder.build();
     }
 }

@@ -49,10 +49,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
-/**
- * Handles the admin requests that create, alter, delete, list and describe topics, or extend (spread) a topic to
- * another broker group.
- */
+/** Handles the admin requests that create, alter, delete, list, describe and spread topics. */
 record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
 
     /**
@@ -116,18 +113,9 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         boolean chosen =
                 request.getRetentionMillis() != 0 || whenFull != FullLogPolicy.DELETE_OLDEST || reserve.isPresent();
         long changedMillis = chosen ? call.changeTime(SettingsTimestamp.CREATION, clock.millis()) : 0;
-        call.propose(
-                new CreateTopic(
-                        clock.millis(),
-                        request.getName(),
-                        queueCount,
-                        retention,
-                        whenFull,
-                        type,
-                        changedMillis,
-                        reserve),
-                TopicCommandOutcome.class,
-                this::createResponse);
+        var command = new CreateTopic(
+                clock.millis(), request.getName(), queueCount, retention, whenFull, type, changedMillis, reserve);
+        call.propose(command, TopicCommandOutcome.class, this::createResponse);
     }
 
     void spreadTopic(SpreadTopicRequest request, AdminCall<CreateTopicResponse> call) {
@@ -326,36 +314,29 @@ record TopicHandler(AdminDependencies dependencies, InstantSource clock) {
         long now = clock.millis();
         long untilMillis = call.restorableUntil(request.getForGood(), now);
         call.propose(new DeleteTopic(now, request.getName(), untilMillis), TopicCommandOutcome.class, outcome -> {
+            DeleteTopicResponse.Builder response = DeleteTopicResponse.newBuilder();
             if (outcome instanceof TopicCommandOutcome.Deleted) {
                 dependencies.quotas().release(Resource.TOPIC, request.getName());
+                response.setStatus(AdminResponses.OK).setUntilMillis(untilMillis);
+            } else {
+                response.setStatus(failure(outcome));
             }
-            return deleted(outcome, untilMillis);
+            return response.build();
         });
-    }
-
-    private DeleteTopicResponse deleted(TopicCommandOutcome outcome, long untilMillis) {
-        DeleteTopicResponse.Builder response = DeleteTopicResponse.newBuilder();
-        return outcome instanceof TopicCommandOutcome.Deleted
-                ? response.setStatus(AdminResponses.OK)
-                        .setUntilMillis(untilMillis)
-                        .build()
-                : response.setStatus(failure(outcome)).build();
     }
 
     void listTopics(ListTopicsRequest request, AdminCall<ListTopicsResponse> call) {
         AdminCaller operator = AdminCaller.current();
+        int pageSize = AdminResponses.pageSize(request.getLimit());
         List<TopicView> after = dependencies.topics().all().stream()
                 .filter(topic -> topic.name().compareTo(request.getAfter()) > 0)
                 .filter(topic -> operator.canSeeTopic(topic.name()))
-                .limit(AdminResponses.pageSize(request.getLimit()) + 1L)
+                .limit(pageSize + 1L)
                 .toList();
-        ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder()
-                .setStatus(AdminResponses.OK)
-                .setMore(after.size() > AdminResponses.pageSize(request.getLimit()));
-        List<TopicView> page = after.subList(0, Math.min(after.size(), AdminResponses.pageSize(request.getLimit())));
-        page.stream()
-                .map(topic -> AdminResponses.toProto(topic, clock.millis()))
-                .forEach(response::addTopics);
+        ListTopicsResponse.Builder response =
+                ListTopicsResponse.newBuilder().setStatus(AdminResponses.OK).setMore(after.size() > pageSize);
+        List<TopicView> page = after.subList(0, Math.min(after.size(), pageSize));
+        page.forEach(topic -> response.addTopics(AdminResponses.toProto(topic, clock.millis())));
         ListTopicsResponse settings = response.build();
         if (!request.getFigures()) {
             call.respond(settings);

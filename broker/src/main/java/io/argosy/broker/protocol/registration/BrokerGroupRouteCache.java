@@ -49,19 +49,13 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
 
     private static final Logger log = LoggerFactory.getLogger(BrokerGroupRouteCache.class);
 
-    /**
-     * The maximum size of a name server's response. It equals the largest registration that a name server accepts from
-     * a broker.
-     */
+    /** The maximum size of a name server's response, which equals that of a broker's registration. */
     private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
     /** The request timeout, which bounds how long a topic's first send waits for an unresponsive name server. */
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-    /**
-     * The interval at which a failed request for routes is retried, until a name server has responded for the first
-     * time.
-     */
+    /** The retry interval until a name server has responded for the first time. */
     private static final long INITIAL_RETRY_MILLIS = 200;
 
     private final String ownGroup;
@@ -134,18 +128,12 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                 .toList());
     }
 
-    /**
-     * Returns the name server's view of this broker group, or empty if the group is not registered or no name server
-     * has responded.
-     */
+    /** Returns a name server's view of this broker group; empty if it is unregistered or none has responded. */
     public Optional<BrokerGroup> ownRoute() {
         return ownRoute;
     }
 
-    /**
-     * Returns a number that changes whenever the given replica of this broker group restarts, or 0 if no name server
-     * has reported the replica.
-     */
+    /** Returns a number that changes when the replica restarts; 0 if no name server has reported the replica. */
     public long process(int replicaId) {
         return ownRoute.stream()
                 .flatMap(group -> group.replicas().stream())
@@ -181,14 +169,14 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     /** Returns the topic's locations in other broker groups, sorted by group name. */
     @Override
     public List<TopicQueues> placements(String topic) {
-        List<TopicQueues> places = new ArrayList<>();
+        List<TopicQueues> placements = new ArrayList<>();
         for (CachedGroup group : cachedGroups.values()) {
             TopicRoute route = group.topics.get(topic);
             if (route != null) {
-                places.add(TopicQueues.of(group.group, route));
+                placements.add(TopicQueues.of(group.group, route));
             }
         }
-        return places;
+        return placements;
     }
 
     @Override
@@ -206,10 +194,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         refresh(() -> listener.accept(checkCreation(topic)));
     }
 
-    /**
-     * Runs the task after the next name server request succeeds or fails, or immediately if no name server is
-     * configured.
-     */
+    /** Runs the task after the next name server request succeeds or fails, or at once without name servers. */
     public void refresh(Runnable task) {
         if (nameServers.isEmpty()) {
             task.run();
@@ -217,8 +202,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
         }
         thread.execute(() -> {
             callbacks.add(task);
-            // If a request to the name server is already in flight, its response may be too old for this task. The task
-            // then waits for the next request.
+            // The response to a request in flight may be too old, so the task then waits for the next request.
             if (!requestInFlight) {
                 fetch();
             }
@@ -226,10 +210,12 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
     }
 
     private Optional<String> checkCreation(String topic) {
-        List<TopicQueues> places = placements(topic);
-        if (!places.isEmpty()) {
+        List<TopicQueues> placements = placements(topic);
+        if (!placements.isEmpty()) {
             return Optional.of("it is hosted on broker group "
-                    + places.stream().map(place -> name(place.group())).collect(Collectors.joining(", "))
+                    + placements.stream()
+                            .map(placement -> name(placement.group()))
+                            .collect(Collectors.joining(", "))
                     + ": refresh its route");
         }
         Optional<String> lastSeenIn = fifoTopics.brokerGroupOf(topic);
@@ -247,10 +233,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                 .map(group -> "it is being created in broker group " + name(group) + ": refresh its route");
     }
 
-    /**
-     * Returns a stand-in description of this broker group that contains only this replica. It is used until a name
-     * server reports the real one.
-     */
+    /** Describes this broker group with only this replica, until a name server reports the real one. */
     private BrokerGroup placeholderGroup() {
         List<Replica> onlySelf = List.of(new Replica(selfId, "", 0, "", true));
         return new BrokerGroup(ownGroup, Optional.empty(), 0, Optional.empty(), onlySelf, Optional.of(1));
@@ -295,10 +278,7 @@ public final class BrokerGroupRouteCache implements TopicAutoCreateGuard, AutoCl
                 }));
     }
 
-    /**
-     * Runs a task that has waited for fresh routes. An exception is only logged, so that the other waiting tasks still
-     * run.
-     */
+    /** Only logs an exception, so that the other waiting tasks still run. */
     private static void runCallback(Runnable task) {
         try {
             task.run();

@@ -61,29 +61,18 @@ final class PullAndOffsetHandler {
     private static final int SUSPEND_FLAG = 2;
     private static final int SUBSCRIPTION_FLAG = 4;
 
-    /**
-     * How long the empty response is delayed when a consumer pulls from a topic that does not exist yet. Without the
-     * delay, consumers would poll in a tight loop.
-     */
+    /** The delay of the empty response for a topic that does not exist yet, which prevents a tight polling loop. */
     private static final long NO_TOPIC_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * How long the empty response is delayed when a consumer pulls from a retry topic that does not exist yet. This
-     * adds no latency, because a retried message is delayed for longer anyway.
-     */
+    /** The same delay for a retry topic. It adds no latency, because a retried message is delayed for longer. */
     private static final long NO_RETRIES_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /**
-     * If this replica does not know a consumer's filter, it redirects the pull to another replica after this delay. The
-     * delay prevents a tight loop while no replica knows the filter.
-     */
+    /** The delay before redirecting a pull with an unknown filter. Prevents a tight loop if no replica knows it. */
     private static final long REDIRECT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final String SQL = "SQL92";
 
-    /**
-     * The stand-in consumer group for reading a message when the request names none. No offsets are committed for it.
-     */
+    /** The consumer group for reading a message when the request names none. No offsets are committed for it. */
     static final String TOOLS_GROUP = "TOOLS_CONSUMER";
 
     private final int selfId;
@@ -143,10 +132,7 @@ final class PullAndOffsetHandler {
         read(request, pull, wait.plusSeconds(10), result -> onPulled(request, topic, offset, result));
     }
 
-    /**
-     * Pulls messages through the broker API. If the API rejects the pull, the action gets an empty result that carries
-     * the error.
-     */
+    /** Pulls through the broker API. After a rejection, the action gets an empty result that carries the error. */
     private static void read(RemotingRequest request, PullRequest pull, Duration timeout, Consumer<PullResult> action) {
         Consumer<BrokerError> onError =
                 error -> action.accept(PullResult.empty(error.code(), error.text(), pull.offset()));
@@ -175,14 +161,13 @@ final class PullAndOffsetHandler {
         if ((flag & SUBSCRIPTION_FLAG) != 0) {
             return RemotingClientSessions.filter(request.textOr("subscription", "*"), type);
         }
-        Optional<SubscriptionVersions> outdated = RemotingClientSessions.of(request)
-                .versions(group)
+        RemotingClientSessions sessions = RemotingClientSessions.of(request);
+        Optional<SubscriptionVersions> outdated = sessions.versions(group)
                 .filter(versions -> versions.isOutdated(topic, request.numberOr("subVersion", 0)));
         // If this consumer's filter is unknown, borrow one from another member of its consumer group, but only for SQL.
         // A borrowed tag filter could skip messages that this consumer wants.
-        Optional<RawFilterExpression> known = type.equals(SQL)
-                ? RemotingClientSessions.of(request).filter(request, group, topic)
-                : RemotingClientSessions.of(request).subscribedFilter(group, topic);
+        Optional<RawFilterExpression> known =
+                type.equals(SQL) ? sessions.filter(request, group, topic) : sessions.subscribedFilter(group, topic);
         if (known.isEmpty() && type.equals(SQL)) {
             throw new RejectedException(
                     RemotingResponseCode.NO_SUBSCRIPTION,
@@ -194,12 +179,11 @@ final class PullAndOffsetHandler {
                     RemotingResponseCode.SUBSCRIPTION_OUTDATED,
                     "this server has not yet received the consumer's latest SQL filter");
         }
-        // If the consumer's tag filter is unknown or outdated, return all messages. That is safe, because clients also
-        // apply tag filters themselves.
+        // An unknown or outdated tag filter can safely pass all messages, because clients also apply it themselves.
         return known.filter(current -> outdated.isEmpty()).orElse(RawFilterExpression.ALL);
     }
 
-    private void onPulled(RemotingRequest request, String topic, long asked, PullResult result) {
+    private void onPulled(RemotingRequest request, String topic, long requested, PullResult result) {
         long next = result.nextOffset();
         List<ByteString> messages = new ArrayList<>();
         ResponseDecompressor bodies = new ResponseDecompressor(request);
@@ -222,14 +206,17 @@ final class PullAndOffsetHandler {
         BrokerError error = result.error().get();
         switch (error.code()) {
             case MESSAGE_NOT_FOUND ->
-                respond(request, next > asked ? RemotingResponseCode.FILTERED : RemotingResponseCode.NO_MESSAGE, next);
+                respond(
+                        request,
+                        next > requested ? RemotingResponseCode.FILTERED : RemotingResponseCode.NO_MESSAGE,
+                        next);
             case OFFSET_NOT_FOUND -> respondOutOfRange(request, next);
             case TOPIC_NOT_FOUND -> {
                 if (canBeAutoCreated(request, topic)) {
                     long delayNanos =
                             RemotingMessageCodec.isRetryTopic(topic) ? NO_RETRIES_NANOS : NO_TOPIC_DELAY_NANOS;
                     request.connection.schedule(
-                            delayNanos, () -> respond(request, RemotingResponseCode.NO_MESSAGE, asked));
+                            delayNanos, () -> respond(request, RemotingResponseCode.NO_MESSAGE, requested));
                 } else {
                     RemotingApiCall.reject(request, error);
                 }
@@ -300,29 +287,26 @@ final class PullAndOffsetHandler {
     private int nextReplica(RemotingRequest request, int queueId) {
         RemotingConnection connection = request.connection;
         boolean here = !connection.isClosing() && !needsHeartbeat(request);
-        List<Replica> living = routes.localGroups().stream()
+        List<Replica> available = routes.localGroups().stream()
                 .findFirst()
                 .map(group -> group.replicas().stream()
                         .filter(replica ->
                                 RemotingRouteHandler.isAvailable(group, replica) && (here || replica.id() != selfId))
                         .toList())
                 .orElse(List.of());
-        if (living.isEmpty()) {
+        if (available.isEmpty()) {
             return 0;
         }
-        int turn = living.get(Math.floorMod(queueId, living.size())).id();
-        boolean mayStay = turn != selfId && living.stream().anyMatch(replica -> replica.id() == selfId);
-        return mayStay && RemotingClientSessions.of(request).redirects.shouldDelayRedirect(turn, clock.millis())
+        int preferred = available.get(Math.floorMod(queueId, available.size())).id();
+        boolean mayStay = preferred != selfId && available.stream().anyMatch(replica -> replica.id() == selfId);
+        return mayStay && RemotingClientSessions.of(request).redirects.shouldDelayRedirect(preferred, clock.millis())
                 ? selfId
-                : turn;
+                : preferred;
     }
 
     // ---- offsets ----
 
-    /**
-     * Responds with the consumer group's committed offset, or with {@link RemotingResponseCode#NOT_FOUND} if it
-     * certainly has none.
-     */
+    /** Responds with the committed offset, or {@link RemotingResponseCode#NOT_FOUND} if there certainly is none. */
     void queryCommitted(RemotingRequest request) {
         pendingCommits.afterCommit(request, () -> readCommitted(request));
     }
@@ -352,18 +336,12 @@ final class PullAndOffsetHandler {
         });
     }
 
-    /**
-     * Looks up a consumer group's committed offset in a queue. A missing topic yields offset 0, and unexpected errors
-     * fail the request.
-     *
-     * @param response receives the offset, or -1 if the group has none
-     */
+    /** Looks up a committed offset: -1 if there is none, and 0 for a missing topic. Other errors fail the request. */
     private void offset(RemotingRequest request, GroupQueue queue, LongConsumer response) {
         Consumer<BrokerError> onError = error -> {
             switch (error.code()) {
                 case OFFSET_NOT_FOUND -> response.accept(-1);
-                // The topic does not exist yet. Report offset 0, so that the consumer later reads it from its first
-                // message.
+                // The consumer must read a topic that does not exist yet from its first message.
                 case TOPIC_NOT_FOUND -> response.accept(0);
                 default -> request.fail(error.text());
             }
@@ -380,8 +358,7 @@ final class PullAndOffsetHandler {
 
     private static void commitOffset(RemotingRequest request, GroupQueue queue, long offset, Runnable done) {
         Consumer<BrokerError> onError = error -> {
-            // A missing topic is not an error, because consumers commit offsets for their consumer group's retry topic
-            // before it exists.
+            // Consumers commit offsets for their consumer group's retry topic before it exists.
             if (error.code() == ErrorCode.TOPIC_NOT_FOUND) {
                 done.run();
             } else {

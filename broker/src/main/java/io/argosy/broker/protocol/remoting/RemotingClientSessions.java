@@ -80,10 +80,7 @@ final class RemotingClientSessions implements RemotingClientState {
     /** The maximum number of producer and consumer groups that a client may register on one connection. */
     static final int GROUPS_MAX = 256;
 
-    /**
-     * The code of the broker-to-client request that makes a consumer fetch the members of its consumer group and
-     * rebalance.
-     */
+    /** The code of the broker-to-client request that makes a consumer fetch the member list and rebalance. */
     private static final int MEMBERS_CHANGED_CODE = 40;
 
     /** The code of the broker-to-client request that resets a consumer's offsets in the queues of a topic. */
@@ -107,10 +104,7 @@ final class RemotingClientSessions implements RemotingClientState {
     private final AdminQueryHandler adminQueries;
     private final InstantSource clock;
 
-    /**
-     * The client ID and the user from the client's last heartbeat. Empty before the first heartbeat, although the
-     * client may already send messages.
-     */
+    /** The client ID and user of the last heartbeat. A client may send messages before its first heartbeat. */
     private volatile Optional<RemotingClientIdentity> identity = Optional.empty();
 
     /** The sessions by client ID; guarded by this. */
@@ -147,18 +141,12 @@ final class RemotingClientSessions implements RemotingClientState {
         return session != null && session.mode.getBroadcasting();
     }
 
-    /**
-     * Returns whether the queue was added while a broadcast consumer of this client was running, and that consumer has
-     * not pulled from it yet.
-     */
+    /** Returns whether a running broadcast consumer of this client has yet to pull from this newly added queue. */
     synchronized boolean isAddedQueue(String topic, int queueId) {
         return sessions.values().stream().anyMatch(session -> session.addedQueues.contains(topic, queueId));
     }
 
-    /**
-     * Records that this client has pulled from a queue for the given consumer group, so that the queue no longer counts
-     * as newly added.
-     */
+    /** Records a pull, after which the queue no longer counts as newly added. */
     synchronized void onPulled(RemotingRequest request, String group, String topic, int queueId) {
         Session session = sessions.get(clientId(group));
         if (session != null) {
@@ -173,7 +161,7 @@ final class RemotingClientSessions implements RemotingClientState {
                     .map(RouteSource.BrokerGroup::name)
                     .toList();
             return routes.placements(request.fullName(topic)).stream()
-                    .filter(place -> own.contains(place.group().name()))
+                    .filter(placement -> own.contains(placement.group().name()))
                     .mapToInt(RouteSource.TopicQueues::queueCount)
                     .sum();
         };
@@ -235,7 +223,7 @@ final class RemotingClientSessions implements RemotingClientState {
         clients.sessionsByClient.put(now, this);
         AtomicInteger left = new AtomicInteger(settings.size());
         Queue<RejectedException> problems = new ConcurrentLinkedQueue<>();
-        Consumer<Optional<RejectedException>> heard = problem -> {
+        Consumer<Optional<RejectedException>> onResult = problem -> {
             problem.ifPresent(problems::add);
             if (left.decrementAndGet() > 0) {
                 return;
@@ -246,16 +234,16 @@ final class RemotingClientSessions implements RemotingClientState {
                 request.respond(problems.element().code, problems.element().reason());
             }
         };
-        settings.forEach((group, says) -> {
+        settings.forEach((group, groupSettings) -> {
             Session session = session(clientName, group);
-            if (says.hasPublishing()) {
+            if (groupSettings.hasPublishing()) {
                 session.addProducer(request.fullName(group.substring(PRODUCER_PREFIX.length())));
             }
             RemotingJson consumer = consumers.getOrDefault(group, RemotingJson.EMPTY);
             session.mode = ConsumerModeCodec.parse(consumer);
             session.addedQueues.onHeartbeat(
-                    session.mode, new HashSet<>(Session.topics(says.getSubscription())), queueCounts(request));
-            session.update(request, says, heard);
+                    session.mode, new HashSet<>(Session.topics(groupSettings.getSubscription())), queueCounts(request));
+            session.update(request, groupSettings, onResult);
             // Update the subscription version numbers only after the filters, so that no pull sees a new version
             // together with the old filter.
             session.versions = new SubscriptionVersions(consumer.objects("subscriptionDataSet"));
@@ -265,11 +253,7 @@ final class RemotingClientSessions implements RemotingClientState {
         }
     }
 
-    /**
-     * Returns the client ID in the body.
-     *
-     * @throws RejectedException if the ID is missing or too long
-     */
+    /** Returns the client ID in the body. Throws {@link RejectedException} if it is missing or too long. */
     static String clientName(RemotingJson body, String field) {
         return body.text(field)
                 .filter(text -> !text.isBlank() && text.length() <= NAME_CHARS_MAX)
@@ -277,10 +261,7 @@ final class RemotingClientSessions implements RemotingClientState {
                         "the body has no " + field + " of 1 to " + NAME_CHARS_MAX + " characters"));
     }
 
-    /**
-     * Rejects a heartbeat that registers too many producer groups, consumer groups or subscriptions. They are limited
-     * because they stay in memory until the connection closes.
-     */
+    /** Limits a heartbeat's groups and subscriptions, because they stay in memory until the connection closes. */
     private synchronized void checkLimits(String clientName, Map<String, Settings> settings) {
         Set<String> ids = new HashSet<>(sessions.keySet());
         long bytes = 0;
@@ -288,12 +269,9 @@ final class RemotingClientSessions implements RemotingClientState {
             ids.add(clientId(clientName, group.getKey()));
             bytes += group.getValue().getSerializedSize();
         }
-        for (Map.Entry<String, Session> open : sessions.entrySet()) {
-            if (!open.getValue().member.equals(clientName) || !settings.containsKey(open.getValue().group)) {
-                bytes += open.getValue()
-                        .lastSettings
-                        .map(Settings::getSerializedSize)
-                        .orElse(0);
+        for (Session open : sessions.values()) {
+            if (!open.member.equals(clientName) || !settings.containsKey(open.group)) {
+                bytes += open.lastSettings.map(Settings::getSerializedSize).orElse(0);
             }
         }
         if (ids.size() > GROUPS_MAX || bytes > RemotingRequest.TEXT_BYTES_MAX) {
@@ -314,8 +292,7 @@ final class RemotingClientSessions implements RemotingClientState {
         Subscription.Builder subscription = Subscription.newBuilder().setGroup(RemotingRequest.resource(group));
         for (RemotingJson entry : consumer.objects("subscriptionDataSet")) {
             String topic = entry.text("topic").orElse("");
-            // Leave the retry topic out of the subscriptions to authorize, because the permission for the consumer
-            // group covers it.
+            // The permission for the consumer group covers its retry topic, so that topic needs no authorization.
             if (!RemotingMessageCodec.isRetryTopic(topic)) {
                 subscription.addSubscriptions(SubscriptionEntry.newBuilder()
                         .setTopic(RemotingRequest.resource(topic))
@@ -328,11 +305,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 .build();
     }
 
-    /**
-     * Extracts the filter from a subscription in a heartbeat.
-     *
-     * @param entry RocketMQ's {@code SubscriptionData}
-     */
+    /** Extracts the filter from a heartbeat's subscription, which is RocketMQ's {@code SubscriptionData}. */
     static RawFilterExpression filter(RemotingJson entry) {
         return filter(
                 entry.text("subString").orElse("*"),
@@ -362,10 +335,7 @@ final class RemotingClientSessions implements RemotingClientState {
                 : Optional.of(new RejectedException(RemotingResponseCode.of(status), status.getMessage()));
     }
 
-    /**
-     * Converts an error from the leader to a heartbeat rejection if it is a permission error. Returns empty for other
-     * errors, which do not fail a heartbeat.
-     */
+    /** Converts a permission error to a heartbeat rejection. Other errors do not fail a heartbeat. */
     private static Optional<RejectedException> denial(BrokerError error) {
         return Optional.of(new RejectedException(RemotingApiCall.responseCode(error), error.text()))
                 .filter(problem -> problem.code == RemotingResponseCode.NO_PERMISSION);
@@ -430,10 +400,7 @@ final class RemotingClientSessions implements RemotingClientState {
         return identity.map(RemotingClientIdentity::user).orElse("");
     }
 
-    /**
-     * Returns the name of the producer or consumer group whose session has this client ID, as the client sent that
-     * name.
-     */
+    /** Returns the producer or consumer group of the session with this client ID, as the client named it. */
     synchronized Optional<String> groupOf(String clientId) {
         return Optional.ofNullable(sessions.get(clientId)).map(session -> session.group);
     }
@@ -451,13 +418,10 @@ final class RemotingClientSessions implements RemotingClientState {
     synchronized Optional<RawFilterExpression> subscribedFilter(String group, String topic) {
         return Optional.ofNullable(sessions.get(clientId(group)))
                 .flatMap(session -> session.lastSettings)
-                .flatMap(said -> filter(said.getSubscription(), topic));
+                .flatMap(last -> filter(last.getSubscription(), topic));
     }
 
-    /**
-     * Returns this client's filter for the topic. If that is unknown, returns the SQL filter of another member of the
-     * consumer group that is connected to this replica.
-     */
+    /** Returns this client's filter for the topic, or else the SQL filter of another member at this replica. */
     Optional<RawFilterExpression> filter(RemotingRequest request, String group, String topic) {
         return subscribedFilter(group, topic).or(() -> clients.filters.find(request.fullName(group), topic));
     }
@@ -524,10 +488,7 @@ final class RemotingClientSessions implements RemotingClientState {
         private Optional<RemotingRequest> watchRequest = Optional.empty();
         private Optional<RemotingRequest> openingRequest = Optional.empty();
         private boolean ended;
-        /**
-         * The full consumer group name under which this session's filters are stored in {@link GroupSqlFilterRegistry};
-         * empty if they are not stored.
-         */
+        /** The full consumer group name under which {@link GroupSqlFilterRegistry} has this session's filters. */
         private Optional<String> filterGroupName = Optional.empty();
 
         private List<String> members = List.of();
@@ -537,11 +498,7 @@ final class RemotingClientSessions implements RemotingClientState {
             this.group = group;
         }
 
-        /**
-         * Registers the client as a producer that can receive transaction status checks.
-         *
-         * @param full the full name of the producer group
-         */
+        /** Registers the client for the transaction status checks of the producer group with this full name. */
         void addProducer(String full) {
             producerGroup = Optional.of(full);
             clients.addProducer(full, RemotingClientSessions.this);
@@ -551,9 +508,8 @@ final class RemotingClientSessions implements RemotingClientState {
             producerGroup.ifPresent(full -> clients.removeProducer(full, RemotingClientSessions.this));
         }
 
-        void update(RemotingRequest heartbeat, Settings settings, Consumer<Optional<RejectedException>> heard) {
-            // The session retains this request, so use a copy of the heartbeat that holds only the client's identity
-            // and not the body.
+        void update(RemotingRequest heartbeat, Settings settings, Consumer<Optional<RejectedException>> onResult) {
+            // The session retains this request, so use a copy that has the client's identity but not the body.
             RemotingRequest request = heartbeat.detachedCopy(RemotingClientSessions::ignoreFailure);
             Optional<InProcessServerCall> open;
             boolean known;
@@ -565,17 +521,17 @@ final class RemotingClientSessions implements RemotingClientState {
                     watchingMembers |= joins;
                     waiters.add(problem -> {
                         if (joins) {
-                            join(request, problem, heard);
+                            join(request, problem, onResult);
                         } else if (problem.isEmpty() && settings.hasSubscription()) {
-                            changeSubscription(heartbeat, settings.getSubscription(), heard);
+                            changeSubscription(heartbeat, settings.getSubscription(), onResult);
                         } else {
-                            heard.accept(problem);
+                            onResult.accept(problem);
                         }
                     });
                 }
             }
             if (known) {
-                keepAlive(heartbeat, settings, heard);
+                keepAlive(heartbeat, settings, onResult);
                 return;
             }
             lastSettings = Optional.of(settings);
@@ -593,22 +549,18 @@ final class RemotingClientSessions implements RemotingClientState {
          * because the poll in progress still carries the old subscription.
          */
         private void changeSubscription(
-                RemotingRequest heartbeat, Subscription subscription, Consumer<Optional<RejectedException>> heard) {
-            // Only a permission error fails the heartbeat, so treat any other failure of this call to the leader as
-            // success.
-            RemotingRequest request = heartbeat.detachedCopy(reason -> heard.accept(Optional.empty()));
+                RemotingRequest heartbeat, Subscription subscription, Consumer<Optional<RejectedException>> onResult) {
+            // Only a permission error fails the heartbeat, so treat any other failure as success.
+            RemotingRequest request = heartbeat.detachedCopy(reason -> onResult.accept(Optional.empty()));
             WatchRequest lookup = WatchRequest.lookup(group, topics(subscription), connectionId);
-            new RemotingApiCall(request, group, TIMEOUT, error -> heard.accept(denial(error)))
+            new RemotingApiCall(request, group, TIMEOUT, error -> onResult.accept(denial(error)))
                     .invoke(BrokerApi::watch, lookup, result -> {
                         recordFilters(request, subscription);
-                        heard.accept(Optional.empty());
+                        onResult.accept(Optional.empty());
                     });
         }
 
-        /**
-         * Records a subscription that the leader has authorized, so that other connections of the same consumer group
-         * can use its filters.
-         */
+        /** Shares the filters of an authorized subscription with the consumer group's other connections. */
         private synchronized void recordFilters(RemotingRequest request, Subscription subscription) {
             Optional<Subscription> current = lastSettings.map(Settings::getSubscription);
             if (!ended && current.equals(Optional.of(subscription))) {
@@ -639,15 +591,15 @@ final class RemotingClientSessions implements RemotingClientState {
         private void join(
                 RemotingRequest request,
                 Optional<RejectedException> problem,
-                Consumer<Optional<RejectedException>> heard) {
+                Consumer<Optional<RejectedException>> onResult) {
             if (problem.isEmpty()) {
-                watchMembers(request, heard);
+                watchMembers(request, onResult);
                 return;
             }
             synchronized (this) {
                 watchingMembers = false;
             }
-            heard.accept(problem);
+            onResult.accept(problem);
         }
 
         /**
@@ -701,16 +653,16 @@ final class RemotingClientSessions implements RemotingClientState {
                         if (!result.members().equals(known)) {
                             triggerRebalance();
                         }
-                        result.resets().forEach(places -> sendReset(heartbeat, places));
+                        result.resets().forEach(reset -> sendReset(heartbeat, reset));
                         watchMembers(heartbeat, RemotingClientSessions::ignoreJoinResult);
                     });
         }
 
         /** Sends an offset reset to the client, which pauses for 10 s and continues at the new offsets. */
-        private void sendReset(RemotingRequest heartbeat, SoughtPlaces places) {
+        private void sendReset(RemotingRequest heartbeat, SoughtPlaces reset) {
 
-            String topic = Namespaces.stripPrefix(heartbeat.isolatedNamespace(), places.getTopic());
-            Map<Integer, Long> offsets = places.getOffsetsMap();
+            String topic = Namespaces.stripPrefix(heartbeat.isolatedNamespace(), reset.getTopic());
+            Map<Integer, Long> offsets = reset.getOffsetsMap();
             boolean cpp = ClientLanguageCodes.isCpp(heartbeat.frame.language());
             var body = ByteString.copyFromUtf8(
                     cpp ? adminQueries.offsetList(topic, offsets) : adminQueries.offsetTable(topic, offsets));
@@ -741,12 +693,12 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         private void keepAlive(
-                RemotingRequest request, Settings settings, Consumer<Optional<RejectedException>> heard) {
+                RemotingRequest request, Settings settings, Consumer<Optional<RejectedException>> onResult) {
             var beat = HeartbeatRequest.newBuilder().setClientType(settings.getClientType());
             beat.setGroup(settings.getSubscription().getGroup());
             var method = MessagingServiceGrpc.getHeartbeatMethod();
             request.call(method, request.clientId(group), beat.build(), TIMEOUT, response -> {
-                heard.accept(problem(response.getStatus()));
+                onResult.accept(problem(response.getStatus()));
             });
         }
 
@@ -770,15 +722,15 @@ final class RemotingClientSessions implements RemotingClientState {
         }
 
         private GroupRetrySettings rules(RetryPolicy policy) {
-            ClientSettingsPolicy usual = ClientSettingsPolicy.DEFAULT;
+            ClientSettingsPolicy defaults = ClientSettingsPolicy.DEFAULT;
             List<Long> delays = policy.getCustomizedBackoff().getNextList().stream()
                     .map(delay -> delay.getSeconds() * 1000 + delay.getNanos() / 1_000_000)
                     .toList();
-            var usualDelays = usual.redeliveryDelays().stream().map(Duration::toMillis);
-            Optional<Integer> retries = policy.getMaxAttempts() == usual.deliveryAttempts()
+            var defaultDelays = defaults.redeliveryDelays().stream().map(Duration::toMillis);
+            Optional<Integer> retries = policy.getMaxAttempts() == defaults.deliveryAttempts()
                     ? Optional.empty()
                     : Optional.of(policy.getMaxAttempts() - 1);
-            return new GroupRetrySettings(retries, delays.equals(usualDelays.toList()) ? List.of() : delays);
+            return new GroupRetrySettings(retries, delays.equals(defaultDelays.toList()) ? List.of() : delays);
         }
 
         private void completeWaiters(Optional<RejectedException> problem) {

@@ -43,10 +43,7 @@ import java.util.zip.CRC32;
  */
 final class RemotingMessageCodec {
 
-    /**
-     * The bit in a message's system flags that marks a half message, which is a transactional message that is not
-     * committed yet.
-     */
+    /** The bit in a message's system flags that marks a half message. */
     static final int HALF_MESSAGE_FLAG = 4;
 
     /** The bit in a message's system flags that marks the broker address in the message (the store host) as IPv6. */
@@ -136,23 +133,19 @@ final class RemotingMessageCodec {
         if (delivery.isPresent() && properties.containsKey(RemotingProperties.CANCEL_TARGET)) {
             // Reject RocketMQ's special message that cancels a delayed message. If it were stored as an ordinary
             // message, consumers would receive both the cancellation and the delayed message.
-            throw new RemotingResponseCode.RejectedException(
-                    RemotingResponseCode.ILLEGAL,
-                    "the property " + RemotingProperties.CANCEL_TARGET
-                            + " is not supported; cancel a delayed message with 'argosy timer recall'");
+            throw RemotingResponseCode.illegal("the property " + RemotingProperties.CANCEL_TARGET
+                    + " is not supported; cancel a delayed message with 'argosy timer recall'");
         }
         if ((sent.systemFlag & HALF_MESSAGE_FLAG) != 0
                 && delivery.filter(millis -> millis > nowMillis).isPresent()) {
             // Reject a delayed transactional message. RocketMQ 5.3.3 accepts one, but never delivers it.
-            throw new RemotingResponseCode.RejectedException(
-                    RemotingResponseCode.ILLEGAL,
+            throw RemotingResponseCode.illegal(
                     "a transactional message cannot have a timer or a delay level; remove it, or send the delayed"
                             + " message from a consumer of the transactional message");
         }
         String group = ordered ? properties.getOrDefault(RemotingProperties.ORDER_KEY, "") : "";
         if (ordered && group.isEmpty()) {
-            throw new RemotingResponseCode.RejectedException(
-                    RemotingResponseCode.ILLEGAL,
+            throw RemotingResponseCode.illegal(
                     "topic " + sent.topic + " is of type fifo and requires the property " + RemotingProperties.ORDER_KEY
                             + " in each message, which names its message group; topics of type normal do not");
         }
@@ -168,7 +161,7 @@ final class RemotingMessageCodec {
         }
         ByteString body = sent.body;
         if (body.isEmpty()) {
-            throw new RemotingResponseCode.RejectedException(RemotingResponseCode.ILLEGAL, "the body is empty");
+            throw RemotingResponseCode.illegal("the body is empty");
         }
         Message.Builder message = Message.newBuilder()
                 .setTopic(Resource.newBuilder().setName(sent.topic))
@@ -202,7 +195,7 @@ final class RemotingMessageCodec {
 
     private static void throwIfViolated(Optional<MessageAttributeRules.Violation> rule) {
         rule.ifPresent(broken -> {
-            throw new RemotingResponseCode.RejectedException(RemotingResponseCode.ILLEGAL, broken.reason());
+            throw RemotingResponseCode.illegal(broken.reason());
         });
     }
 
@@ -233,11 +226,7 @@ final class RemotingMessageCodec {
                 : Optional.empty();
     }
 
-    /**
-     * Returns the delay in milliseconds for one of RocketMQ's fixed delay levels.
-     *
-     * @param level the delay level, from 1; a level above the highest counts as the highest
-     */
+    /** Returns the delay of a RocketMQ delay level, from 1. A level above the highest counts as the highest. */
     static long delayLevelMillis(long level) {
         return DELAY_LEVELS[(int) Math.min(DELAY_LEVELS.length, level) - 1] * 1000L;
     }
@@ -247,8 +236,7 @@ final class RemotingMessageCodec {
         try {
             return Long.parseLong(text.strip());
         } catch (NumberFormatException e) {
-            throw new RemotingResponseCode.RejectedException(
-                    RemotingResponseCode.ILLEGAL, "the property " + name + " is not a number: " + text);
+            throw RemotingResponseCode.illegal("the property " + name + " is not a number: " + text);
         }
     }
 
@@ -348,10 +336,7 @@ final class RemotingMessageCodec {
         return encode(message, topic, properties(message, own, RemotingRouteHandler.CLUSTER), 0, own, id);
     }
 
-    /**
-     * Packs a text of the form "IPv4:port" into a long: 4 bytes of address, then 4 bytes of port. Returns 0 for any
-     * other text; host names are not resolved.
-     */
+    /** Packs "IPv4:port" into 4 bytes of address and 4 of port. Returns 0 for other text, such as a host name. */
     private static long host(String host) {
         Matcher address = ADDRESS.matcher(host);
         if (!address.matches()) {

@@ -37,10 +37,7 @@ final class LeaderCallDispatcher {
 
     /** The queue of calls that wait to be dispatched to the leader, keyed by arrival order. */
     private final TreeMap<Long, RoutedCall> queuedCalls = new TreeMap<>();
-    /**
-     * The calls that were just queued, and that do not count toward the memory limit for waiting calls yet. A call that
-     * has since left the queue is not removed from this list, but is skipped when the list is processed.
-     */
+    /** The newly queued calls, whose memory is not reserved yet. May include calls that have left the queue. */
     private final List<RoutedCall> notHeldYet = new ArrayList<>();
     /** The calls that this replica is executing as the leader. */
     private final Set<RoutedCall> localCalls = new LinkedHashSet<>();
@@ -58,10 +55,7 @@ final class LeaderCallDispatcher {
     /** Whether the client has been told to connect to another replica. */
     private boolean redirecting;
 
-    /**
-     * The term and leader at the time when a call last had to be retried. Dispatching pauses until the retry backoff
-     * ends or the term or leader changes.
-     */
+    /** The term and leader at the last retry. Dispatching pauses until they change or the backoff ends. */
     private View backoffView = View.NONE;
 
     private long pauseEndNanos;
@@ -89,7 +83,7 @@ final class LeaderCallDispatcher {
                 receives.add(routed);
             }
         }
-        call.onCancel(() -> onClientGone(routed));
+        call.onCancel(() -> abandon(routed, true));
         drain();
     }
 
@@ -106,10 +100,7 @@ final class LeaderCallDispatcher {
         drain();
     }
 
-    /**
-     * Closes the stream that forwards calls to the leader, after the client connection has ended. gRPC has already
-     * cancelled the client's calls.
-     */
+    /** Closes the relay stream after the client connection has ended. gRPC has already cancelled the calls. */
     void close() {
         RelayStream open;
         synchronized (this) {
@@ -124,9 +115,9 @@ final class LeaderCallDispatcher {
 
     private Optional<Runnable> nextStep() {
         View view = router.leadership().view();
-        Optional<Runnable> recall = requeueFromOldLeader(view).or(this::retryWithoutLongPoll);
-        if (recall.isPresent()) {
-            return recall;
+        Optional<Runnable> retry = requeueFromOldLeader(view).or(this::retryWithoutLongPoll);
+        if (retry.isPresent()) {
+            return retry;
         }
         if (queuedCalls.isEmpty() || closed) {
             notHeldYet.clear();
@@ -146,8 +137,8 @@ final class LeaderCallDispatcher {
                 return Optional.of(dispatchTo(relay));
             }
         }
-        boolean sentAway = redirecting && !view.isLeader() && view.leader().isEmpty();
-        return sentAway ? Optional.of(rejectWaiting()) : holdForLeader();
+        boolean mustReject = redirecting && !view.isLeader() && view.leader().isEmpty();
+        return mustReject ? Optional.of(rejectWaiting()) : holdForLeader();
     }
 
     private Runnable dispatchLocally() {
@@ -210,10 +201,7 @@ final class LeaderCallDispatcher {
         return () -> rejected.forEach(RoutedCall::rejectWithoutLeader);
     }
 
-    /**
-     * Starts the timeout of each call that must wait for a leader, and charges the call to the memory limit for waiting
-     * calls. Rejects the calls that exceed that limit.
-     */
+    /** Starts the timeout and reserves the memory of each call that must wait. Rejects those that do not fit. */
     private Optional<Runnable> holdForLeader() {
         List<RoutedCall> rejected = new ArrayList<>();
         for (RoutedCall routed : notHeldYet) {
@@ -302,10 +290,7 @@ final class LeaderCallDispatcher {
         return Optional.empty();
     }
 
-    /**
-     * Abandons an attempt to run a call at the leader, and returns the call to its original position in the dispatch
-     * queue.
-     */
+    /** Abandons an attempt, and returns its call to the original position in the queue. */
     private void requeue(Attempt attempt, boolean outcomeUnknown) {
         RoutedCall routed = attempt.routed;
         attempt.abandoned = true;
@@ -322,10 +307,7 @@ final class LeaderCallDispatcher {
         notHeldYet.add(routed);
     }
 
-    /**
-     * Records that a call has started to send its response. Returns false if the call has since ended or been retried,
-     * in which case the response of this attempt must be dropped.
-     */
+    /** Records that a response begins. Returns false if it must be dropped because the call ended or was retried. */
     synchronized boolean beginResponse(Attempt attempt) {
         if (attempt.routed.attempt != attempt) {
             return false;
@@ -334,10 +316,7 @@ final class LeaderCallDispatcher {
         return true;
     }
 
-    /**
-     * Marks the attempt's call as complete. Returns false, and does nothing, if the call has since ended or been
-     * retried.
-     */
+    /** Marks the call as complete. Returns false, and does nothing, if it has since ended or been retried. */
     synchronized boolean finish(Attempt attempt) {
         if (attempt.routed.attempt != attempt) {
             return false;
@@ -346,10 +325,7 @@ final class LeaderCallDispatcher {
         return true;
     }
 
-    /**
-     * Queues a call for a retry, because the replica that received it was not the leader or does not know whether the
-     * call took effect.
-     */
+    /** Queues a call for a retry, because its replica was not the leader or does not know the outcome. */
     void onNotLeader(Attempt attempt, boolean outcomeUnknown) {
         synchronized (this) {
             if (attempt.routed.attempt != attempt) {
@@ -364,12 +340,9 @@ final class LeaderCallDispatcher {
         drain();
     }
 
-    /**
-     * Handles the end of a stream that forwarded calls to the leader. Unanswered calls are queued for a retry, and
-     * calls that have already sent part of their response are completed.
-     */
+    /** Handles the end of a relay stream: retries unanswered calls, and completes partly answered ones. */
     void onStreamEnded(RelayStream stream, Collection<Attempt> unanswered, boolean reachedLeader) {
-        List<Attempt> cut = new ArrayList<>();
+        List<Attempt> partlyAnswered = new ArrayList<>();
         synchronized (this) {
             if (relay == stream) {
                 relay = null;
@@ -381,21 +354,18 @@ final class LeaderCallDispatcher {
                 }
                 if (attempt.routed.responding) {
                     markDone(attempt.routed);
-                    cut.add(attempt);
+                    partlyAnswered.add(attempt);
                 } else {
                     requeue(attempt, reachedLeader);
                 }
             }
         }
         // Complete the partly answered calls normally, so that the client keeps the messages it has already received.
-        cut.forEach(attempt -> attempt.routed.call.complete());
+        partlyAnswered.forEach(attempt -> attempt.routed.call.complete());
         drain();
     }
 
-    /**
-     * Pauses dispatching with exponential backoff, to avoid a busy loop while calls to the presumed leader keep failing
-     * and being retried. A leadership change ends the pause.
-     */
+    /** Pauses dispatching, to avoid a busy loop while calls keep failing. A leadership change ends the pause. */
     private void backOff() {
         View view = router.leadership().view();
         long minNanos = router.limits().backoffMin().toNanos();
@@ -451,10 +421,7 @@ final class LeaderCallDispatcher {
                 : Optional.of(() -> left.forEach(attempt -> cancelAttempt(attempt, stream)));
     }
 
-    /**
-     * Ends the open receive calls of a client that has announced its termination. Such a client ignores further
-     * messages, but may wait for its calls to end.
-     */
+    /** Ends the receive calls of a terminating client, which ignores further messages but may wait for its calls. */
     void endReceives(String client) {
         List<RoutedCall> open;
         synchronized (this) {
@@ -467,10 +434,6 @@ final class LeaderCallDispatcher {
                 receive.call.reject(Code.MESSAGE_NOT_FOUND, "the client has terminated");
             }
         }
-    }
-
-    private void onClientGone(RoutedCall routed) {
-        abandon(routed, true);
     }
 
     /**

@@ -56,11 +56,8 @@ final class RelayService extends RelayGrpc.RelayImplBase {
 
     private static final Logger log = LoggerFactory.getLogger(RelayService.class);
 
-    /**
-     * The maximum time that a forwarded call waits for this replica to start serving as the newly elected leader.
-     * Afterwards the call is returned to the follower, which routes it again.
-     */
-    private static final long ARRIVING_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+    /** How long a forwarded call waits for a new leader to start serving, before the follower must route it again. */
+    private static final long NEW_LEADER_WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** The estimated memory of a call in addition to its request bytes. */
     private static final int OVERHEAD_BYTES = 512;
@@ -143,10 +140,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         // This object's lock guards the following fields and all writes to the stream.
         private final RelayBatcher<RelayResponse> batcher;
         private final Map<Long, RelaySink> openCalls = new HashMap<>();
-        /**
-         * The forwarded calls that have not been dispatched yet, in arrival order. They wait for the next
-         * {@link #drain}, or for this replica to start serving as the leader.
-         */
+        /** The calls that wait for the next {@link #drain}, or for this replica to start serving, in arrival order. */
         private final ArrayDeque<QueuedCall> queuedCalls = new ArrayDeque<>();
         /** The forwarded calls with a large response that the client has not read yet. */
         private final Map<Long, RelaySink> unreadResponses = new HashMap<>();
@@ -201,10 +195,10 @@ final class RelayService extends RelayGrpc.RelayImplBase {
                 lastIdentityRequest = request.toBuilder().clearRequest().build();
             }
             int sizeBytes = request.getRequest().size() + OVERHEAD_BYTES;
-            boolean room = limits.requestBudget()
+            boolean reserved = limits.requestBudget()
                     .forUser(lastIdentityRequest.getUser())
                     .tryReserve(sizeBytes);
-            RelaySink sink = new RelaySink(this, request, lastIdentityRequest.getUser(), room ? sizeBytes : 0);
+            RelaySink sink = new RelaySink(this, request, lastIdentityRequest.getUser(), reserved ? sizeBytes : 0);
             synchronized (this) {
                 if (ended) {
                     sink.releaseRequest();
@@ -239,7 +233,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
          * therefore waits for a limited time, unless this replica already knows a leader.
          */
         private boolean mayServeSoon(QueuedCall first) {
-            long leftNanos = first.atNanos + ARRIVING_NANOS_MAX - timers.nanoTime();
+            long leftNanos = first.atNanos + NEW_LEADER_WAIT_NANOS_MAX - timers.nanoTime();
             if (leadership.view().leader().isPresent() || leftNanos <= 0) {
                 return false;
             }
@@ -287,11 +281,11 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             String client = ClientKey.of(identity, caller.getClientId());
             if (!clients.touchIfConnected(client, this)) {
                 // Check the client's identity again, because followers of older versions forward unauthenticated calls.
-                Optional<BrokerError> nonMember = services.authorizer().identityError(identity);
-                if (nonMember.isPresent()) {
+                Optional<BrokerError> identityError = services.authorizer().identityError(identity);
+                if (identityError.isPresent()) {
                     limits.countRejectedSend(
-                            request.getMethod(), nonMember.get().code().name());
-                    sink.reject(nonMember.get());
+                            request.getMethod(), identityError.get().code().name());
+                    sink.reject(identityError.get());
                     return;
                 }
                 if (clients.touch(client, this)) {
@@ -346,11 +340,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
             return Optional.ofNullable(unreadResponses.remove(callId));
         }
 
-        /**
-         * Sends one response frame of a forwarded call to the follower, unless the call or the stream has ended.
-         *
-         * @param last whether this frame ends the call
-         */
+        /** Sends a response frame to the follower, unless the call or stream has ended. The last ends the call. */
         void write(RelaySink sink, RelayResponse.Builder frame, boolean last) {
             synchronized (this) {
                 if (ended || openCalls.get(sink.callId) != sink) {
@@ -405,10 +395,7 @@ final class RelayService extends RelayGrpc.RelayImplBase {
         private final RelayRequest request;
         private final String user;
         private final long callId;
-        /**
-         * The bytes that this call reserved from the leader's memory limit for client requests; 0 if that limit was
-         * exhausted.
-         */
+        /** The request memory that this call has reserved; 0 if that memory was exhausted. */
         private final int requestBytes;
 
         private final AtomicBoolean requestReleased = new AtomicBoolean();

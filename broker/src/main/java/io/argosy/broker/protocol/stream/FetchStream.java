@@ -56,9 +56,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private static final int REQUEST_BYTES_MAX = 1 << 10;
     private static final long PAUSE_RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * How often a stream that waits for response memory checks whether its client has read enough earlier responses.
-     */
+    /** How often a stream that waits for memory checks whether its client has read enough earlier responses. */
     private static final long MEMORY_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** The maximum number of pending requests: one for each queue that a client may read. */
@@ -81,10 +79,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     private boolean ended;
     private boolean inboundPaused;
     private boolean checksMemoryLater;
-    /**
-     * The number of fetch requests that are delayed because their user has exceeded a quota or their consumer group is
-     * paused.
-     */
+    /** The number of requests that are delayed by a quota or by a pause of their consumer group. */
     private int throttledCount;
 
     private final FetchMemoryAccount memory;
@@ -154,10 +149,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         schedule();
     }
 
-    /**
-     * Replaces an oversized fetch request with a stub that has only the correlation ID. The stub is later rejected as
-     * invalid. This bounds the memory of unanswered requests.
-     */
+    /** Replaces an oversized request with a stub that is later rejected, to bound the memory of open requests. */
     private static FetchRequest stubIfOversized(FetchRequest message) {
         return message.getSerializedSize() <= REQUEST_BYTES_MAX
                 ? message
@@ -281,10 +273,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
     }
 
-    /**
-     * Returns whether the stream must wait because the client's unread responses use too much memory. If so, schedules
-     * a later check. The caller holds the lock.
-     */
+    /** Returns true, and schedules a recheck, if unread responses use too much memory. The caller holds the lock. */
     private boolean waitsForMemory() {
         if (memory.hasRoomForResponse()) {
             return false;
@@ -301,10 +290,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         return true;
     }
 
-    /**
-     * Answers a fetch request, or sets it aside until messages arrive or a quota allows it. Returns false if the
-     * request needs a disk read and must be repeated on a disk thread.
-     */
+    /** Answers or parks a request. Returns false if it must be repeated on a disk thread. */
     private boolean serve(Request request) {
         FetchRequest fetch = request.fetch;
         try {
@@ -315,10 +301,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             }
             request.quota = fetchService.services().quotas().of(caller);
             long nowNanos = timers.nanoTime();
-            Optional<Exhaustion> usedUp = request.quota.flatMap(
+            Optional<Exhaustion> exhaustion = request.quota.flatMap(
                     quota -> quota.exhaustedQuota(TrafficDirection.OUT, caller.connection(), nowNanos));
-            if (usedUp.isPresent()) {
-                return throttle(request, request.quota.get(), usedUp.get(), nowNanos);
+            if (exhaustion.isPresent()) {
+                return throttle(request, request.quota.get(), exhaustion.get(), nowNanos);
             }
             return serve(request, cursor);
         } catch (BrokerError rejection) {
@@ -342,17 +328,17 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
      * Delays a fetch request whose user has exceeded a quota, and rejects the request only when its long-polling time
      * is over. An immediate rejection would make the client retry immediately.
      */
-    private boolean throttle(Request request, UserQuota quota, Exhaustion usedUp, long nowNanos) {
+    private boolean throttle(Request request, UserQuota quota, Exhaustion exhaustion, long nowNanos) {
         if (!request.throttled) {
             request.throttled = true;
             request.slowedUntilNanos = nowNanos + Math.max(REJECT_DELAY_NANOS, request.waitUntilNanos - nowNanos);
-            quota.countThrottled(usedUp.quota());
+            quota.countThrottled(exhaustion.quota());
         }
         long leftNanos = request.slowedUntilNanos - nowNanos;
         if (leftNanos <= 0) {
-            throw quota.reject(usedUp.quota());
+            throw quota.reject(exhaustion.quota());
         }
-        return serveLater(request, Math.min(leftNanos, usedUp.nanos()));
+        return serveLater(request, Math.min(leftNanos, exhaustion.nanos()));
     }
 
     /**
@@ -374,12 +360,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         if (leftNanos > 0) {
             return serveLater(request, Math.min(leftNanos, PAUSE_RECHECK_NANOS));
         }
-        return sendEmpty(
-                request,
-                Code.MESSAGE_NOT_FOUND,
-                "the consumer group is paused",
-                request.fetch.getOffset(),
-                Bounds.NONE);
+        long offset = request.fetch.getOffset();
+        return sendEmpty(request, Code.MESSAGE_NOT_FOUND, "the consumer group is paused", offset, Bounds.NONE);
     }
 
     private boolean serveLater(Request request, long delayNanos) {
@@ -447,8 +429,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         }
         Runnable cancelWait = cursor.awaitAppend(request::wake);
         synchronized (this) {
-            // Leave the request waiting for new messages. The exceptions are that a message has arrived, or the request
-            // has timed out, since the registration above.
+            // Since the registration above, a message may have arrived or the request may have timed out.
             if (parkedRequests.contains(request)) {
                 request.cancelWait = cancelWait;
                 return true;
@@ -458,10 +439,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
         return true;
     }
 
-    /**
-     * Makes the stream's single timer fire at the given long-poll deadline, unless it is already set to fire earlier.
-     * The caller holds the lock.
-     */
+    /** Makes the stream's single timer fire no later than the given deadline. The caller holds the lock. */
     private void armTimer(long atNanos, long leftNanos) {
         if (timer.isPresent() && timerAtNanos - atNanos <= 0) {
             return;
@@ -472,7 +450,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
     }
 
     private void expireParked() {
-        List<Request> late = new ArrayList<>();
+        List<Request> expired = new ArrayList<>();
         synchronized (this) {
             timer = Optional.empty();
             if (ended) {
@@ -483,17 +461,17 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> {
             for (Request request : parkedRequests) {
                 long leftNanos = request.waitUntilNanos - nowNanos;
                 if (leftNanos <= 0) {
-                    late.add(request);
+                    expired.add(request);
                 } else {
                     nextNanos = Math.min(nextNanos, leftNanos);
                 }
             }
-            late.forEach(this::unpark);
+            expired.forEach(this::unpark);
             if (nextNanos != Long.MAX_VALUE) {
                 armTimer(nowNanos + nextNanos, nextNanos);
             }
         }
-        late.forEach(request -> request.cancelWait.run());
+        expired.forEach(request -> request.cancelWait.run());
         schedule();
     }
 

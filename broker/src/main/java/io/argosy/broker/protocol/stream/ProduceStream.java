@@ -50,10 +50,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
     private final ServerCall<InboundProduceRequest, ProduceResponse> call;
     private final StreamClientIdentity caller;
-    /**
-     * The user whose memory limit this stream's requests count against. It is determined once, because the caller's
-     * identity changes if its key is revoked.
-     */
+    /** The user who is charged for this stream's memory. Fixed, because revoking a key changes the identity. */
     private final String chargedUser;
 
     /** Whether a follower forwards this stream, which is then not forwarded again. */
@@ -135,7 +132,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                 return;
             }
             if (!service.reserveMemory(chargedUser, sizeBytes)) {
-                throttling.ifPresent(by -> by.user.onWaitEnded(sizeBytes));
+                throttling.ifPresent(current -> current.user.onWaitEnded(sizeBytes));
                 rejectNow(
                         request,
                         new BrokerError(ErrorCode.TOO_MANY_REQUESTS, "too many batches are in flight on this replica"));
@@ -171,8 +168,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private Optional<Runnable> nextStep() {
         View view = broker.leadership().view();
         ProduceForwarder old = forwarder;
-        // Close the stream to the old leader only once a new one is known, because the old one may still respond until
-        // then.
+        // The old leader may still respond, so close the stream to it only once a new one is known.
         if (old != null
                 && (old.isClosed()
                         || view.isLeader()
@@ -233,29 +229,26 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     private Optional<Runnable> enforceQuota(UserQuota quota, Request first, long holdNanos, long nowNanos) {
-        Optional<Exhaustion> usedUp = forwarded
+        Optional<Exhaustion> exhaustion = forwarded
                 ? quota.exhaustedQuota(TrafficDirection.IN, nowNanos)
                 : quota.exhaustedQuota(TrafficDirection.IN, caller.connection(), nowNanos);
-        if (usedUp.isPresent()
+        if (exhaustion.isPresent()
                 && holdNanos > 0
-                && tryThrottle(quota, usedUp.get().quota())) {
+                && tryThrottle(quota, exhaustion.get().quota())) {
             cancelHoldTimer();
-            startHoldTimer(Math.min(holdNanos, usedUp.get().nanos()));
+            startHoldTimer(Math.min(holdNanos, exhaustion.get().nanos()));
             return Optional.empty();
         }
         removeFirst();
-        if (usedUp.isPresent()) {
-            BrokerError error = quota.reject(usedUp.get().quota());
+        if (exhaustion.isPresent()) {
+            BrokerError error = quota.reject(exhaustion.get().quota());
             return Optional.of(() -> failAllBatches(first, batch -> batch.reject(error)));
         }
         quota.charge(TrafficDirection.IN, messages(first.in), first.in.bytes().length, nowNanos);
         return Optional.of(() -> dispatch(first, true));
     }
 
-    /**
-     * Marks the stream as throttled by a rate quota, so that its requests wait. Returns false if the user's throttled
-     * requests already hold too many bytes.
-     */
+    /** Makes the stream's requests wait for a quota. Returns false if the user has too many bytes waiting. */
     private boolean tryThrottle(UserQuota user, Quota quota) {
         if (throttling.isEmpty()) {
             if (!user.mayWait(waitingBytes, service.throttledBytesMax())) {
@@ -273,7 +266,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     }
 
     private void stopThrottling() {
-        throttling.ifPresent(by -> by.user.onWaitEnded(waitingBytes));
+        throttling.ifPresent(current -> current.user.onWaitEnded(waitingBytes));
         throttling = Optional.empty();
     }
 
@@ -354,8 +347,8 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
     private void publish(Request request, int ordinal, BatchPublisher.Writer publishing) {
         BatchCompletion completion = new BatchCompletion(request, ordinal);
         BatchRange batch = completion.batch;
-        long by = completion.producerId();
-        if (by != 0 && by != producer && service.owners().isOwnedByOtherUser(by, user())) {
+        long producerId = completion.producerId();
+        if (producerId != 0 && producerId != producer && service.owners().isOwnedByOtherUser(producerId, user())) {
             completion.reject(
                     ErrorCode.FORBIDDEN,
                     "the batch has a producer ID that belongs to another user: close this producer and create a new one");
@@ -379,21 +372,18 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
         return caller.identity().user();
     }
 
-    /**
-     * Records this stream's user as the owner of a producer ID, after a batch with that ID was stored. Does nothing if
-     * another user already owns the ID.
-     */
-    private void claimProducerId(long by) {
+    /** Makes this stream's user the owner of a stored batch's producer ID, unless another user owns it. */
+    private void claimProducerId(long producerId) {
         String user = user();
         synchronized (this) {
-            if (ended || producer == by) {
+            if (ended || producer == producerId) {
                 return;
             }
-            boolean noted = service.owners().claim(by, user);
-            if (noted || user.isEmpty()) {
+            boolean claimed = service.owners().claim(producerId, user);
+            if (claimed || user.isEmpty()) {
                 releaseProducerId();
-                producer = by;
-                producerRegistered = noted;
+                producer = producerId;
+                producerRegistered = claimed;
             }
         }
     }
@@ -449,9 +439,9 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
 
         @Override
         public void complete(Long baseOffset) {
-            long by = producerId();
-            if (by != 0 && by != producer) {
-                claimProducerId(by);
+            long producerId = producerId();
+            if (producerId != 0 && producerId != producer) {
+                claimProducerId(producerId);
             }
             Optional<TopicView> topic = broker.topics().topic(request.topic);
             respond(
@@ -465,17 +455,12 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
                             .build());
         }
 
-        /**
-         * Relays the leader's outcome to the client. It is not counted in this replica's metrics, because the leader
-         * has counted it.
-         */
+        /** Relays the leader's outcome to the client. Only the leader counts it in its metrics. */
         @Override
         public void onResponse(ProduceOutcome outcome) {
+            long correlation = request.in.correlationId() + ordinal;
             respondUnmetered(
-                    request,
-                    outcome.toBuilder()
-                            .setCorrelation(request.in.correlationId() + ordinal)
-                            .build());
+                    request, outcome.toBuilder().setCorrelation(correlation).build());
         }
 
         @Override
@@ -499,10 +484,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             respond(request, errorOutcome(request, ordinal, code, reason, service.leaderAddress()));
         }
 
-        /**
-         * Always returns false, because a published batch cannot be cancelled: its memory is released only once it has
-         * succeeded or failed.
-         */
+        /** A batch cannot be cancelled, because its memory is released only once it has succeeded or failed. */
         @Override
         public boolean cancelled() {
             return false;
@@ -562,7 +544,7 @@ final class ProduceStream extends ServerCall.Listener<InboundProduceRequest> {
             }
             markEnded();
             stopThrottling();
-            queuedRequests.forEach(never -> finishRequest(never.in));
+            queuedRequests.forEach(queued -> finishRequest(queued.in));
             queuedRequests.clear();
         }
     }

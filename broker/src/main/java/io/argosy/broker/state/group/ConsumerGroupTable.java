@@ -38,6 +38,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -56,7 +57,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * After a deleted topic is restored, push consumers get this long to acknowledge the messages that they still hold.
      * All replicas must use the same value.
      */
-    private static final long AFTER_RETURN_MILLIS = 30_000;
+    private static final long ACK_GRACE_AFTER_RESTORE_MILLIS = 30_000;
 
     private final Map<String, Group> groups = new TreeMap<>();
     /**
@@ -71,10 +72,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final DeletionCounts deletionCounts;
     private final BooleanSupplier ackTimeoutsOn;
     private int lastGroupId;
-    /**
-     * The ID of the first consumer group that was created after acknowledgement timeouts were enabled; 0 if there is
-     * none. Lower IDs predate the feature.
-     */
+    /** The ID of the first consumer group created after acknowledgement timeouts were enabled; 0 if none. */
     private int firstAtLevel11;
     /**
      * The lowest nonce (delivery number) that a newly created consumer group accepts in a receipt handle. Lower nonces
@@ -96,10 +94,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     private final Set<Group> dirtyGroups = new LinkedHashSet<>();
     private final Set<Group> dirtyFilters = new LinkedHashSet<>();
     private final Set<Integer> deletedTopics = new LinkedHashSet<>();
-    /**
-     * The stored rows of consumer groups to delete with the next write. Each was either deleted permanently or has
-     * moved to another key.
-     */
+    /** The rows of purged or moved consumer groups, which the next write deletes. */
     private final List<StoredGroup> rowsToDelete = new ArrayList<>();
 
     private final List<Integer> purgedGroupIds = new ArrayList<>();
@@ -152,9 +147,9 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     }
 
     private void load(StateStore store) {
-        ConsumerProgressStore.GroupCounters memory = ConsumerProgressStore.loadCounters(store);
-        lastGroupId = memory.lastGroupId();
-        minValidNonce = memory.minValidNonce();
+        ConsumerProgressStore.GroupCounters counters = ConsumerProgressStore.loadCounters(store);
+        lastGroupId = counters.lastGroupId();
+        minValidNonce = counters.minValidNonce();
         firstAtLevel11 = ConsumerProgressStore.loadFirstAtLevel11(store);
         for (StoredGroup stored : ConsumerProgressStore.loadGroups(store)) {
             Group group = new Group(stored);
@@ -222,26 +217,23 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
         Group group = Objects.requireNonNull(groups.get(command.name()));
         StoredGroup old = group.stored;
-        ConsumerGroupSettings said = command.settings();
-        if (command.syncedCopy() && !said.isNewerThan(old.settings())) {
+        ConsumerGroupSettings requested = command.settings();
+        if (command.syncedCopy() && !requested.isNewerThan(old.settings())) {
             return;
         }
         ConsumerGroupSettings settings = command.syncedCopy()
-                ? said
+                ? requested
                 : old.settings()
-                        .mergedWith(said)
+                        .mergedWith(requested)
                         .withChangeTime(SettingsTimestamp.after(
-                                old.settings().changedMillis(), said.changedMillis(), entryTimeMillis));
+                                old.settings().changedMillis(), requested.changedMillis(), entryTimeMillis));
         group.stored = new StoredGroup(old.name(), old.groupId(), old.createdMillis(), old.minValidNonce(), settings);
         group.createdBySync = command.syncedCopy() && (isNew || group.createdBySync);
         settingsChanges++;
         dirtyGroups.add(group);
     }
 
-    /**
-     * Returns a counter that increases whenever the settings of any consumer group change. The counter is not
-     * persisted, and is reset when the process restarts.
-     */
+    /** Returns a counter of the changes to any consumer group's settings since this process started. */
     public synchronized long settingsChanges() {
         return settingsChanges;
     }
@@ -295,10 +287,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return readers;
     }
 
-    /**
-     * Returns the sorted ids of the topics that the consumer group reads with per-message acknowledgements. Topics for
-     * which it only commits offsets are omitted.
-     */
+    /** Returns the sorted IDs of the topics in which the consumer group acknowledges individual messages. */
     public synchronized List<Integer> ackModeTopicIds(String name) {
         return topicsOf(name).entrySet().stream()
                 .filter(topic -> topic.getValue().values().stream().anyMatch(queue -> queue.progress.opened()))
@@ -321,10 +310,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         }
     }
 
-    /**
-     * Returns the consumer group's stored filters for the topic, which may apply even if no connected consumer uses
-     * them.
-     */
+    /** Returns the consumer group's stored filters, which may apply even if no connected consumer uses them. */
     @Override
     public synchronized List<RetainedFilter> retainedFilters(String name, int topicId) {
         return findGroup(name)
@@ -352,12 +338,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         boolean predatesFeature = group == null
                 ? !ackTimeoutsOn.getAsBoolean()
                 : firstAtLevel11 == 0 || group.stored.groupId() < firstAtLevel11;
-        return settings(name)
-                .ackTimeout()
-                .orElse(
-                        fifo || predatesFeature
-                                ? ConsumerGroupSettings.ACK_TIMEOUT_MAX
-                                : ConsumerGroupSettings.ACK_TIMEOUT_DEFAULT);
+        Duration fallback = fifo || predatesFeature
+                ? ConsumerGroupSettings.ACK_TIMEOUT_MAX
+                : ConsumerGroupSettings.ACK_TIMEOUT_DEFAULT;
+        return settings(name).ackTimeout().orElse(fallback);
     }
 
     /**
@@ -378,10 +362,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return queue.isPresent();
     }
 
-    /**
-     * Returns whether the message is still leased for the same delivery, which the nonce identifies. If so,
-     * {@link #ackLeased} would succeed.
-     */
+    /** Returns whether {@link #ackLeased} would succeed. */
     public synchronized boolean hasLease(LeasedMessage settled) {
         return leasedQueue(settled).isPresent();
     }
@@ -428,10 +409,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         purgedGroupIds.add(group.stored.groupId());
     }
 
-    /**
-     * Moves a consumer group's stored row to another key, when it is soft-deleted or restored. Its progress rows are
-     * keyed by its ID and stay in place.
-     */
+    /** Moves the row of a soft-deleted or restored consumer group. Its progress rows, keyed by ID, stay in place. */
     private void moveGroupRow(Group group, StoredGroup to) {
         rowsToDelete.add(group.stored);
         group.stored = to;
@@ -507,6 +485,14 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return topicsOf(name).getOrDefault(topicId, Map.of());
     }
 
+    private Stream<AppliedQueue> queuesOf(String name) {
+        return topicsOf(name).values().stream().flatMap(queues -> queues.values().stream());
+    }
+
+    private static GroupQueueKey keyOf(String name, AppliedQueue queue) {
+        return new GroupQueueKey(name, queue.key.topicId(), queue.key.queueId());
+    }
+
     private Optional<AppliedQueue> find(GroupQueueKey ref) {
         return Optional.ofNullable(queuesOf(ref.group(), ref.topicId()).get(ref.queueId()));
     }
@@ -569,8 +555,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     @Override
     public synchronized void index(StateStore.Batch batch) {
-        // Delete old rows before writing new ones, because a new consumer group may already reuse the name of a deleted
-        // one.
+        // Delete first, because a new consumer group may already reuse the name of a deleted one.
         rowsToDelete.forEach(group -> ConsumerProgressStore.deleteRow(batch, group));
         purgedGroupIds.forEach(groupId -> ConsumerProgressStore.deleteProgress(batch, groupId));
         if (!rowsToDelete.isEmpty() || countersDirty) {
@@ -599,10 +584,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         deletedTopics.clear();
     }
 
-    /**
-     * Removes the progress of all consumer groups in a permanently deleted topic, whose id is never reused. Applier
-     * thread only.
-     */
+    /** Removes all progress in a permanently deleted topic, whose ID is never reused. Applier thread only. */
     public synchronized void onTopicDeleted(int topicId) {
         stored().forEach(group -> deleteTopicProgress(group, topicId));
         deletionCounts.onTopicDeleted(topicId);
@@ -615,18 +597,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * messages would otherwise stay invisible for hours. Applier thread only.
      */
     public synchronized void onTopicRestored(int topicId, long entryTimeMillis) {
-        long untilMillis = entryTimeMillis + AFTER_RETURN_MILLIS;
-        for (Group group : groups.values()) {
-            for (AppliedQueue queue :
-                    group.topics.getOrDefault(topicId, Map.of()).values()) {
-                new TreeMap<>(queue.progress.leases()).forEach((offset, lease) -> {
-                    if (lease.autoRenew() && lease.visibleAtMillis() > untilMillis) {
-                        Lease shorter =
-                                lease.isStale() ? lease.visibleAt(untilMillis) : lease.asReleased(false, untilMillis);
-                        queue.apply(new ProgressChange.Leased(offset, 1, shorter));
-                        dirtyQueues.add(queue);
-                    }
-                });
+        long untilMillis = entryTimeMillis + ACK_GRACE_AFTER_RESTORE_MILLIS;
+        for (String name : groups.keySet()) {
+            for (AppliedQueue queue : queuesOf(name, topicId).values()) {
+                releaseLeases(queue, untilMillis, lease -> lease.autoRenew() && lease.visibleAtMillis() > untilMillis);
             }
         }
     }
@@ -649,9 +623,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
                     old.settings(),
                     old.deletedUntilMillis());
             dirtyGroups.add(group);
-            group.topics
-                    .values()
-                    .forEach(queues -> queues.values().forEach(queue -> releaseLeases(queue, entryTimeMillis)));
+            Predicate<Lease> inFlight = lease -> !lease.clientId().isEmpty();
+            for (Map<Integer, AppliedQueue> queues : group.topics.values()) {
+                queues.values().forEach(queue -> releaseLeases(queue, entryTimeMillis, inFlight));
+            }
         });
     }
 
@@ -669,11 +644,10 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         });
     }
 
-    private void releaseLeases(AppliedQueue queue, long entryTimeMillis) {
+    private void releaseLeases(AppliedQueue queue, long atMillis, Predicate<Lease> selected) {
         new TreeMap<>(queue.progress.leases()).forEach((offset, lease) -> {
-            if (!lease.clientId().isEmpty()) {
-                Lease ended =
-                        lease.isStale() ? lease.visibleAt(entryTimeMillis) : lease.asReleased(false, entryTimeMillis);
+            if (selected.test(lease)) {
+                Lease ended = lease.isStale() ? lease.visibleAt(atMillis) : lease.asReleased(false, atMillis);
                 queue.apply(new ProgressChange.Leased(offset, 1, ended));
                 dirtyQueues.add(queue);
             }
@@ -698,19 +672,12 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
      * messages again if its progress were deleted.
      */
     public boolean hasReadRetainedMessages(String name) {
-        // Look up the queues' first offsets outside the lock. The lookup may read the store, and holding the lock
-        // meanwhile would block the applier thread.
-        Map<GroupQueueKey, Long> stored = new HashMap<>();
-        firstUnread(name)
-                .keySet()
-                .forEach(queue -> stored.put(queue, offsetRanges.minOffset(queue.topicId(), queue.queueId())));
+        // As in group(), look up the offsets outside the lock.
+        Map<GroupQueueKey, Long> minOffsets = firstUnread(name);
+        minOffsets.replaceAll((queue, unread) -> offsetRanges.minOffset(queue.topicId(), queue.queueId()));
         synchronized (this) {
-            return topicsOf(name).entrySet().stream()
-                    .anyMatch(topic -> topic.getValue().entrySet().stream()
-                            .anyMatch(queue -> queue.getValue()
-                                    .progress
-                                    .hasProgressFrom(stored.getOrDefault(
-                                            new GroupQueueKey(name, topic.getKey(), queue.getKey()), 0L))));
+            return queuesOf(name)
+                    .anyMatch(queue -> queue.progress.hasProgressFrom(minOffsets.getOrDefault(keyOf(name, queue), 0L)));
         }
     }
 
@@ -790,9 +757,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
 
     private synchronized Map<GroupQueueKey, Long> firstUnread(String name) {
         Map<GroupQueueKey, Long> unread = new HashMap<>();
-        topicsOf(name)
-                .forEach((topicId, byQueue) -> byQueue.forEach((queueId, queue) ->
-                        unread.put(new GroupQueueKey(name, topicId, queueId), queue.progress.firstUnread())));
+        queuesOf(name).forEach(queue -> unread.put(keyOf(name, queue), queue.progress.firstUnread()));
         return unread;
     }
 
@@ -832,8 +797,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     @Override
     public synchronized List<FailingMessageView> failingMessages(String name, int maxOfQueue) {
         List<FailingMessageView> failing = new ArrayList<>();
-        topicsOf(name).values().stream()
-                .flatMap(queues -> queues.values().stream())
+        queuesOf(name)
                 .filter(queue -> topicVisible.test(queue.key.topicId()))
                 .forEach(queue -> queue.progress.leases().entrySet().stream()
                         .filter(lease -> lease.getValue().attempt() > 1)
@@ -847,10 +811,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
         return failing;
     }
 
-    /**
-     * Returns how many of the consumer group's unacknowledged messages in the topic were delivered more than once or
-     * were negatively acknowledged with a reason.
-     */
+    /** Counts the unacknowledged messages that were redelivered, or negatively acknowledged with a reason. */
     public synchronized long countFailing(String name, int topicId) {
         return queuesOf(name, topicId).values().stream()
                 .flatMap(queue -> queue.progress.leases().values().stream())
@@ -861,9 +822,7 @@ public final class ConsumerGroupTable implements ConsumerGroupViews, CommandAppl
     /** A negatively acknowledged message that awaits redelivery, with the failure reason that its consumer gave. */
     public record NackedMessage(int topicId, String failure) {}
 
-    /**
-     * Returns up to {@code max} messages that the consumer group has negatively acknowledged in the matching topics.
-     */
+    /** Returns up to {@code max} negatively acknowledged messages of the matching topics. */
     public synchronized List<NackedMessage> nackedMessages(String name, IntPredicate ofTopic, int max) {
         List<NackedMessage> rejected = new ArrayList<>();
         topicsOf(name).entrySet().stream()

@@ -101,18 +101,15 @@ final class ConsumerProgressStore {
                 .orElse(GroupCounters.NONE);
     }
 
-    static void putCounters(StateStore.Batch batch, GroupCounters memory) {
+    static void putCounters(StateStore.Batch batch, GroupCounters counters) {
         byte[] counterBytes = ByteBuffer.allocate(12)
-                .putInt(memory.lastGroupId())
-                .putLong(memory.minValidNonce())
+                .putInt(counters.lastGroupId())
+                .putLong(counters.minValidNonce())
                 .array();
         batch.put(Family.META, COUNTERS_KEY, counterBytes);
     }
 
-    /**
-     * Returns the id of the first consumer group that was created after acknowledgement timeouts were enabled (feature
-     * level 11); 0 if there is none.
-     */
+    /** Returns the ID of the first consumer group created with acknowledgement timeouts enabled; 0 if none. */
     static int loadFirstAtLevel11(StateStore store) {
         return store.get(Family.META, FIRST_AT_LEVEL_11_KEY)
                 .map(value -> ByteBuffer.wrap(value).getInt())
@@ -120,10 +117,8 @@ final class ConsumerProgressStore {
     }
 
     static void putFirstAtLevel11(StateStore.Batch batch, int groupId) {
-        batch.put(
-                Family.META,
-                FIRST_AT_LEVEL_11_KEY,
-                ByteBuffer.allocate(4).putInt(groupId).array());
+        byte[] value = ByteBuffer.allocate(4).putInt(groupId).array();
+        batch.put(Family.META, FIRST_AT_LEVEL_11_KEY, value);
     }
 
     static void deleteRow(StateStore.Batch batch, StoredGroup group) {
@@ -215,10 +210,7 @@ final class ConsumerProgressStore {
         return new StoredGroup(name, groupId, createdMillis, handlesFrom, settings, deletedUntilMillis);
     }
 
-    /**
-     * Loads a consumer group's progress. Calls {@code visitor} once per queue, in key order, and {@code filters} once
-     * per topic that has filters.
-     */
+    /** Calls {@code visitor} once per queue, in key order, and {@code filters} once per topic that has filters. */
     static void loadProgress(
             StateStore store,
             int groupId,
@@ -254,13 +246,13 @@ final class ConsumerProgressStore {
     }
 
     static void putQueueHeader(StateStore.Batch batch, StoredQueue queue, QueueProgress progress) {
-        boolean sought = progress.minValidNonce() > 0;
-        ByteBuffer value = ByteBuffer.allocate(sought ? 26 : 18)
-                .put(sought ? VERSION_OFFSET_RESET : VERSION)
+        boolean wasReset = progress.minValidNonce() > 0;
+        ByteBuffer value = ByteBuffer.allocate(wasReset ? 26 : 18)
+                .put(wasReset ? VERSION_OFFSET_RESET : VERSION)
                 .put((byte) (progress.opened() ? 1 : 0))
                 .putLong(progress.base())
                 .putLong(progress.pullOffset().orElse(NO_PULL_OFFSET));
-        if (sought) {
+        if (wasReset) {
             value.putLong(progress.minValidNonce());
         }
         batch.put(Family.PROGRESS, key(queue, HEADER_ROW).array(), value.array());

@@ -43,6 +43,7 @@ public final class ProtoMessageValidator {
     private static final int USER_PROPERTIES = 2;
     private static final int TAG = 1;
     private static final int KEYS = 2;
+    private static final String NESTED_MESSAGE = "a message in system_properties";
 
     /** The two-byte protobuf tag of message_group (field 17, length-delimited). */
     private static final short MESSAGE_GROUP_TAG = (short) 0x8a01;
@@ -82,10 +83,7 @@ public final class ProtoMessageValidator {
     private int queueId;
     private int systemFieldsSeen;
 
-    /**
-     * Scans the buffer from position to limit without moving its position, and returns whether it holds a valid
-     * message.
-     */
+    /** Returns whether the buffer's remaining bytes are a valid message, without moving its position. */
     public boolean scan(ByteBuffer bytes) {
         return scan(bytes, bytes.position(), bytes.remaining());
     }
@@ -262,9 +260,9 @@ public final class ProtoMessageValidator {
                     scanString("system_properties");
                 }
             }
-            case 4 -> scanNestedMessage(tag, 1);
-            case 7, 9, 11, 15, 19 -> scanNestedMessage(tag, 2);
-            case 20 -> scanDeadLetterQueue(tag);
+            case 4 -> scanNestedMessage(tag, 1, NESTED_MESSAGE, "digest");
+            case 7, 9, 11, 15, 19 -> scanNestedMessage(tag, 2, NESTED_MESSAGE, "");
+            case 20 -> scanNestedMessage(tag, 0, "dead_letter_queue", "dead_letter_queue");
             case 5 -> bodyEncoding = (int) number(tag);
             case 6 -> messageType = (int) number(tag);
             case 13 -> queueId = (int) number(tag);
@@ -277,13 +275,13 @@ public final class ProtoMessageValidator {
     }
 
     /**
-     * Validates a nested Digest, Timestamp or Duration message. Each of these types has two fields.
+     * Validates a nested Digest, Timestamp, Duration or DeadLetterQueue message. Each of these types has two fields.
      *
      * @param varints how many of the fields, counted from the first, are numbers; a remaining field is a string
      */
-    private void scanNestedMessage(int outerTag, int varints) {
+    private void scanNestedMessage(int outerTag, int varints, String name, String stringName) {
         requireFirstSystemField(outerTag);
-        if (!expect(outerTag, LENGTH, "a message in system_properties")) {
+        if (!expect(outerTag, LENGTH, name)) {
             return;
         }
         int outer = enterField();
@@ -295,24 +293,7 @@ public final class ProtoMessageValidator {
             } else if (field <= varints) {
                 number(tag);
             } else {
-                scanString(tag, "digest");
-            }
-        }
-        limit = outer;
-    }
-
-    private void scanDeadLetterQueue(int outerTag) {
-        requireFirstSystemField(outerTag);
-        if (!expect(outerTag, LENGTH, "dead_letter_queue")) {
-            return;
-        }
-        int outer = enterField();
-        while (problem == null && cursor < limit) {
-            int tag = fieldTag();
-            if (tag >>> 3 > 2) {
-                skip(tag);
-            } else {
-                scanString(tag, "dead_letter_queue");
+                scanString(tag, stringName);
             }
         }
         limit = outer;
@@ -347,10 +328,7 @@ public final class ProtoMessageValidator {
         return true;
     }
 
-    /**
-     * Starts parsing inside a length-delimited protobuf field, by moving the parse limit to the field's end. Returns
-     * the previous limit, which the caller must restore.
-     */
+    /** Moves the limit to the end of a length-delimited field. The caller must restore the returned old limit. */
     private int enterField() {
         int outer = limit;
         int length = length();
@@ -371,8 +349,7 @@ public final class ProtoMessageValidator {
 
     private long number(int tag) {
         if ((tag & 7) != VARINT) {
-            // The wire type is checked inline, because calling expect() would concatenate its error text even for valid
-            // messages.
+            // Calling expect() would concatenate the error text even for valid messages.
             fail("wire type " + (tag & 7) + " for field " + (tag >>> 3));
             return 0;
         }
@@ -546,10 +523,7 @@ public final class ProtoMessageValidator {
         return tagLength == 0 ? 0 : BytesHash.ofTag(in, tagPosition, tagLength);
     }
 
-    /**
-     * Returns the hash of the message's FIFO message group (ordering key), or 0 if it has none. The hash equals that of
-     * {@link SystemPropertyReader#groupHashOf}.
-     */
+    /** Returns the message group's hash, like {@link SystemPropertyReader#groupHashOf}; 0 if there is none. */
     public int groupHash() {
         return groupLength == 0 ? 0 : BytesHash.ofTag(in, groupPosition, groupLength);
     }

@@ -35,14 +35,11 @@ import java.util.stream.IntStream;
  * The replicated state of pending messages: delayed messages that are not due yet, and transactional messages that are
  * not committed yet. The state store has either one row for all messages of a log entry or one row per message (see the
  * package documentation), but callers always see individual messages. Rows are read on demand, so their number does not
- * affect startup time.
+ * affect startup time. A ticket is the ID of a pending message. Every scan stops when its visitor returns false.
  */
 public final class PendingMessageTable implements CommandApplier {
 
-    /**
-     * The delayed messages of a log entry share one state store row if their delivery times differ by less than this.
-     * Otherwise each message gets its own row.
-     */
+    /** The delayed messages of a log entry share one row only if their delivery times differ by less than this. */
     public static final int DUE_SPAN_MILLIS = PendingEntryRow.DUE_SPAN_MILLIS;
 
     /** The result of canceling a delayed message or rolling back a transactional message. */
@@ -111,10 +108,7 @@ public final class PendingMessageTable implements CommandApplier {
                 .orElse(Totals.NONE);
     }
 
-    /**
-     * Sets the source of the conversion between stored message IDs (tickets) and those that clients see; see
-     * {@link #tickets}. Call this before the first log entry is applied.
-     */
+    /** Sets the source of {@link #tickets}. Call this before the first log entry is applied. */
     public void setTicketNumbering(Supplier<TicketNumbering> numbering) {
         tickets = numbering;
     }
@@ -147,10 +141,7 @@ public final class PendingMessageTable implements CommandApplier {
         listeners.add(listener);
     }
 
-    /**
-     * Looks up a delayed or transactional message by its ID (ticket). If the message's bytes are
-     * {@linkplain PendingMessage#isInLog only in the Raft log}, the result contains just its metadata.
-     */
+    /** Looks up a message. For one that is {@linkplain PendingMessage#isInLog in the log}, returns metadata only. */
     public Optional<PendingMessage> find(long ticket) {
         // A message is tracked either in its log entry's shared row or in a row of its own. It can concurrently move
         // from the shared row to its own, but never back. Checking the shared row first therefore cannot miss it.
@@ -192,42 +183,29 @@ public final class PendingMessageTable implements CommandApplier {
         PendingIndexScan.run(store, PendingMessageKeys.TIME_INDEX, new DueTicket(fromMillis, 0), toMillis, visitor);
     }
 
-    /**
-     * Visits, in time order, the IDs of due delayed messages and of expiring commit and cancellation records. Starts at
-     * the given time and ID, and stops when the visitor returns false.
-     */
+    /** Like {@link #scan(long, long, Predicate)}, but starts at the given time and ticket. */
     public void scan(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan.run(store, PendingMessageKeys.TIME_INDEX, from, toMillis, visitor);
     }
 
-    /**
-     * Visits the IDs of uncommitted transactional messages in order of arrival time, until the visitor returns false.
-     */
+    /** Visits the tickets of uncommitted transactional messages in order of arrival time. */
     public void scanHalfMessages(long fromMillis, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan.run(store, PendingMessageKeys.HALF_INDEX, new DueTicket(fromMillis, 0), toMillis, visitor);
     }
 
-    /**
-     * Visits the IDs of uncommitted transactional messages in order of arrival time, starting at the given time and ID.
-     */
+    /** Like {@link #scanHalfMessages(long, long, Predicate)}, but starts at the given time and ticket. */
     public void scanHalfMessages(DueTicket from, long toMillis, Predicate<DueTicket> visitor) {
         PendingIndexScan.run(store, PendingMessageKeys.HALF_INDEX, from, toMillis, visitor);
     }
 
-    /**
-     * Visits the waiting delayed and transactional messages whose bytes are only in the log entries [fromIndex,
-     * toIndex). Proceeds in log order until the visitor returns false.
-     */
+    /** Visits, in log order, the waiting messages whose bytes are only in the log entries [fromIndex, toIndex). */
     public void scanInLog(long fromIndex, long toIndex, Predicate<PendingMessage> visitor) {
         if (totals.messages > 0) {
             entries.scan(fromIndex, toIndex, row -> visit(row, visitor));
         }
     }
 
-    /**
-     * Visits all waiting delayed and transactional messages whose bytes are only in the Raft log, newest log entry
-     * first, until the visitor returns false.
-     */
+    /** Visits all waiting messages whose bytes are only in the Raft log, newest log entry first. */
     public void scanInLogBackwards(Predicate<PendingMessage> visitor) {
         entries.scanBackwards(row -> visit(row, visitor));
     }
@@ -241,14 +219,7 @@ public final class PendingMessageTable implements CommandApplier {
                                 .orElse(true));
     }
 
-    /**
-     * Visits the delayed and transactional messages that have their own row in the state store, including records of
-     * commits and cancellations, until the visitor returns false. The order is by message ID (ticket), ascending or
-     * descending.
-     *
-     * @param fromTicket the start of the range, inclusive
-     * @param toTicket the end of the range, exclusive
-     */
+    /** Visits the messages and outcome records in [fromTicket, toTicket) that have their own row, by ticket. */
     public void scanMessageRows(
             long fromTicket, long toTicket, boolean newestFirst, Predicate<PendingMessage> visitor) {
         BiPredicate<byte[], byte[]> predicate =
@@ -262,10 +233,7 @@ public final class PendingMessageTable implements CommandApplier {
         }
     }
 
-    /**
-     * The ID (ticket) of a delayed or transactional message, and the time under which it is indexed, such as its
-     * delivery time. Instances sort in scan order: by time, then by ID.
-     */
+    /** A ticket and the time under which it is indexed, such as its delivery time. Sorts in scan order. */
     public record DueTicket(long millis, long ticket) implements Comparable<DueTicket> {
 
         @Override
@@ -274,10 +242,7 @@ public final class PendingMessageTable implements CommandApplier {
         }
     }
 
-    /**
-     * Returns the next time, at or after the given one, at which a delayed message is due or the record of a commit or
-     * cancellation expires; empty if there is none.
-     */
+    /** Returns the first time, at or after the given one, at which a message is due or an outcome record expires. */
     public OptionalLong nextDueTime(long fromMillis) {
         long[] found = {-1};
         scan(fromMillis, Long.MAX_VALUE, due -> {
@@ -289,10 +254,7 @@ public final class PendingMessageTable implements CommandApplier {
 
     // The following methods are called only on the applier thread.
 
-    /**
-     * Records the messages of a log entry as waiting for their delivery time or for the end of their transaction. Each
-     * message's ID (ticket) is derived from the log index and its position in the entry.
-     */
+    /** Records a log entry's messages as waiting. A ticket derives from the log index and the message's ordinal. */
     public void addPending(long logIndex, PendingMessageBatch batch, long entryTimeMillis) {
         Optional<PendingEntryRow> row = features.isOn(Feature.PENDING_IN_LOG)
                 ? PendingEntryRow.of(logIndex, batch, entryTimeMillis)
@@ -354,10 +316,7 @@ public final class PendingMessageTable implements CommandApplier {
         return message.isPresent();
     }
 
-    /**
-     * Replaces a delayed or transactional message with a record of its commit or cancellation. The record is kept for a
-     * limited time, to answer retried requests.
-     */
+    /** Replaces a message with a temporary record of its commit or cancellation, to answer retried requests. */
     private void recordOutcome(PendingMessage message, PendingMessage ended) {
         if (message.isInLog()) {
             updateStatus(message, row -> row.recordOutcome(ended));
@@ -376,14 +335,11 @@ public final class PendingMessageTable implements CommandApplier {
         }
     }
 
-    /**
-     * Changes one message's status in the row that it shares with the other messages of its log entry. Also subtracts
-     * it from the totals of waiting messages.
-     */
-    private void updateStatus(PendingMessage message, Consumer<PendingEntryRow> how) {
+    /** Changes a message's status in its log entry's shared row, and subtracts it from the waiting totals. */
+    private void updateStatus(PendingMessage message, Consumer<PendingEntryRow> update) {
         PendingEntryRow row = entries.mutableRow(message.logIndex());
         long bytesBefore = row.pendingBytes();
-        how.accept(row);
+        update.accept(row);
         count(message.topicId(), message.logIndex(), -1, row.pendingBytes() - bytesBefore);
     }
 
@@ -467,15 +423,15 @@ public final class PendingMessageTable implements CommandApplier {
     private boolean deleteIfExpired(PendingMessage message, long entryTimeMillis) {
         Optional<PendingEntryRow> row = entries.current(message.logIndex())
                 .filter(found -> found.find(message.ordinal()).isPresent());
-        boolean over = row.isPresent()
+        boolean expired = row.isPresent()
                 ? row.get().isExpired(entryTimeMillis)
                 : !message.isPending() && entryTimeMillis >= message.expiryMillis();
-        if (over && row.isPresent()) {
+        if (expired && row.isPresent()) {
             entries.deleteRow(message.logIndex());
-        } else if (over) {
+        } else if (expired) {
             remove(message, message.expiryMillis());
         }
-        return over;
+        return expired;
     }
 
     private CancelResult cancel(CancelPendingMessage command, long entryTimeMillis) {
@@ -553,9 +509,7 @@ public final class PendingMessageTable implements CommandApplier {
         }
     }
 
-    /**
-     * Returns the key under which a delayed or transactional message with its own state store row is indexed by time.
-     */
+    /** Returns the key under which a message with its own row is indexed by time. */
     private static byte[] keyInIndex(PendingMessage message) {
         return PendingMessageKeys.indexKey(
                 message.state() == State.HALF ? PendingMessageKeys.HALF_INDEX : PendingMessageKeys.TIME_INDEX,

@@ -164,8 +164,7 @@ public final class RocksStateStore implements StateStore {
                 .setBytesPerSync(1 << 20)
                 .setRateLimiter(compactionLimiter)
                 .setWritableFileMaxBufferSize(COMPACTION_STEP_BYTES)
-                // Set the rate of throttled writes explicitly. RocksDB would otherwise use the rate limit meant for
-                // compactions.
+                // Without this, RocksDB would throttle writes to the rate limit that is meant for compactions.
                 .setDelayedWriteRate(DELAYED_WRITE_BYTES_PER_SECOND)
                 .setListeners(List.of(flushListener));
         BlockBasedTableConfig table = new BlockBasedTableConfig()
@@ -225,8 +224,7 @@ public final class RocksStateStore implements StateStore {
         families.forEach(family -> descriptors.add(descriptor(family)));
         List<ColumnFamilyHandle> opened = new ArrayList<>();
         RocksDB database = RocksDB.open(dbOptions, files.path().toString(), descriptors, opened);
-        // RocksDB returns one handle per requested column family, in order. The first is for the default column family,
-        // which this store does not use.
+        // The handles are in the order of the descriptors. This store does not use the default column family.
         opened.remove(0).close();
         for (Family family : families) {
             handles.put(family, opened.remove(0));
@@ -307,9 +305,9 @@ public final class RocksStateStore implements StateStore {
         try {
             RocksLibraryLoader.load(directory.resolveSibling("native"));
             files.recover();
-            Optional<String> noted = files.recordedCorruption();
-            if (noted.isPresent()) {
-                resetCorrupt(files, corruptionPolicy, noted.get());
+            Optional<String> recorded = files.recordedCorruption();
+            if (recorded.isPresent()) {
+                resetCorrupt(files, corruptionPolicy, recorded.get());
             }
             try {
                 return new RocksStateStore(files, memoryBytes, corruptionPolicy);
@@ -345,10 +343,7 @@ public final class RocksStateStore implements StateStore {
                 reason);
     }
 
-    /**
-     * Returns whether the error means corrupt or missing files, as opposed to a full disk, a lock conflict or a newer
-     * format.
-     */
+    /** Returns true for corrupt or missing files, but not for a full disk, a lock conflict or a newer format. */
     private static boolean isCorruption(RocksDBException e) {
         Status status = e.getStatus();
         if (status == null) {
@@ -356,8 +351,7 @@ public final class RocksStateStore implements StateStore {
         }
         return switch (status.getCode()) {
             case Corruption, NotFound -> true;
-            // Treat a missing file as corruption. The Java binding reports RocksDB's subcode for that error as
-            // Undefined.
+            // The Java binding reports the subcode for a missing file as Undefined.
             case IOError -> status.getSubCode() == Status.SubCode.Undefined;
             default -> false;
         };
@@ -502,20 +496,13 @@ public final class RocksStateStore implements StateStore {
                         iterator.prev();
                     }
                 }
-                checkIteratorStatus(family, iterator);
+                iterator.status(); // Throws after an error, which otherwise looks like the end of the range.
                 return null;
             }
-        } finally {
-            guard.exit();
-        }
-    }
-
-    /** Throws if the iterator stopped because of an error, which otherwise looks like the end of the range. */
-    private void checkIteratorStatus(Family family, RocksIterator iterator) {
-        try {
-            iterator.status();
         } catch (RocksDBException e) {
             throw failed("scanning " + family.label() + " failed", e);
+        } finally {
+            guard.exit();
         }
     }
 
@@ -539,10 +526,8 @@ public final class RocksStateStore implements StateStore {
         guard.enter();
         try {
             rocksBatch.addDeferred();
-            changes.put(
-                    handle(Family.META),
-                    APPLIED_KEY,
-                    ByteBuffer.allocate(8).putLong(appliedIndex).array());
+            byte[] indexBytes = ByteBuffer.allocate(8).putLong(appliedIndex).array();
+            changes.put(handle(Family.META), APPLIED_KEY, indexBytes);
             db.write(writeOptions, changes);
         } catch (RocksDBException e) {
             throw failed("writing the state at index " + appliedIndex + " failed", e);
@@ -598,10 +583,7 @@ public final class RocksStateStore implements StateStore {
         return appliedIndex;
     }
 
-    /**
-     * Returns the applied index that would survive a crash, by reading it from RocksDB's table files only. With the
-     * write-ahead log disabled, such a read skips the memtables.
-     */
+    /** Reads the index from the table files only. Without a write-ahead log, such a read skips the memtables. */
     @Override
     public long durableAppliedIndex() {
         guard.enter();
@@ -674,10 +656,7 @@ public final class RocksStateStore implements StateStore {
         }
     }
 
-    /**
-     * Writes a RocksDB checkpoint, which hard-links the table files. The checkpoint is verified and opened once, so
-     * that only intact snapshots are sent.
-     */
+    /** Writes a RocksDB checkpoint, which hard-links the table files, and verifies that it is intact and opens. */
     @Override
     public long snapshot(Path target) throws IOException {
         guard.enter();
@@ -694,10 +673,7 @@ public final class RocksStateStore implements StateStore {
         return indexOf(metaOf(target, APPLIED_KEY));
     }
 
-    /**
-     * Verifies the checksums of a snapshot's table files before it is sent. A follower that received a corrupt snapshot
-     * would reject it and request the same snapshot again.
-     */
+    /** Verifies a snapshot before it is sent. A follower would reject a corrupt one and request it again. */
     private void verifyChecksums(Path copy) throws IOException {
         try (Stream<Path> listed = Files.list(copy)) {
             for (Path file :
@@ -780,10 +756,7 @@ public final class RocksStateStore implements StateStore {
         }
     }
 
-    /**
-     * Closes the store without flushing, because unflushed changes are replayed from the Raft log at the next start.
-     * Closing twice is safe.
-     */
+    /** Closes the store without flushing, because the next start replays the Raft log. Closing twice is safe. */
     @Override
     public void close() {
         guard.markClosed();
@@ -815,10 +788,7 @@ public final class RocksStateStore implements StateStore {
         void addTo(ColumnFamilyHandle family) throws RocksDBException;
     }
 
-    /**
-     * A RocksDB write batch. Adding a change uses a column family handle, which is freed when the database closes, so
-     * each change must hold the {@link StoreCloseGuard}.
-     */
+    /** Each change holds the {@link StoreCloseGuard}, because closing the database frees column family handles. */
     private final class RocksBatch implements Batch {
 
         private final WriteBatch changes = new WriteBatch();

@@ -55,6 +55,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A soft-deleted topic keeps its row and its queues. Only {@link #topicOrDeleted}, {@link #deleted} and {@link #retentions}
  * include it; all other methods treat it as nonexistent.
  *
+ * <p>Listeners run on the applier thread. All except those of {@link #onChange} must be registered before the first
+ * log entry is applied.
+ *
  * <p>A topic is stored in {@link Family#TOPICS} under its id (4, big endian): version 1 (1), queue count (4), retention
  * in milliseconds (8), name (UTF-8, the rest). Version 2 has {@link TopicSettings} before the name, and is written only
  * for non-default settings. {@link Family#META} stores under {@code topics}: next id (4), version of the table (8),
@@ -88,16 +91,14 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
     private int deletedCount;
     private long appliedVersion;
     private final List<Change> pendingChanges = new ArrayList<>();
-    /**
-     * The ids of the topics that have changed in memory, and whose rows the next store write must rewrite or delete.
-     */
+    /** The IDs of the topics whose rows the next store write must rewrite or delete. */
     private final Set<Integer> dirtyIds = new LinkedHashSet<>();
 
     private final List<Consumer<Change>> listeners = new CopyOnWriteArrayList<>();
     private final List<IntConsumer> deleteListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<TopicView>> growListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<TopicView>> retentionListeners = new CopyOnWriteArrayList<>();
-    private final List<ExtendListener> spreadListeners = new CopyOnWriteArrayList<>();
+    private final List<ExtendListener> extendListeners = new CopyOnWriteArrayList<>();
     private final List<RestoreListener> restoreListeners = new CopyOnWriteArrayList<>();
 
     public TopicTable(StateStore store) {
@@ -148,18 +149,12 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return topicId > 0 && topicId < ids.length ? ids[topicId] : null;
     }
 
-    /**
-     * Returns whether the topic was created after this table was last loaded from the store, at startup or from a
-     * snapshot. Such a topic has no older data in the store to look up.
-     */
+    /** Returns whether the topic was created since this table was loaded, so the store has no older data of it. */
     public boolean isNew(TopicView topic) {
         return topic.topicId() >= loadedIdsEnd;
     }
 
-    /**
-     * Returns the shortest and the longest retention that apply at the given time, over all topics including
-     * soft-deleted ones; empty if there are no topics.
-     */
+    /** Returns the range of the retention periods that apply at the given time; empty if there are no topics. */
     public Optional<RetentionRange> retentions(long millis) {
         Duration minRetention = null;
         Duration maxRetention = null;
@@ -237,10 +232,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 .toList();
     }
 
-    /**
-     * Returns the topics whose settings must be synchronized with other broker groups, sorted by name. These are the
-     * topics whose settings have a modification time. Scans all topics.
-     */
+    /** Returns the topics whose settings are shared with other broker groups, sorted by name. Scans all topics. */
     public List<TopicView> topicsToSync() {
         return byName.values().stream()
                 .filter(topic -> topic.changedMillis() != 0)
@@ -266,11 +258,6 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         return stage.current();
     }
 
-    /**
-     * Returns the object that tracks whether the broker group is serving, being drained or removed. {@link #stage}
-     * gives only the current value, whereas this object also accepts listeners and tells when clients will have seen a
-     * change.
-     */
     public BrokerGroupLifecycle lifecycle() {
         return stage;
     }
@@ -280,19 +267,12 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         listeners.add(listener);
     }
 
-    /**
-     * Registers a listener that receives the id of each permanently deleted topic, so that other parts of the state
-     * machine can drop the topic's data. The listener runs on the applier thread while the deleting log entry is
-     * applied in memory. Register it before the first entry is applied.
-     */
+    /** Registers a listener that gets the ID of a topic while its permanent deletion is applied in memory. */
     public void onDelete(IntConsumer listener) {
         deleteListeners.add(listener);
     }
 
-    /**
-     * Registers a listener for each topic whose queue count increases. The listener receives the updated topic on the
-     * applier thread, before readers can see the new queues. Register it before the first log entry is applied.
-     */
+    /** Registers a listener that gets the updated topic before readers can see its new queues. */
     public void onQueuesAdded(Consumer<TopicView> listener) {
         growListeners.add(listener);
     }
@@ -309,13 +289,9 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 int topicId, int queueCount, List<ExtendTopicToBrokerGroup.Subscriber> readers, long entryTimeMillis);
     }
 
-    /**
-     * Registers a listener for topics that are extended to this broker group from elsewhere in the cluster. The
-     * listener runs on the applier thread while the log entry is applied in memory. Register it before the first entry
-     * is applied.
-     */
+    /** Registers a listener that runs while a topic's extension to this broker group is applied in memory. */
     public void onTopicExtended(ExtendListener listener) {
-        spreadListeners.add(listener);
+        extendListeners.add(listener);
     }
 
     /** A listener for a soft-deleted topic that is restored. */
@@ -324,10 +300,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
         void onRestored(int topicId, boolean renamed, long entryTimeMillis);
     }
 
-    /**
-     * Registers a listener for each soft-deleted topic that is restored. The listener runs on the applier thread,
-     * before readers can see the topic. Register it before the first log entry is applied.
-     */
+    /** Registers a listener that runs before readers can see the restored topic. */
     public void onRestore(RestoreListener listener) {
         restoreListeners.add(listener);
     }
@@ -389,10 +362,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 : delete(DeleteTopic.decode(payload));
     }
 
-    /**
-     * Applies a change of the broker group's lifecycle stage (serving, draining or removed). Removal permanently
-     * deletes all topics, so that no later message is stored and acknowledged.
-     */
+    /** Removal of the broker group purges all topics, so that no later message is stored and acknowledged. */
     private BrokerGroupStage changeStage(SetBrokerGroupStage command, long logIndex) {
         if (stage.changeStage(command, logIndex)) {
             if (stage.current() == BrokerGroupStage.GONE) {
@@ -439,7 +409,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.reserveBytesOr(0));
         TopicCommandOutcome outcome = create(topic, settings.reserve());
         if (outcome instanceof TopicCommandOutcome.Created) {
-            spreadListeners.forEach(listener ->
+            extendListeners.forEach(listener ->
                     listener.onExtended(topic.topicId(), topic.queueCount(), command.subscribers(), entryTimeMillis));
         }
         return outcome;
@@ -529,8 +499,7 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.reserveBytesOr(before.reserveBytes()));
         if (more > 0) {
             queues += more;
-            // Let other parts of the state machine, such as the queue index, prepare for the new queues before readers
-            // see them.
+            // Let components such as the queue index prepare for the new queues before readers see them.
             growListeners.forEach(listener -> listener.accept(after));
         }
         if (settings.retention().isPresent()) {
@@ -679,9 +648,9 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
 
     private static byte[] encode(TopicView topic) {
         byte[] name = topic.name().getBytes(StandardCharsets.UTF_8);
-        TopicSettings said = settings(topic);
-        boolean plain = said.whenFull().isEmpty() && said.isOfLevel2();
-        byte[] settings = plain ? new byte[0] : said.encode();
+        TopicSettings stored = settings(topic);
+        boolean plain = stored.whenFull().isEmpty() && stored.isOfLevel2();
+        byte[] settings = plain ? new byte[0] : stored.encode();
         return ByteBuffer.allocate(13 + settings.length + name.length)
                 .put(plain ? LAYOUT_VERSION : LAYOUT_VERSION_SETTINGS)
                 .putInt(topic.queueCount())
@@ -724,10 +693,10 @@ public final class TopicTable implements TopicCatalog, CommandApplier {
                 settings.flatMap(TopicSettings::whenFull).orElse(FullLogPolicy.DELETE_OLDEST),
                 settings.flatMap(TopicSettings::type).orElse(TopicType.NORMAL),
                 settings.flatMap(TopicSettings::permission).orElse(TopicPermission.READ_WRITE),
-                settings.map(said -> said.fifoQueues().orElse(0)).orElse(0),
+                settings.map(stored -> stored.fifoQueues().orElse(0)).orElse(0),
                 settings.map(TopicSettings::changedMillis).orElse(0L),
                 settings.map(TopicSettings::oldRetention).orElse(RetentionGracePeriod.NONE),
                 settings.map(TopicSettings::deletedUntilMillis).orElse(0L),
-                settings.map(said -> said.reserveBytesOr(0)).orElse(0L));
+                settings.map(stored -> stored.reserveBytesOr(0)).orElse(0L));
     }
 }
