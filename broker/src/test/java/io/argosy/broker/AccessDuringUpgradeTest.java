@@ -1,6 +1,7 @@
 package io.argosy.broker;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
+import static io.argosy.broker.AdminCalls.replaceSettings;
 import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT_CODE;
 import static io.argosy.server.remoting.RemotingSocket.PULL_CODE;
 import static io.argosy.server.remoting.RemotingSocket.REPLY_CODE;
@@ -51,9 +52,7 @@ class AccessDuringUpgradeTest {
                         SECRET,
                         List.of(user.setName("bank").setSuperuser(true)))
                 .build();
-        return cluster.admin(1)
-                .replaceSettings(AccessSettings.replacement(settings, version))
-                .getStatus();
+        return replaceSettings(cluster.admin(1), settings, version);
     }
 
     private static RemotingSocket connect() throws IOException {

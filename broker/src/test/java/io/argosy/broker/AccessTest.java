@@ -23,13 +23,13 @@ import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each call of clients asks for the rights that it needs. A new call must say here which these are. */
+/** Every client RPC checks its permissions. A new RPC must be listed here. */
 class AccessTest {
 
     @TempDir
@@ -111,14 +111,9 @@ class AccessTest {
     /** Returns the text of the FORBIDDEN error with which the call must end. */
     private static String rejection(LeaderWiring leader, String method, MessageLite request) {
         LeaderFixture.Response response = new LeaderFixture.Response();
-        Optional.ofNullable(LeaderMethodTable.of(leader.api(), "g1", InstantSource.system())
-                        .get(method))
-                .orElseThrow()
-                .handler()
-                .handle(
-                        anonymousContext("c", "JAVA", "5", "", "grpc-java", Long.MAX_VALUE),
-                        request.toByteString(),
-                        response);
+        var methods = LeaderMethodTable.of(leader.api(), "g1", InstantSource.system());
+        var context = anonymousContext("c", "JAVA", "5", "", "grpc-java", Long.MAX_VALUE);
+        Objects.requireNonNull(methods.get(method)).handler().handle(context, request.toByteString(), response);
         Status status = response.response().orElseThrow().getStatus();
         assertThat(status.getCode()).as(method).isEqualTo(Code.FORBIDDEN);
         return status.getMessage();

@@ -88,7 +88,7 @@ final class AtomicSendClusterTest {
                                 .send();
                         processedOrders.add(number);
                     } catch (ArgosyException.Refused e) {
-                        // Somebody else has it by now, and nothing of this is stored.
+                        // Another consumer holds the input by now, so nothing is stored.
                         assertThat(e).hasMessageContaining("no longer held by this consumer");
                     }
                 }

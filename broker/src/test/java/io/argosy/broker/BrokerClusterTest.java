@@ -1,5 +1,8 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.AdminCalls.deleteTopic;
+import static io.argosy.broker.AdminCalls.describeTopic;
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.createTopicRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,11 +15,9 @@ import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClusterGrpc;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.CreateTopicRequest;
-import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeClusterRequest;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.DescribeReplicaResponse;
-import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.GroupView;
 import io.argosy.proto.v1.ListTopicsRequest;
 import io.argosy.proto.v1.User;
@@ -92,41 +93,25 @@ final class BrokerClusterTest {
         assertThat(admin.createTopic(createTopicRequest("bills", 4)).getTopic().getQueueCount())
                 .isEqualTo(4);
 
-        assertThat(admin.createTopic(
-                                CreateTopicRequest.newBuilder().setName("bills").build())
-                        .getStatus()
-                        .getCode())
+        var request = CreateTopicRequest.newBuilder().setName("bills");
+        assertThat(admin.createTopic(request.build()).getStatus().getCode())
                 .isEqualTo(AdminCode.ADMIN_CODE_ALREADY_EXISTS);
         for (int replica = 1; replica <= 3; replica++) {
             int asked = replica;
-            await().untilAsserted(() -> assertThat(admin(asked)
-                            .describeTopic(DescribeTopicRequest.newBuilder()
-                                    .setName("bills")
-                                    .build())
-                            .getQueuesCount())
+            await().untilAsserted(() -> assertThat(
+                            describeTopic(admin(asked), "bills").getQueuesCount())
                     .isEqualTo(4));
         }
         assertThat(admin.listTopics(ListTopicsRequest.getDefaultInstance()).getTopicsList())
                 .anyMatch(topic -> topic.getName().equals("bills"));
-        assertThat(admin.deleteTopic(
-                                DeleteTopicRequest.newBuilder().setName("bills").build())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(AdminCode.ADMIN_CODE_OK);
-        assertThat(admin.deleteTopic(
-                                DeleteTopicRequest.newBuilder().setName("bills").build())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(AdminCode.ADMIN_CODE_NOT_FOUND);
+        assertOk(deleteTopic(admin, "bills"));
+        assertThat(deleteTopic(admin, "bills").getCode()).isEqualTo(AdminCode.ADMIN_CODE_NOT_FOUND);
     }
 
     @Test
     void illegalTopicsAreRejected() throws Exception {
-        assertThat(admin(1).createTopic(CreateTopicRequest.newBuilder()
-                                .setName("no spaces please")
-                                .build())
-                        .getStatus()
-                        .getCode())
+        var request = CreateTopicRequest.newBuilder().setName("no spaces please");
+        assertThat(admin(1).createTopic(request.build()).getStatus().getCode())
                 .isEqualTo(AdminCode.ADMIN_CODE_INVALID_ARGUMENT);
     }
 

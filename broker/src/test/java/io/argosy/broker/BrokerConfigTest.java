@@ -94,13 +94,9 @@ final class BrokerConfigTest {
     }
 
     private static Optional<String> openAccessWarning(String... flags) {
-        Map<String, String> required = Map.of(
-                "ARGOSY_REPLICA",
-                "1",
-                "ARGOSY_SECRET_FILE",
-                "s",
-                "ARGOSY_REPLICAS",
-                "1.client=a:1,1.peer=a:2,1.admin=a:3");
+        String replicas = "1.client=a:1,1.peer=a:2,1.admin=a:3";
+        Map<String, String> required =
+                Map.of("ARGOSY_REPLICA", "1", "ARGOSY_SECRET_FILE", "s", "ARGOSY_REPLICAS", replicas);
         return BrokerConfigKeys.openPortWarning(
                 new ConfigSources(Optional.empty(), required, List.of(flags)).load(BrokerConfigKeys.ALL));
     }
@@ -226,18 +222,11 @@ final class BrokerConfigTest {
     void formerKeyNamesGiveTheSameConfiguration() {
         String yaml = MINIMAL_YAML + "peer: {tlsCertificate: c, tlsKey: k}";
 
-        assertThat(config(
-                        yaml,
-                        "dataFolder=d",
-                        "client.classic=false",
-                        "peer.tlsAuthority=ca",
-                        "memory.heldCallsBytes=2MiB"))
-                .isEqualTo(config(
-                        yaml,
-                        "dataDir=d",
-                        "client.remoting=false",
-                        "peer.tlsCa=ca",
-                        "memory.pendingRequestBytes=2MiB"));
+        var withOldKeys = config(
+                yaml, "dataFolder=d", "client.classic=false", "peer.tlsAuthority=ca", "memory.heldCallsBytes=2MiB");
+        var withNewKeys =
+                config(yaml, "dataDir=d", "client.remoting=false", "peer.tlsCa=ca", "memory.pendingRequestBytes=2MiB");
+        assertThat(withOldKeys).isEqualTo(withNewKeys);
     }
 
     private static BrokerConfig config(String yaml, String... flags) {

@@ -10,7 +10,7 @@ import org.apache.rocketmq.client.apis.producer.Producer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What was acknowledged survives orderly stops, of the leader alone and of everybody. */
+/** Acknowledged messages survive a clean stop of the leader, and of all replicas. */
 final class BrokerRestartTest {
 
     @TempDir

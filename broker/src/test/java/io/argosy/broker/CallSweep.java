@@ -222,26 +222,16 @@ record CallSweep(HostPort address, ManagedChannel channel, TestUser user, List<T
         Stream.of("queueId", "e", "queueOffset", "commitOffset", "commitLogOffset", "timestamp", "sysFlag")
                 .forEach(name -> fields.put(name, "0"));
         Stream.of("maxMsgNums", "readQueueNums", "writeQueueNums").forEach(name -> fields.put(name, "1"));
-        fields.putAll(Map.of(
-                // The broker would wait for a connected consumer to report its state.
-                "clientId",
-                code == RequestCode.GET_CONSUMER_STATE ? "absent" : "consumer",
-                "clientID",
-                "sweep",
-                "key",
-                "key",
-                "bname",
-                "g1",
-                "namespace",
-                "ORDER_TOPIC_CONFIG",
-                "statsName",
-                "TOPIC_PUT_NUMS",
-                "commitOrRollback",
-                "8",
-                "tranStateTableOffset",
-                Integer.toString(target.topicId),
-                "msgId",
-                target.offsetId));
+        // The broker would wait for a connected consumer to report its state.
+        fields.put("clientId", code == RequestCode.GET_CONSUMER_STATE ? "absent" : "consumer");
+        fields.put("clientID", "sweep");
+        fields.put("key", "key");
+        fields.put("bname", "g1");
+        fields.put("namespace", "ORDER_TOPIC_CONFIG");
+        fields.put("statsName", "TOPIC_PUT_NUMS");
+        fields.put("commitOrRollback", "8");
+        fields.put("tranStateTableOffset", Integer.toString(target.topicId));
+        fields.put("msgId", target.offsetId);
         if (code != RequestCode.RESET_OFFSETS) {
             fields.put("offset", Long.toString(Long.parseLong(target.offsetId.substring(16), 16)));
         }

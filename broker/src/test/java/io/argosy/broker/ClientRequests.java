@@ -18,7 +18,9 @@ import io.argosy.proto.v1.WatchMembersRequest;
 import io.argosy.proto.v2.AckMessageEntry;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
+import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.EndTransactionRequest;
+import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.GetOffsetRequest;
 import io.argosy.proto.v2.Message;
@@ -29,14 +31,14 @@ import io.argosy.proto.v2.RecallMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.Settings;
+import io.argosy.proto.v2.Subscription;
+import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.proto.v2.TransactionResolution;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import java.util.Map;
 
-/**
- * One request for each call that only a leader serves, to the topic orders and, where there is one, the consumer group
- * billing.
- */
+/** One request for each leader-only RPC, for the topic "orders" and the consumer group "billing". */
 final class ClientRequests {
 
     private ClientRequests() {}
@@ -46,6 +48,14 @@ final class ClientRequests {
     static final MessageQueue QUEUE = MessageQueue.newBuilder().setTopic(TOPIC).build();
     static final Message MESSAGE =
             textMessage(propertiesWithId("m"), "a body").setTopic(TOPIC).build();
+    static final Settings CONSUMER_SETTINGS = Settings.newBuilder()
+            .setClientType(ClientType.PUSH_CONSUMER)
+            .setSubscription(Subscription.newBuilder()
+                    .setGroup(GROUP)
+                    .addSubscriptions(SubscriptionEntry.newBuilder()
+                            .setTopic(TOPIC)
+                            .setExpression(FilterExpression.newBuilder().setExpression("*"))))
+            .build();
     static final String PENDING_HANDLE = new RecallHandle("g1", 1, 1, 1, "m").encode();
     static final EndTransactionRequest END = EndTransactionRequest.newBuilder()
             .setTransactionId(PENDING_HANDLE)
@@ -117,12 +127,12 @@ final class ClientRequests {
                     .setMember("a")
                     .build());
 
-    /** Of classic clients, to the topic; no port serves them. */
+    /** Internal requests for the topics of remoting clients. No port serves them. */
     static final Map<String, MessageLite> REMOTING_OF_TOPICS = Map.of(
             "EnsureTopic",
             EnsureTopicRequest.newBuilder().setTopic(TOPIC).setQueueCount(4).build());
 
-    /** Of classic clients. */
+    /** Internal requests for the consumer groups of remoting clients. */
     static final Map<String, MessageLite> GROUP_REQUESTS = Map.of(
             "WatchMembers",
             WatchMembersRequest.newBuilder().setGroup(GROUP).build(),

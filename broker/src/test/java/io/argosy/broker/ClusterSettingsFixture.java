@@ -1,12 +1,11 @@
 package io.argosy.broker;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static io.argosy.broker.TestProtos.assertOk;
 
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ReplaceSettingsRequest;
 
-/** What the whole cluster shares, as an operator changes it; for a cluster of one broker group. */
+/** Changes the cluster settings of a cluster with one broker group. */
 final class ClusterSettingsFixture {
 
     private final LocalCluster cluster;
@@ -23,7 +22,7 @@ final class ClusterSettingsFixture {
 
         ReplaceSettingsRequest request = AccessSettings.replacement(settings, ++version);
 
-        assertThat(admin.replaceSettings(request).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertOk(admin.replaceSettings(request).getStatus());
         cluster.awaitApplied();
     }
 }

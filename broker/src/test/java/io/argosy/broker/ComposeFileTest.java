@@ -56,7 +56,7 @@ final class ComposeFileTest {
                 .toList();
     }
 
-    /** With what stands in the place of the two variables, whose defaults are those of the file. */
+    /** Substitutes the two variables, whose defaults come from the file. */
     private static Map<?, ?> services(String host, String listen) throws IOException {
         String text = Files.readString(Path.of("../docs/compose.yaml"))
                 .replace("${ARGOSY_HOST:-127.0.0.1}", host)

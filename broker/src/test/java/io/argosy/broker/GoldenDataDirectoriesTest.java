@@ -42,10 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Data folders that an earlier release wrote, see {@link GoldenWriter}: this one must find in them what that one said
- * is in them, and go on.
- */
+/** Data directories of earlier releases ({@link GoldenWriter}) must have their recorded contents and stay usable. */
 final class GoldenDataDirectoriesTest {
 
     enum GoldenVersion {
@@ -271,12 +268,8 @@ final class GoldenDataDirectoriesTest {
         try (StoppedReplica replica = open(2, FlushMode.FSYNC)) {
             replica.dumpState();
 
-            assertThat(ClusterSettings.parseFrom(replica.replicated()
-                                    .settings()
-                                    .current()
-                                    .orElseThrow()
-                                    .content())
-                            .getUsersList())
+            var stored = replica.replicated().settings().current().orElseThrow();
+            assertThat(ClusterSettings.parseFrom(stored.content()).getUsersList())
                     .anyMatch(user -> user.getQueues() == 70);
         }
     }

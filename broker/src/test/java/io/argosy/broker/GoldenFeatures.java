@@ -121,18 +121,16 @@ final class GoldenFeatures {
         try (SimpleConsumer runners =
                 client.simpleConsumer("runners").subscribe("steps").build()) {
             receive(runners, 2);
-            check(
-                    admin().seekGroup(SeekGroupRequest.newBuilder()
-                                    .setGroup("runners")
-                                    .setTopic("steps")
-                                    .setEarliest(false)
-                                    .build())
-                            .getStatus(),
-                    AdminCode.ADMIN_CODE_OK);
+            var request = SeekGroupRequest.newBuilder()
+                    .setGroup("runners")
+                    .setTopic("steps")
+                    .setEarliest(false)
+                    .build();
+            check(admin().seekGroup(request).getStatus(), AdminCode.ADMIN_CODE_OK);
         }
     }
 
-    /** What the consumer wants waits for it when it is gone. */
+    /** The consumer's filter stays in effect after it has left. */
     private void storeOfflineFilter(ArgosyClient client) {
         try (SimpleConsumer collectors = client.simpleConsumer("collectors")
                 .subscribe("bills", Filter.tags("tag1"))
@@ -146,7 +144,7 @@ final class GoldenFeatures {
                 > 0);
     }
 
-    /** So that each replica has a file for searches. */
+    /** Makes each replica write a search index file. */
     private void sendLargeMessages(Producer producer) {
         for (int i = 0; i < 3; i++) {
             producer.send(Message.builder(
@@ -157,7 +155,7 @@ final class GoldenFeatures {
         await().until(() -> List.of(1, 2, 3).stream().allMatch(id -> writer.hasSearchIndexFile(id)));
     }
 
-    /** From then on each client must sign, and has rights and quotas. */
+    /** Afterwards, clients must sign their requests, and permissions and quotas apply. */
     void enableAccessControl() throws Exception {
         SecureRandom random = new SecureRandom();
         UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
@@ -193,15 +191,9 @@ final class GoldenFeatures {
                 .setHome("g1")
                 .setVersion(1)
                 .build();
-        check(
-                admin().replaceSettings(ReplaceSettingsRequest.newBuilder()
-                                .setTable(SettingsTable.newBuilder()
-                                        .setStamp(stamp)
-                                        .setContent(settings.toByteString()))
-                                .setChanged(0)
-                                .build())
-                        .getStatus(),
-                AdminCode.ADMIN_CODE_OK);
+        var table = SettingsTable.newBuilder().setStamp(stamp).setContent(settings.toByteString());
+        var request = ReplaceSettingsRequest.newBuilder().setTable(table).setChanged(0);
+        check(admin().replaceSettings(request.build()).getStatus(), AdminCode.ADMIN_CODE_OK);
     }
 
     private static Message message(String topic, String body) {

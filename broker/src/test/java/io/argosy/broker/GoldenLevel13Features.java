@@ -1,8 +1,8 @@
 package io.argosy.broker;
 
 import static io.argosy.broker.GoldenFeatures.receive;
+import static io.argosy.broker.TestProtos.assertOk;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.state.command.CreateTopic;
@@ -10,7 +10,6 @@ import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
 import io.argosy.client.SimpleConsumer;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.IfAllFail;
@@ -44,7 +43,7 @@ final class GoldenLevel13Features {
                 .setIfAllFail(IfAllFail.IF_ALL_FAIL_GO_ON)
                 .setAckTimeoutMillis(ACK_TIMEOUT.toMillis())
                 .build();
-        assertThat(admin.configureGroup(clerksSettings).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertOk(admin.configureGroup(clerksSettings).getStatus());
         try (ArgosyClient client = cluster.client();
                 Producer producer = client.producer().build();
                 SimpleConsumer auditors =

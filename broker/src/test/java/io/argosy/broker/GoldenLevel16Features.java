@@ -1,7 +1,7 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.MessagePayload;
@@ -10,7 +10,6 @@ import io.argosy.broker.state.command.SaveMessages;
 import io.argosy.client.ArgosyClient;
 import io.argosy.client.Message;
 import io.argosy.client.Producer;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
@@ -47,8 +46,7 @@ final class GoldenLevel16Features {
                 .setName(TOPIC)
                 .setReserveBytes(RESERVE_BYTES)
                 .build();
-        assertThat(cluster.admin(leader).alterTopic(reserve).getStatus().getCode())
-                .isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertOk(cluster.admin(leader).alterTopic(reserve).getStatus());
         RaftNode node = cluster.broker(leader).node();
         long from = node.status().appliedIndex() + 1;
         try (ArgosyClient client = cluster.client();

@@ -1,5 +1,7 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.textMessage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
@@ -20,7 +22,6 @@ import io.argosy.client.PullConsumer;
 import io.argosy.client.QueueRef;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
-import io.argosy.proto.v2.SystemProperties;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.ProposeResult;
 import io.argosy.raft.RaftConfig;
@@ -214,11 +215,8 @@ final class GoldenWriter {
     /** Two messages in one entry, in queue 0 of the first topic. */
     private static PublishBatch twoMessageBatch() {
         List<ByteString> messages = Stream.of("first", "second")
-                .map(id -> io.argosy.proto.v2.Message.newBuilder()
-                        .setSystemProperties(SystemProperties.newBuilder().setMessageId(id))
-                        .setBody(ByteString.copyFromUtf8("body of the " + id))
-                        .build()
-                        .toByteString())
+                .map(id -> textMessage(propertiesWithId(id), "body of the " + id))
+                .map(message -> message.build().toByteString())
                 .toList();
         int bytes = messages.stream().mapToInt(ByteString::size).sum();
         PublishBatch.Builder batch = new PublishBatch.Builder(1, 0, now(), ClientHash.of("twice"), 2, bytes);
@@ -245,7 +243,7 @@ final class GoldenWriter {
         }
     }
 
-    /** Some orders are acknowledged, some held, one was given back; and somebody pulls. */
+    /** Leaves acknowledged, leased and nacked messages, and the offset of a pull consumer. */
     private void consume() throws Exception {
         try (ArgosyClient client = cluster.client()) {
             try (SimpleConsumer consumer = client.simpleConsumer("readers")
@@ -273,7 +271,7 @@ final class GoldenWriter {
         }
     }
 
-    /** A leader that is cut off writes on; the others go on without it, and it must take back what it wrote. */
+    /** A partitioned leader appends entries, which it must truncate after the others have elected a new leader. */
     private void causeTruncation(Disk disk) throws Exception {
         int alone = cluster.awaitLeader();
         List<Integer> others = Stream.of(1, 2, 3).filter(id -> id != alone).toList();

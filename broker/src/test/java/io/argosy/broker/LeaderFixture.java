@@ -58,7 +58,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
-/** The replicated state of a broker on a group of one, with a clock that stands still. */
+/** The replicated state of a single replica, with a manual clock. */
 public final class LeaderFixture {
 
     public static final String CLIENT = "client-1";
@@ -228,7 +228,6 @@ public final class LeaderFixture {
         };
     }
 
-    /** What takes compact batches. */
     public CompactBatchPublisher batchPublisher() {
         return new CompactBatchPublisher(
                 proposer,
@@ -245,7 +244,7 @@ public final class LeaderFixture {
                 .join();
     }
 
-    /** What a call was answered. */
+    /** Collects the response to a request. */
     public static final class Response implements ResponseSink {
 
         private final List<ByteString> responses = new ArrayList<>();

@@ -240,7 +240,7 @@ final class LocalCluster implements AutoCloseable {
                 .withRaft(new BrokerConfig.Raft(RaftConfig.ElectionTiming.relaxed(addresses.size()), limits, storage));
     }
 
-    /** So much time has passed for messages, leases and transactions. */
+    /** Advances the clock of messages, leases and transactions. */
     void advanceTime(Duration time) {
         brokers.values().forEach(broker -> broker.advanceTime(time));
     }
@@ -267,7 +267,7 @@ final class LocalCluster implements AutoCloseable {
         return namesrv;
     }
 
-    /** The admin port of a broker, to which the secret of the cluster is proven. */
+    /** Connects to a broker's admin port, and authenticates with the cluster secret. */
     AdminGrpc.AdminBlockingStub admin(int id) throws Exception {
         return admin(config(id).listen().admin());
     }
@@ -281,7 +281,7 @@ final class LocalCluster implements AutoCloseable {
         return AdminGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
-    /** To a port for servers, from one that has the secret of another cluster. */
+    /** Connects to an internal port with the secret of another cluster. */
     static ManagedChannel wrongSecretChannel(HostPort address) {
         ClusterSecret another = ClusterSecret.of("the secret of another cluster".getBytes(StandardCharsets.UTF_8));
         return new PeerProver(another, "stranger", new SecureRandom(), TIMEOUT)

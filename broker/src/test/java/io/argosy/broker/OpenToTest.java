@@ -1,5 +1,9 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.RpcAuthorizationMatrixTest.TestUser.STRANGER;
+import static io.argosy.broker.RpcAuthorizationMatrixTest.TestUser.SUPERUSER;
+import static io.argosy.broker.RpcAuthorizationMatrixTest.TestUser.WITHOUT_RIGHTS;
+import static io.argosy.broker.TestProtos.assertOk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -8,7 +12,6 @@ import io.argosy.broker.RpcAuthorizationMatrixTest.Requirement;
 import io.argosy.broker.RpcAuthorizationMatrixTest.Row;
 import io.argosy.broker.RpcAuthorizationMatrixTest.TestUser;
 import io.argosy.proto.v1.AccessMode;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.DescribeSettingsRequest;
@@ -72,7 +75,7 @@ final class OpenToTest {
     void start() throws Exception {
         server = new FileConfiguredBroker(directory, "client.openTo: this-machine");
         port = server.channel(server.broker.clientAddress());
-        await().until(() -> outcome(port, SEND, TestUser.STRANGER, false).equals(ALLOWED));
+        await().until(() -> outcome(port, SEND, STRANGER, false).equals(ALLOWED));
         assertThat(outcome(port, SEND, TestUser.WRITER, true))
                 .as("before there is any user")
                 .isEqualTo(DENIED);
@@ -89,14 +92,13 @@ final class OpenToTest {
 
     private void setAccessMode(FileConfiguredBroker server, AccessMode mode) {
         List<User.Builder> users = List.of(
-                User.newBuilder().setName(TestUser.WITHOUT_RIGHTS.name()),
-                User.newBuilder().setName(TestUser.SUPERUSER.name()).setSuperuser(true));
+                User.newBuilder().setName(WITHOUT_RIGHTS.name()),
+                User.newBuilder().setName(SUPERUSER.name()).setSuperuser(true));
         ClusterSettings settings = AccessSettings.withUsers(server.secret, RpcAuthorizationMatrixTest.SECRET, users)
                 .setAccess(mode)
                 .build();
         ReplaceSettingsRequest request = AccessSettings.replacement(settings, ++version);
-        assertThat(server.admin().replaceSettings(request).getStatus().getCode())
-                .isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertOk(server.admin().replaceSettings(request).getStatus());
         assertThat(server.admin()
                         .describeSettings(DescribeSettingsRequest.getDefaultInstance())
                         .getTable())
@@ -111,7 +113,7 @@ final class OpenToTest {
 
     /** A client on this machine, without a key. It has an id of its own: servers remember the ids that they refused. */
     private static Metadata localClientHeaders() {
-        Metadata headers = RpcAuthorizationMatrixTest.headers(TestUser.STRANGER);
+        Metadata headers = RpcAuthorizationMatrixTest.headers(STRANGER);
         headers.put(Metadata.Key.of("x-mq-client-id", Metadata.ASCII_STRING_MARSHALLER), "neighbour");
         return headers;
     }
@@ -142,9 +144,9 @@ final class OpenToTest {
             for (MethodDescriptor<?, ?> rpc : rpcs) {
                 List<String> responses = List.of(
                         outcome(port, rpc, localClientHeaders()),
-                        outcome(port, rpc, TestUser.STRANGER, true),
+                        outcome(port, rpc, STRANGER, true),
                         outcome(port, rpc, TestUser.FORGER, true),
-                        outcome(port, rpc, TestUser.WITHOUT_RIGHTS, true));
+                        outcome(port, rpc, WITHOUT_RIGHTS, true));
                 if (!responses.equals(List.of(ALLOWED, DENIED, DENIED, ALLOWED))) {
                     wrong.add(mode + " " + rpc.getFullMethodName() + " " + responses);
                 }
@@ -153,7 +155,7 @@ final class OpenToTest {
                             port,
                             AdminGrpc.getListTopicsMethod(),
                             ListTopicsRequest.getDefaultInstance(),
-                            RpcAuthorizationMatrixTest.headers(TestUser.STRANGER)))
+                            RpcAuthorizationMatrixTest.headers(STRANGER)))
                     .isEqualTo("UNAUTHENTICATED");
         }
 
@@ -168,10 +170,10 @@ final class OpenToTest {
         MethodDescriptor<?, ?> receive = MessagingServiceGrpc.getReceiveMessageMethod();
         setAccessMode(AccessMode.ACCESS_MODE_OFF);
 
-        await().until(() -> outcome(namesrv, receive, TestUser.STRANGER, true).equals(DENIED));
-        assertThat(outcome(namesrv, receive, TestUser.STRANGER, false)).isEqualTo(ALLOWED);
-        assertThat(outcome(namesrv, receive, TestUser.STRANGER, true)).isEqualTo(DENIED);
-        assertThat(outcome(namesrv, receive, TestUser.WITHOUT_RIGHTS, true)).isEqualTo(ALLOWED);
+        await().until(() -> outcome(namesrv, receive, STRANGER, true).equals(DENIED));
+        assertThat(outcome(namesrv, receive, STRANGER, false)).isEqualTo(ALLOWED);
+        assertThat(outcome(namesrv, receive, STRANGER, true)).isEqualTo(DENIED);
+        assertThat(outcome(namesrv, receive, WITHOUT_RIGHTS, true)).isEqualTo(ALLOWED);
     }
 
     @Test
@@ -186,10 +188,10 @@ final class OpenToTest {
         setAccessMode(AccessMode.ACCESS_MODE_OFF);
         ManagedChannel far = channelFrom(from, server.broker.clientAddress());
         try {
-            assertThat(outcome(far, SEND, TestUser.STRANGER, false))
+            assertThat(outcome(far, SEND, STRANGER, false))
                     .as("it says that it is here")
                     .isEqualTo(DENIED);
-            assertThat(outcome(far, SEND, TestUser.WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED);
+            assertThat(outcome(far, SEND, WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED);
         } finally {
             far.shutdownNow();
         }
@@ -210,10 +212,9 @@ final class OpenToTest {
                     .isEqualTo(DENIED);
             for (AccessMode mode : List.of(AccessMode.ACCESS_MODE_LOG, AccessMode.ACCESS_MODE_OFF)) {
                 setAccessMode(strict, mode);
-                await().until(() ->
-                        outcome(local, SEND, TestUser.WITHOUT_RIGHTS, false).equals(ALLOWED));
+                await().until(() -> outcome(local, SEND, WITHOUT_RIGHTS, false).equals(ALLOWED));
                 for (MethodDescriptor<?, ?> rpc : guardedRpcs()) {
-                    assertThat(Stream.of(TestUser.STRANGER, TestUser.FORGER, TestUser.WITHOUT_RIGHTS)
+                    assertThat(Stream.of(STRANGER, TestUser.FORGER, WITHOUT_RIGHTS)
                                     .map(who -> outcome(local, rpc, who, false)))
                             .as("%s %s", mode, rpc.getFullMethodName())
                             .containsExactly(DENIED, DENIED, ALLOWED);
@@ -236,10 +237,8 @@ final class OpenToTest {
         for (HostPort server : List.of(strict.broker.clientAddress(), strict.namesrv.clientAddress())) {
             ManagedChannel channel = channelFrom(from, server);
             try {
-                await().until(() ->
-                        outcome(channel, receive, TestUser.STRANGER, false).equals(DENIED));
-                assertThat(outcome(channel, receive, TestUser.WITHOUT_RIGHTS, false))
-                        .isEqualTo(ALLOWED);
+                await().until(() -> outcome(channel, receive, STRANGER, false).equals(DENIED));
+                assertThat(outcome(channel, receive, WITHOUT_RIGHTS, false)).isEqualTo(ALLOWED);
             } finally {
                 channel.shutdownNow();
             }
@@ -252,8 +251,8 @@ final class OpenToTest {
     /** Returns the error text. */
     private static String sendSecretInPlaintext(ManagedChannel channel) {
         return AdminGrpc.newBlockingStub(channel)
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
-                        RpcAuthorizationMatrixTest.headers(TestUser.SUPERUSER)))
+                .withInterceptors(
+                        MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(SUPERUSER)))
                 .sealSecret(SealSecretRequest.getDefaultInstance())
                 .getStatus()
                 .getMessage();
@@ -285,7 +284,7 @@ final class OpenToTest {
 
     /** @param secret empty for a client without a key */
     private String remotingRoute(FileConfiguredBroker server, InetAddress from, String secret) throws Exception {
-        String user = secret.isEmpty() ? "" : TestUser.WITHOUT_RIGHTS.name();
+        String user = secret.isEmpty() ? "" : WITHOUT_RIGHTS.name();
         InetSocketAddress to = server.broker.clientAddress().resolve();
         try (RemotingSocket socket =
                 new RemotingSocket(new Socket(to.getAddress(), to.getPort(), from, 0), user, secret)) {

@@ -1,5 +1,8 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.AdminCalls.createGroup;
+import static io.argosy.broker.TestProtos.assertOk;
+import static io.argosy.broker.TestProtos.createTopicRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,7 +14,6 @@ import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.BuryMessageRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest;
-import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.ForgetTopicRequest;
@@ -67,11 +69,7 @@ class OperatorFailoverTest {
         /** Creates the topic with two messages and the consumer group, connects, and reads both messages. */
         static Consumer start(String name, String model) throws IOException {
             Consumer consumer = open(name);
-            assertAdminOk(admin.configureGroup(ConfigureGroupRequest.newBuilder()
-                            .setName(name)
-                            .setCreate(true)
-                            .build())
-                    .getStatus());
+            assertOk(createGroup(admin, name));
             consumer.join(model);
             return consumer;
         }
@@ -92,11 +90,7 @@ class OperatorFailoverTest {
         }
 
         void createTopic(String... bodies) throws IOException {
-            assertAdminOk(admin.createTopic(CreateTopicRequest.newBuilder()
-                            .setName(name)
-                            .setQueueCount(1)
-                            .build())
-                    .getStatus());
+            assertOk(admin.createTopic(createTopicRequest(name, 1)).getStatus());
             for (String body : bodies) {
                 String properties = RemotingSocket.properties(Map.of("UNIQ_KEY", "id-" + ++messageIds));
                 ok(connection.call(
@@ -108,11 +102,8 @@ class OperatorFailoverTest {
 
         /** The consumer's offset, 2, is valid in the new topic too. */
         void recreateTopic() throws IOException {
-            assertAdminOk(admin.deleteTopic(DeleteTopicRequest.newBuilder()
-                            .setName(name)
-                            .setForGood(true)
-                            .build())
-                    .getStatus());
+            var request = DeleteTopicRequest.newBuilder().setName(name).setForGood(true);
+            assertOk(admin.deleteTopic(request.build()).getStatus());
             createTopic("new0", "new1", "new2");
         }
 
@@ -288,8 +279,8 @@ class OperatorFailoverTest {
         consumer.stop();
 
         await().untilAsserted(() -> {
-            assertAdminOk(delete("unstored"));
-            assertAdminOk(admin.configureGroup(create).getStatus());
+            assertOk(delete("unstored"));
+            assertOk(admin.configureGroup(create).getStatus());
         });
         assertRejected(rejection, "argosy group delete unstored");
         assertThat(delete("never-seen").getCode()).isEqualTo(AdminCode.ADMIN_CODE_NOT_FOUND);
@@ -311,21 +302,17 @@ class OperatorFailoverTest {
                     .listener(message -> ConsumeResult.SUCCESS)
                     .build();
 
-            await().untilAsserted(() -> assertAdminOk(startAtLatest("former-broadcast")));
+            await().untilAsserted(() -> assertOk(startAtLatest("former-broadcast")));
         }
     }
 
     @Test
     void seekOfAnUnusedGroupSucceedsAndReportsAnUnknownConsumerType() {
-        assertAdminOk(admin.configureGroup(ConfigureGroupRequest.newBuilder()
-                        .setName("new")
-                        .setCreate(true)
-                        .build())
-                .getStatus());
+        assertOk(createGroup(admin, "new"));
 
         SeekGroupResponse response = seek("new", "untouched");
 
-        assertAdminOk(response.getStatus());
+        assertOk(response.getStatus());
         assertThat(response.getConsumersUnknown()).isTrue();
     }
 
@@ -335,11 +322,8 @@ class OperatorFailoverTest {
     }
 
     private static AdminStatus startAtLatest(String group) {
-        return admin.configureGroup(ConfigureGroupRequest.newBuilder()
-                        .setName(group)
-                        .setStartsAtEnd(true)
-                        .build())
-                .getStatus();
+        var request = ConfigureGroupRequest.newBuilder().setName(group).setStartsAtEnd(true);
+        return admin.configureGroup(request.build()).getStatus();
     }
 
     private static SeekGroupResponse seek(String group, String topic) {
@@ -353,10 +337,6 @@ class OperatorFailoverTest {
     private static void assertRejected(AdminStatus status, String alternative) {
         assertThat(status.getCode()).isEqualTo(AdminCode.ADMIN_CODE_FAILED_PRECONDITION);
         assertThat(status.getMessage()).contains(alternative);
-    }
-
-    private static void assertAdminOk(AdminStatus status) {
-        assertThat(status.getCode()).as(status.getMessage()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
 
     private static Received ok(Received reply) {

@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -15,7 +16,6 @@ import io.argosy.client.ReceivedMessage;
 import io.argosy.proto.v1.CallsGrpc;
 import io.argosy.proto.v1.ShareQueuesRequest;
 import io.argosy.proto.v1.ShareQueuesResponse;
-import io.argosy.proto.v2.Code;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
@@ -152,7 +152,7 @@ final class QueueAssignmentClusterTest {
         await().until(() -> first.count() == queuesOfFirst && second.count() == queuesOfSecond);
     }
 
-    /** As a member does that is cut off: the others are told to make room for it, and it is not heard of again. */
+    /** Acts as a partitioned member: the others must release queues for it, and it sends nothing more. */
     private static void takeQueuesAndFallSilent(Broker broker) throws InterruptedException {
         ManagedChannel channel = ManagedChannelBuilder.forAddress(
                         broker.clientAddress().host(), broker.clientAddress().port())
@@ -173,7 +173,7 @@ final class QueueAssignmentClusterTest {
                                 .setSequence(sequence)
                                 .setWaitMillis(2_000)
                                 .build());
-                assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+                assertOk(response.getStatus());
                 queues.addAll(response.getQueuesList());
             }
         } finally {

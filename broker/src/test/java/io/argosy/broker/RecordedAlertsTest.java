@@ -1,12 +1,12 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.createTopicRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.argosy.broker.metrics.AlertRules;
 import io.argosy.broker.metrics.Promtool;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc.AdminBlockingStub;
 import io.argosy.proto.v1.BuryMessageRequest;
 import io.argosy.proto.v1.ConfigureGroupRequest;
@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The alerts for Prometheus against what a cluster really serves: none while all is well, then those for its troubles
- * alone. And the charts of the dashboard, which all have something to show.
+ * Evaluates the Prometheus alerts against a real cluster's metrics: none fires while it is healthy, and only the
+ * expected ones after a fault. Every dashboard chart must have data.
  */
 final class RecordedAlertsTest {
 
@@ -39,10 +39,8 @@ final class RecordedAlertsTest {
             leader = cluster.awaitLeader();
             lost = leader % 3 + 1;
             AdminBlockingStub admin = cluster.admin(leader);
-            assertThat(admin.createTopic(createTopicRequest(RocketMqGrpcOrders.TOPIC, 1))
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(AdminCode.ADMIN_CODE_OK);
+            assertOk(admin.createTopic(createTopicRequest(RocketMqGrpcOrders.TOPIC, 1))
+                    .getStatus());
             RocketMqGrpcOrders orders = new RocketMqGrpcOrders(cluster.endpoints());
             try (Producer producer = orders.producer()) {
                 orders.send(producer, 0, 3);
@@ -58,21 +56,17 @@ final class RecordedAlertsTest {
             record(series, ports);
             well = series.seconds();
 
-            assertThat(admin.buryMessage(BuryMessageRequest.newBuilder()
-                                    .setGroup("readers")
-                                    .setTopic(RocketMqGrpcOrders.TOPIC)
-                                    .setOffset(3)
-                                    .build())
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(AdminCode.ADMIN_CODE_OK);
-            assertThat(admin.configureGroup(ConfigureGroupRequest.newBuilder()
-                                    .setName("readers")
-                                    .setPauseMillis(3_600_000)
-                                    .build())
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(AdminCode.ADMIN_CODE_OK);
+            assertOk(admin.buryMessage(BuryMessageRequest.newBuilder()
+                            .setGroup("readers")
+                            .setTopic(RocketMqGrpcOrders.TOPIC)
+                            .setOffset(3)
+                            .build())
+                    .getStatus());
+            assertOk(admin.configureGroup(ConfigureGroupRequest.newBuilder()
+                            .setName("readers")
+                            .setPauseMillis(3_600_000)
+                            .build())
+                    .getStatus());
             cluster.stopBroker(lost);
             await().until(() -> exportsMetric(cluster, leader, "argosy_group_paused{group=\"readers\"", "1.0")
                     && exportsMetric(cluster, leader, "argosy_group_dead_letters_total{group=\"readers\"", "1.0")
@@ -91,7 +85,7 @@ final class RecordedAlertsTest {
         assertThat(promtool.run("test", "rules", test.toString())).contains("SUCCESS");
     }
 
-    /** So many samples that an alert comes that waits for a minute. */
+    /** Records enough samples for an alert that fires after one minute. */
     private static void record(RecordedSeries series, Map<String, HostPort> ports) throws InterruptedException {
         for (int i = 0; i < 7; i++) {
             series.scrape(ports);

@@ -17,10 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * What Prometheus would have stored of some ops ports. A sample is taken when a test says so, and counts as
- * taken 15 seconds after the last one.
- */
+/** Metric samples as Prometheus would store them. The test triggers each one, and they count as 15 seconds apart. */
 final class RecordedSeries {
 
     static final int INTERVAL_SECONDS = 15;

@@ -127,13 +127,8 @@ class RefuseBacklogAdmissionTest {
     void reserveReductionAndUndeleteAreRejectedIfTheBacklogDoesNotFit() throws IOException {
         createBacklog("restored");
         assertAccepted(alter(TestUser.SUPERUSER, refuseRequest("restored").setReserveBytes(2 << 20)));
-        int id = cluster.broker(1)
-                .leader()
-                .state()
-                .topics()
-                .topic("restored")
-                .orElseThrow()
-                .topicId();
+        var topics = cluster.broker(1).leader().state().topics();
+        int id = topics.topic("restored").orElseThrow().topicId();
 
         assertRejected(
                 alter(TENANT, AlterTopicRequest.newBuilder().setName("restored").setReserveBytes(0)));

@@ -1,10 +1,10 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.ReloadRequest;
 import io.argosy.proto.v1.ReloadResponse;
@@ -58,7 +58,7 @@ final class ReloadTest {
     }
 
     static List<String> keys(ReloadResponse response) {
-        assertThat(response.getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertOk(response.getStatus());
         return response.getKeysList().stream()
                 .map(key -> key.getName() + " " + key.getBefore() + " " + key.getNow()
                         + (key.getNeedsRestart() ? " restart" : ""))

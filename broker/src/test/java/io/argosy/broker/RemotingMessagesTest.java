@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.resource;
 import static io.argosy.proto.v1.AdminCode.ADMIN_CODE_OK;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -168,17 +169,13 @@ class RemotingMessagesTest {
                             .getStatus()
                             .getCode())
                     .isEqualTo(Code.UNAUTHORIZED);
-            assertThat(stub.queryOffset(QueryOffsetRequest.newBuilder()
-                                    .setMessageQueue(MessageQueue.newBuilder().setTopic(resource("replayed")))
-                                    .setQueryOffsetPolicy(QueryOffsetPolicy.END)
-                                    .build())
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(Code.UNAUTHORIZED);
-            assertThat(stub.endTransaction(endRequest(signed, TransactionResolution.COMMIT))
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(Code.OK);
+            var request = QueryOffsetRequest.newBuilder()
+                    .setMessageQueue(MessageQueue.newBuilder().setTopic(resource("replayed")))
+                    .setQueryOffsetPolicy(QueryOffsetPolicy.END)
+                    .build();
+            assertThat(stub.queryOffset(request).getStatus().getCode()).isEqualTo(Code.UNAUTHORIZED);
+            assertOk(stub.endTransaction(endRequest(signed, TransactionResolution.COMMIT))
+                    .getStatus());
         } finally {
             channel.shutdownNow();
         }
@@ -246,10 +243,8 @@ class RemotingMessagesTest {
 
         ok(sendRetryCopy(client, "forgers", "through the retry topic", 0, 16, forged));
         ok(sendBack("forgers", pull("%RETRY%forgers", 1), Map.of("delayLevel", "-1")));
-        assertThat(admin.listDeadLetters(ListDeadLettersRequest.newBuilder()
-                                .setGroup("forgers")
-                                .build())
-                        .getLettersList())
+        var request = ListDeadLettersRequest.newBuilder().setGroup("forgers");
+        assertThat(admin.listDeadLetters(request.build()).getLettersList())
                 .extracting(DeadLetter::getOriginTopic)
                 .containsExactly("%RETRY%forgers");
         redrive("forgers", "", 1);
@@ -460,18 +455,16 @@ class RemotingMessagesTest {
 
     /** At the leader, which knows a topic as soon as a message has created it. */
     private static Received tryPull(String topic, long offset) throws IOException {
-        return leaderSocket.call(
-                PULL_MESSAGE,
-                Map.of(
-                        "consumerGroup",
-                        "TOOLS_CONSUMER",
-                        "topic",
-                        topic,
-                        "queueId",
-                        "0",
-                        "queueOffset",
-                        Long.toString(offset)),
-                "");
+        Map<String, String> fields = Map.of(
+                "consumerGroup",
+                "TOOLS_CONSUMER",
+                "topic",
+                topic,
+                "queueId",
+                "0",
+                "queueOffset",
+                Long.toString(offset));
+        return leaderSocket.call(PULL_MESSAGE, fields, "");
     }
 
     private static Stored pull(String topic, long offset) throws IOException {

@@ -20,7 +20,7 @@ import org.apache.rocketmq.client.apis.message.Message;
 import org.apache.rocketmq.client.apis.message.MessageView;
 import org.apache.rocketmq.client.apis.producer.Producer;
 
-/** The official client with a topic of numbered messages. */
+/** The RocketMQ gRPC client with a topic of numbered messages. */
 public final class RocketMqGrpcOrders {
 
     static final String TOPIC = "orders";

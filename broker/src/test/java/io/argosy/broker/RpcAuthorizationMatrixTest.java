@@ -1,8 +1,11 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.AdminCalls.describeTopic;
 import static io.argosy.broker.ClientRequests.GROUP;
 import static io.argosy.broker.ClientRequests.QUEUE;
 import static io.argosy.broker.ClientRequests.TOPIC;
+import static io.argosy.broker.TestProtos.assertOk;
+import static io.argosy.broker.TestProtos.seconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -14,24 +17,16 @@ import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.argosy.broker.api.RecallHandle;
 import io.argosy.broker.restore.RestoreConfig;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.BuryMessageRequest;
-import io.argosy.proto.v1.ChangeStageRequest;
 import io.argosy.proto.v1.CheckChangesRequest;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
-import io.argosy.proto.v1.CountTimersRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
 import io.argosy.proto.v1.DeleteTopicRequest;
-import io.argosy.proto.v1.DescribeCallerRequest;
-import io.argosy.proto.v1.DescribeClusterRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
-import io.argosy.proto.v1.DescribeLeftRequest;
-import io.argosy.proto.v1.DescribeReplicaRequest;
-import io.argosy.proto.v1.DescribeSettingsRequest;
 import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.DropFilterRequest;
 import io.argosy.proto.v1.ExplainMessageRequest;
@@ -45,10 +40,8 @@ import io.argosy.proto.v1.ListChangesRequest;
 import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ListDeadLettersRequest;
 import io.argosy.proto.v1.ListGroupsRequest;
-import io.argosy.proto.v1.ListMissingRightsRequest;
 import io.argosy.proto.v1.ListTimersRequest;
 import io.argosy.proto.v1.ListTopicsRequest;
-import io.argosy.proto.v1.ListTransactionsRequest;
 import io.argosy.proto.v1.NoteKind;
 import io.argosy.proto.v1.NotedChange;
 import io.argosy.proto.v1.PlannedChange;
@@ -56,8 +49,6 @@ import io.argosy.proto.v1.ProduceRequest;
 import io.argosy.proto.v1.PurgeTopicRequest;
 import io.argosy.proto.v1.RecallTimerRequest;
 import io.argosy.proto.v1.RedriveRequest;
-import io.argosy.proto.v1.ReplaceSettingsRequest;
-import io.argosy.proto.v1.SealSecretRequest;
 import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.SpreadTopicRequest;
 import io.argosy.proto.v1.UndeleteRequest;
@@ -66,7 +57,6 @@ import io.argosy.proto.v2.Address;
 import io.argosy.proto.v2.ClientType;
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Endpoints;
-import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.HeartbeatRequest;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.NotifyClientTerminationRequest;
@@ -74,11 +64,7 @@ import io.argosy.proto.v2.QueryAssignmentRequest;
 import io.argosy.proto.v2.QueryRouteRequest;
 import io.argosy.proto.v2.QueryRouteResponse;
 import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.proto.v2.Settings;
 import io.argosy.proto.v2.Status;
-import io.argosy.proto.v2.Subscription;
-import io.argosy.proto.v2.SubscriptionEntry;
-import io.argosy.proto.v2.SyncLiteSubscriptionRequest;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.config.HostPort;
 import io.argosy.wire.auth.ClusterSecret;
@@ -104,6 +90,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -124,10 +111,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Each method of each service on each port, and each kind of caller, with access control on. A method that has no row
- * here fails: say what it needs.
- */
+/** Calls every RPC on every port as each kind of user, with access control on. An RPC without a row fails the test. */
 class RpcAuthorizationMatrixTest {
 
     static final String SECRET = "s3cret";
@@ -135,16 +119,14 @@ class RpcAuthorizationMatrixTest {
     private static final DateTimeFormatter DATE =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-    /** What a caller must have. */
     enum Requirement {
         NOTHING,
-        /** Any right to the topic. */
+        /** Any permission on the topic. */
         TO_KNOW_THE_TOPIC,
         TO_PUBLISH,
         TO_SUBSCRIBE,
-        /** Messages that are sent together with acknowledgements. */
+        /** An atomic send with acknowledgements. */
         TO_DO_BOTH,
-        /** To be some user. */
         A_USER,
         TO_DESCRIBE,
         TO_MANAGE,
@@ -165,16 +147,7 @@ class RpcAuthorizationMatrixTest {
         WATCHER(Set.of(Requirement.A_USER, Requirement.TO_KNOW_THE_TOPIC, Requirement.TO_DESCRIBE)),
         MANAGER(Set.of(
                 Requirement.A_USER, Requirement.TO_KNOW_THE_TOPIC, Requirement.TO_DESCRIBE, Requirement.TO_MANAGE)),
-        SUPERUSER(Set.of(
-                Requirement.A_USER,
-                Requirement.TO_KNOW_THE_TOPIC,
-                Requirement.TO_SUBSCRIBE,
-                Requirement.TO_PUBLISH,
-                Requirement.TO_DO_BOTH,
-                Requirement.TO_DESCRIBE,
-                Requirement.TO_MANAGE,
-                Requirement.TO_MANAGE_AND_SUBSCRIBE,
-                Requirement.TO_BE_SUPERUSER));
+        SUPERUSER(EnumSet.complementOf(EnumSet.of(Requirement.NOTHING, Requirement.THE_CLUSTER_SECRET)));
 
         @SuppressWarnings("ImmutableEnumChecker") // It cannot be changed.
         private final Set<Requirement> granted;
@@ -188,7 +161,6 @@ class RpcAuthorizationMatrixTest {
         }
     }
 
-    /** @param request of the kind that the method takes */
     record Row(Requirement requirement, MessageLite request) {}
 
     @TempDir
@@ -202,14 +174,8 @@ class RpcAuthorizationMatrixTest {
     @BeforeEach
     void start() throws Exception {
         cluster = LocalCluster.start(dir, 3);
-        var admin = cluster.admin(1);
-
-        assertThat(admin.createTopic(CreateTopicRequest.newBuilder()
-                                .setName(TOPIC.getName())
-                                .build())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(AdminCode.ADMIN_CODE_OK);
+        var create = CreateTopicRequest.newBuilder().setName(TOPIC.getName());
+        assertOk(cluster.admin(1).createTopic(create.build()).getStatus());
         new ClusterSettingsFixture(cluster).replace(settings());
     }
 
@@ -253,277 +219,105 @@ class RpcAuthorizationMatrixTest {
                 (Set.of("SendTogether", "ShareQueues", "RenewLeases").contains(method) ? "argosy.v1.Calls/" : messaging)
                         + method,
                 new Row(method.equals("SendTogether") ? Requirement.TO_DO_BOTH : Requirement.TO_SUBSCRIBE, request)));
-        rows.put(
-                messaging + "ReceiveMessage",
-                new Row(
-                        Requirement.TO_SUBSCRIBE,
-                        ReceiveMessageRequest.newBuilder()
-                                .setGroup(GROUP)
-                                .setMessageQueue(QUEUE)
-                                .setBatchSize(1)
-                                .setInvisibleDuration(com.google.protobuf.Duration.newBuilder()
-                                        .setSeconds(10))
-                                .setLongPollingTimeout(com.google.protobuf.Duration.getDefaultInstance())
-                                .build()));
-        rows.put(
-                messaging + "QueryRoute",
-                new Row(
-                        Requirement.TO_KNOW_THE_TOPIC,
-                        QueryRouteRequest.newBuilder().setTopic(TOPIC).build()));
-        rows.put(
-                messaging + "SyncLiteSubscription",
-                new Row(Requirement.NOTHING, SyncLiteSubscriptionRequest.getDefaultInstance()));
-        rows.put(
-                messaging + "QueryAssignment",
-                new Row(
-                        Requirement.TO_SUBSCRIBE,
-                        QueryAssignmentRequest.newBuilder()
-                                .setTopic(TOPIC)
-                                .setGroup(GROUP)
-                                .build()));
-        rows.put(
-                messaging + "Heartbeat",
-                new Row(
-                        Requirement.TO_SUBSCRIBE,
-                        HeartbeatRequest.newBuilder()
-                                .setClientType(ClientType.PUSH_CONSUMER)
-                                .setGroup(GROUP)
-                                .build()));
-        rows.put(
-                messaging + "NotifyClientTermination",
-                new Row(
-                        Requirement.TO_SUBSCRIBE,
-                        NotifyClientTerminationRequest.newBuilder()
-                                .setGroup(GROUP)
-                                .build()));
-        rows.put(
-                messaging + "Telemetry",
-                new Row(
-                        Requirement.TO_SUBSCRIBE,
-                        TelemetryCommand.newBuilder()
-                                .setSettings(Settings.newBuilder()
-                                        .setClientType(ClientType.PUSH_CONSUMER)
-                                        .setSubscription(Subscription.newBuilder()
-                                                .setGroup(GROUP)
-                                                .addSubscriptions(SubscriptionEntry.newBuilder()
-                                                        .setTopic(TOPIC)
-                                                        .setExpression(FilterExpression.newBuilder()
-                                                                .setExpression("*")))))
-                                .build()));
-        rows.put(
-                "argosy.v1.Bulk/Produce",
-                new Row(
-                        Requirement.TO_PUBLISH,
-                        ProduceRequest.newBuilder()
-                                .setTopic(TOPIC.getName())
-                                .addBatches(batch(0, 1))
-                                .build()));
-        rows.put(
-                "argosy.v1.Bulk/Fetch",
-                new Row(
-                        Requirement.TO_SUBSCRIBE,
-                        FetchRequest.newBuilder().setTopic(TOPIC.getName()).build()));
-        rows.put(
-                "argosy.v1.Cluster/DescribeCluster",
-                new Row(Requirement.NOTHING, DescribeClusterRequest.getDefaultInstance()));
+        var receive = ReceiveMessageRequest.newBuilder()
+                .setGroup(GROUP)
+                .setMessageQueue(QUEUE)
+                .setBatchSize(1)
+                .setInvisibleDuration(seconds(10))
+                .setLongPollingTimeout(seconds(0));
+        var heartbeat = HeartbeatRequest.newBuilder()
+                .setClientType(ClientType.PUSH_CONSUMER)
+                .setGroup(GROUP);
+        var assignment = QueryAssignmentRequest.newBuilder().setTopic(TOPIC).setGroup(GROUP);
+        var termination = NotifyClientTerminationRequest.newBuilder().setGroup(GROUP);
+        var telemetry = TelemetryCommand.newBuilder().setSettings(ClientRequests.CONSUMER_SETTINGS);
+        var route = QueryRouteRequest.newBuilder().setTopic(TOPIC);
+        var produce = ProduceRequest.newBuilder().setTopic(TOPIC.getName()).addBatches(batch(0, 1));
+        var fetch = FetchRequest.newBuilder().setTopic(TOPIC.getName());
+        new RowGroup(rows, messaging, Requirement.TO_SUBSCRIBE)
+                .add("ReceiveMessage", receive)
+                .add("QueryAssignment", assignment)
+                .add("Heartbeat", heartbeat)
+                .add("NotifyClientTermination", termination)
+                .add("Telemetry", telemetry);
+        new RowGroup(rows, messaging, Requirement.TO_KNOW_THE_TOPIC).add("QueryRoute", route);
+        new RowGroup(rows, messaging, Requirement.NOTHING).addEmpty("SyncLiteSubscription");
+        new RowGroup(rows, "argosy.v1.Bulk/", Requirement.TO_PUBLISH).add("Produce", produce);
+        new RowGroup(rows, "argosy.v1.Bulk/", Requirement.TO_SUBSCRIBE).add("Fetch", fetch);
+        new RowGroup(rows, "argosy.v1.Cluster/", Requirement.NOTHING).addEmpty("DescribeCluster");
         return rows;
     }
 
-    /**
-     * Calls of operators, on the port for clients. Those that are let in find nothing to do, or lack something else, so
-     * that all callers find the same cluster.
-     */
+    /** Admin RPCs on the client port. Permitted requests have no effect, so all callers find the same cluster. */
     private Map<String, Row> operatorRows() throws Exception {
         Map<String, Row> rows = new HashMap<>();
         String topic = TOPIC.getName();
         String group = GROUP.getName();
-        String handle = new RecallHandle(
-                        "g1",
-                        cluster.admin(1)
-                                .describeTopic(DescribeTopicRequest.newBuilder()
-                                        .setName(topic)
-                                        .build())
-                                .getTopic()
-                                .getTopicId(),
-                        1,
-                        1,
-                        "id")
-                .encode();
-        addAdminRow(
-                rows,
-                "CreateTopic",
-                Requirement.TO_MANAGE,
-                CreateTopicRequest.newBuilder().setName(topic));
-        // A time that no topic can have.
-        addAdminRow(
-                rows,
-                "AlterTopic",
-                Requirement.TO_MANAGE,
-                AlterTopicRequest.newBuilder().setName(topic).setRetentionMillis(1));
-        addAdminRow(
-                rows,
-                "ListTopics",
-                Requirement.A_USER,
-                ListTopicsRequest.newBuilder().setFigures(true));
-        addAdminRow(
-                rows,
-                "DescribeTopic",
-                Requirement.TO_DESCRIBE,
-                DescribeTopicRequest.newBuilder().setName(topic));
-        addAdminRow(
-                rows,
-                "ListGroups",
-                Requirement.A_USER,
-                ListGroupsRequest.newBuilder().setFigures(true));
-        addAdminRow(
-                rows,
-                "DescribeGroup",
-                Requirement.TO_DESCRIBE,
-                DescribeGroupRequest.newBuilder().setName(group));
-        addAdminRow(
-                rows,
-                "ListClients",
-                Requirement.TO_DESCRIBE,
-                ListClientsRequest.newBuilder().setGroup(group));
-        addAdminRow(
-                rows,
-                "FindMessages",
-                Requirement.TO_DESCRIBE,
-                FindMessagesRequest.newBuilder().setTopic(topic));
-        addAdminRow(
-                rows,
-                "ExplainMessage",
-                Requirement.TO_DESCRIBE,
-                ExplainMessageRequest.newBuilder().setGroup(group));
-        addAdminRow(
-                rows,
-                "CheckChanges",
-                Requirement.TO_MANAGE,
-                CheckChangesRequest.newBuilder()
-                        .addChanges(PlannedChange.newBuilder().setDeleteTopic(topic)));
-        addAdminRow(rows, "ListDeleted", Requirement.A_USER, Empty.newBuilder());
-        addAdminRow(
-                rows,
-                "UndeleteTopic",
-                Requirement.TO_MANAGE,
-                UndeleteRequest.newBuilder().setName(topic));
-        addAdminRow(
-                rows,
-                "UndeleteGroup",
-                Requirement.TO_MANAGE,
-                UndeleteRequest.newBuilder().setName(group));
-        addAdminRow(
-                rows,
-                "PurgeTopic",
-                Requirement.TO_MANAGE,
-                PurgeTopicRequest.newBuilder().setName(topic));
-        addAdminRow(
-                rows,
-                "DeleteGroup",
-                Requirement.TO_MANAGE,
-                DeleteGroupRequest.newBuilder().setName(group));
-        addAdminRow(
-                rows,
-                "ConfigureGroup",
-                Requirement.TO_MANAGE,
-                ConfigureGroupRequest.newBuilder().setName(group));
-        addAdminRow(
-                rows,
-                "ForgetTopic",
-                Requirement.TO_MANAGE,
-                ForgetTopicRequest.newBuilder().setGroup(group));
-        addAdminRow(
-                rows,
-                "DropFilter",
-                Requirement.TO_MANAGE,
-                DropFilterRequest.newBuilder().setGroup(group));
-        addAdminRow(
-                rows,
-                "SeekGroup",
-                Requirement.TO_MANAGE,
-                SeekGroupRequest.newBuilder().setGroup(group).setTopic(topic));
-        addAdminRow(
-                rows,
-                "Redrive",
-                Requirement.TO_MANAGE,
-                RedriveRequest.newBuilder().setGroup(group));
-        addAdminRow(
-                rows,
-                "RedriveToGroup",
-                Requirement.TO_MANAGE,
-                RedriveRequest.newBuilder().setGroup(group));
-        addAdminRow(
-                rows,
-                "ListDeadLetters",
-                Requirement.TO_DESCRIBE,
-                ListDeadLettersRequest.newBuilder().setGroup(group));
-        addAdminRow(
-                rows,
-                "BuryMessage",
-                Requirement.TO_MANAGE_AND_SUBSCRIBE,
-                BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic));
-        addAdminRow(
-                rows,
-                "ListTimers",
-                Requirement.TO_DESCRIBE,
-                ListTimersRequest.newBuilder().setTopic(topic));
-        addAdminRow(rows, "CountTimers", Requirement.TO_DESCRIBE, CountTimersRequest.newBuilder());
-        addAdminRow(
-                rows,
-                "RecallTimer",
-                Requirement.TO_MANAGE,
-                RecallTimerRequest.newBuilder().setRecallHandle(handle));
-        addAdminRow(rows, "ListTransactions", Requirement.A_USER, ListTransactionsRequest.newBuilder());
-        addAdminRow(
-                rows,
-                "FinishTransaction",
-                Requirement.TO_MANAGE,
-                FinishTransactionRequest.newBuilder().setTransactionId(handle));
-        addAdminRow(
-                rows,
-                "SpreadTopic",
-                Requirement.TO_MANAGE,
-                SpreadTopicRequest.newBuilder().setName(topic));
-        addAdminRow(rows, "DescribeReplica", Requirement.TO_DESCRIBE, DescribeReplicaRequest.newBuilder());
-        addAdminRow(rows, "DescribeCaller", Requirement.A_USER, DescribeCallerRequest.newBuilder());
-        addAdminRow(rows, "DescribeSettings", Requirement.TO_BE_SUPERUSER, DescribeSettingsRequest.newBuilder());
-        addAdminRow(rows, "ReplaceSettings", Requirement.TO_BE_SUPERUSER, ReplaceSettingsRequest.newBuilder());
-        addAdminRow(rows, "ListMissingRights", Requirement.TO_BE_SUPERUSER, ListMissingRightsRequest.newBuilder());
-        addAdminRow(rows, "ChangeStage", Requirement.TO_BE_SUPERUSER, ChangeStageRequest.newBuilder());
-        addAdminRow(rows, "ChangeBackup", Requirement.TO_BE_SUPERUSER, Empty.newBuilder());
-        addAdminRow(rows, "DescribeLeft", Requirement.TO_BE_SUPERUSER, DescribeLeftRequest.newBuilder());
-        addAdminRow(rows, "Diagnostics", Requirement.TO_BE_SUPERUSER, Empty.newBuilder());
-        addAdminRow(rows, "SealSecret", Requirement.TO_BE_SUPERUSER, SealSecretRequest.newBuilder());
-        addAdminRow(rows, "ListChanges", Requirement.TO_BE_SUPERUSER, ListChangesRequest.newBuilder());
-        for (String ofReplicas : List.of(
-                "NoteChange",
-                "ListChangedSettings",
-                "Bootstrap",
-                "ChangeMembership",
-                "TransferLeadership",
-                "ReportStop",
-                "ProbeBackupStore",
-                "Scrub",
-                "Drain",
-                "SetLogLevel",
-                "Reload",
-                "RaiseFeatures",
-                "HoldFeatures")) {
-            addAdminRow(rows, ofReplicas, Requirement.THE_CLUSTER_SECRET, Empty.newBuilder());
-        }
-        addAdminRow(
-                rows,
-                "DeleteTopic",
-                Requirement.TO_MANAGE,
-                DeleteTopicRequest.newBuilder().setName(topic));
+        int topicId = describeTopic(cluster.admin(1), topic).getTopic().getTopicId();
+        String handle = new RecallHandle("g1", topicId, 1, 1, "id").encode();
+        String admin = "argosy.v1.Admin/";
+        var deletion = PlannedChange.newBuilder().setDeleteTopic(topic);
+        new RowGroup(rows, admin, Requirement.TO_MANAGE)
+                .add("CreateTopic", CreateTopicRequest.newBuilder().setName(topic))
+                // This retention is invalid.
+                .add("AlterTopic", AlterTopicRequest.newBuilder().setName(topic).setRetentionMillis(1))
+                .add("CheckChanges", CheckChangesRequest.newBuilder().addChanges(deletion))
+                .add("UndeleteTopic", UndeleteRequest.newBuilder().setName(topic))
+                .add("UndeleteGroup", UndeleteRequest.newBuilder().setName(group))
+                .add("PurgeTopic", PurgeTopicRequest.newBuilder().setName(topic))
+                .add("DeleteGroup", DeleteGroupRequest.newBuilder().setName(group))
+                .add("ConfigureGroup", ConfigureGroupRequest.newBuilder().setName(group))
+                .add("ForgetTopic", ForgetTopicRequest.newBuilder().setGroup(group))
+                .add("DropFilter", DropFilterRequest.newBuilder().setGroup(group))
+                .add("SeekGroup", SeekGroupRequest.newBuilder().setGroup(group).setTopic(topic))
+                .add("Redrive", RedriveRequest.newBuilder().setGroup(group))
+                .add("RedriveToGroup", RedriveRequest.newBuilder().setGroup(group))
+                .add("RecallTimer", RecallTimerRequest.newBuilder().setRecallHandle(handle))
+                .add("FinishTransaction", FinishTransactionRequest.newBuilder().setTransactionId(handle))
+                .add("SpreadTopic", SpreadTopicRequest.newBuilder().setName(topic))
+                .add("DeleteTopic", DeleteTopicRequest.newBuilder().setName(topic));
+        new RowGroup(rows, admin, Requirement.A_USER)
+                .add("ListTopics", ListTopicsRequest.newBuilder().setFigures(true))
+                .add("ListGroups", ListGroupsRequest.newBuilder().setFigures(true))
+                .addEmpty("ListDeleted", "ListTransactions", "DescribeCaller");
+        new RowGroup(rows, admin, Requirement.TO_DESCRIBE)
+                .add("DescribeTopic", DescribeTopicRequest.newBuilder().setName(topic))
+                .add("DescribeGroup", DescribeGroupRequest.newBuilder().setName(group))
+                .add("ListClients", ListClientsRequest.newBuilder().setGroup(group))
+                .add("FindMessages", FindMessagesRequest.newBuilder().setTopic(topic))
+                .add("ExplainMessage", ExplainMessageRequest.newBuilder().setGroup(group))
+                .add("ListDeadLetters", ListDeadLettersRequest.newBuilder().setGroup(group))
+                .add("ListTimers", ListTimersRequest.newBuilder().setTopic(topic))
+                .addEmpty("CountTimers", "DescribeReplica");
+        new RowGroup(rows, admin, Requirement.TO_MANAGE_AND_SUBSCRIBE)
+                .add(
+                        "BuryMessage",
+                        BuryMessageRequest.newBuilder().setGroup(group).setTopic(topic));
+        new RowGroup(rows, admin, Requirement.TO_BE_SUPERUSER)
+                .addEmpty("DescribeSettings", "ReplaceSettings", "ListMissingRights", "ChangeStage", "ChangeBackup")
+                .addEmpty("DescribeLeft", "Diagnostics", "SealSecret", "ListChanges");
+        new RowGroup(rows, admin, Requirement.THE_CLUSTER_SECRET)
+                .addEmpty("Bootstrap", "ChangeMembership", "TransferLeadership", "Drain", "ReportStop")
+                .addEmpty("NoteChange", "ListChangedSettings", "SetLogLevel", "Reload")
+                .addEmpty("ProbeBackupStore", "Scrub", "RaiseFeatures", "HoldFeatures");
         return rows;
     }
 
-    private static void addAdminRow(Map<String, Row> rows, String method, Requirement needs, Message.Builder request) {
-        rows.put("argosy.v1.Admin/" + method, new Row(needs, request.build()));
+    /** Adds the rows of RPCs that share a service and a requirement. */
+    private record RowGroup(Map<String, Row> rows, String service, Requirement requirement) {
+        RowGroup add(String method, Message.Builder request) {
+            rows.put(service + method, new Row(requirement, request.build()));
+            return this;
+        }
+
+        /** Adds RPCs whose requests have no fields set. */
+        RowGroup addEmpty(String... methods) {
+            Stream.of(methods).forEach(method -> add(method, Empty.newBuilder()));
+            return this;
+        }
     }
 
-    /** @param producer 0 for none: the number of one belongs to its user */
+    /** @param producer 0 for none, because a producer ID belongs to one user */
     static ByteString batch(long producer, long sequence) {
         CompactBatchBuilder batch = new CompactBatchBuilder(new byte[100], "host");
         batch.add(ByteBuffer.wrap(new byte[1]));
@@ -531,7 +325,6 @@ class RpcAuthorizationMatrixTest {
                 .toByteBuffer());
     }
 
-    /** Of all services that there are. */
     static List<ServiceDescriptor> services() throws Exception {
         Path protos = Path.of(AdminGrpc.class
                 .getProtectionDomain()
@@ -579,7 +372,7 @@ class RpcAuthorizationMatrixTest {
                     wrong.addAll(checkInternalPorts(service, method));
                     continue;
                 }
-                // Batches are judged where they are stored; other replicas only name the leader.
+                // The leader authorizes batches; other replicas only redirect to it.
                 for (ManagedChannel broker : name.endsWith("/Produce") ? brokers.subList(0, 1) : brokers) {
                     for (TestUser caller : TestUser.values()) {
                         String response = outcome(broker, method, row.request, headers(caller));
@@ -602,10 +395,7 @@ class RpcAuthorizationMatrixTest {
         }
     }
 
-    /**
-     * Its application would hear only that there is no route. This one tells nothing of the topic, and the call there
-     * says why.
-     */
+    /** The Python client hides route errors, so it gets a placeholder route, and the error with its next request. */
     private static void expectRouteBackForPython(ManagedChannel server, TestUser caller) {
         Metadata headers = headers(caller);
         headers.put(key("x-mq-language"), "PYTHON");
@@ -620,7 +410,7 @@ class RpcAuthorizationMatrixTest {
                         .setEndpoints(asked)
                         .build());
 
-        assertThat(route.getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(route.getStatus());
         assertThat(route.getMessageQueuesList())
                 .extracting(queue -> queue.getBroker().getEndpoints())
                 .containsExactly(asked);
@@ -741,7 +531,7 @@ class RpcAuthorizationMatrixTest {
         return addresses.admin();
     }
 
-    /** What no client may call is behind the cluster secret, also for a superuser. */
+    /** Internal RPCs require the cluster secret, even from a superuser. */
     private List<String> checkInternalPorts(ServiceDescriptor service, MethodDescriptor<?, ?> method) {
         HostPort port;
         switch (service.getName()) {
@@ -753,11 +543,8 @@ class RpcAuthorizationMatrixTest {
             case "argosy.v1.Standby" -> port = startStandby();
             case "argosy.v1.Classic" -> {
                 // Servers call it within themselves; it is on no port.
-                String response = outcome(
-                        channel(cluster.broker(1).clientAddress()),
-                        method,
-                        Empty.getDefaultInstance(),
-                        headers(TestUser.SUPERUSER));
+                ManagedChannel clientPort = channel(cluster.broker(1).clientAddress());
+                String response = outcome(clientPort, method, Empty.getDefaultInstance(), headers(TestUser.SUPERUSER));
                 return response.equals("UNIMPLEMENTED")
                         ? List.of()
                         : List.of(method.getFullMethodName() + " on the port for clients: " + response);
@@ -778,7 +565,6 @@ class RpcAuthorizationMatrixTest {
                         + ", in plaintext: " + inPlaintext);
     }
 
-    /** Of a server or operator of another cluster. */
     private ManagedChannel wrongSecretChannel(HostPort address) {
         return wrongSecretChannels.computeIfAbsent(address, LocalCluster::wrongSecretChannel);
     }
@@ -820,7 +606,7 @@ class RpcAuthorizationMatrixTest {
         }
     }
 
-    /** The code of a refusal for lack of a right, of the transport, or LET IN. */
+    /** Returns the code of an authorization or transport error, or LET IN. */
     static <Q, A> String outcome(
             ManagedChannel channel, MethodDescriptor<Q, A> method, MessageLite request, Metadata headers) {
         CompletableFuture<String> response = new CompletableFuture<>();

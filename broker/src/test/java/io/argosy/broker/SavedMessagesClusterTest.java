@@ -1,6 +1,7 @@
 package io.argosy.broker;
 
 import static io.argosy.broker.GoldenFeatures.receive;
+import static io.argosy.broker.TestProtos.assertOk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -12,7 +13,6 @@ import io.argosy.client.Producer;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.SimpleConsumer;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
@@ -110,7 +110,7 @@ final class SavedMessagesClusterTest {
                 .setQueueCount(QUEUES)
                 .setType(type)
                 .build();
-        assertThat(admin.createTopic(request).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertOk(admin.createTopic(request).getStatus());
         await().ignoreExceptions().until(() -> client.queues(name).size() == QUEUES);
     }
 
@@ -141,7 +141,7 @@ final class SavedMessagesClusterTest {
                 .setAttempts(1)
                 .setIfAllFail(IfAllFail.IF_ALL_FAIL_GO_ON)
                 .build();
-        assertThat(admin.configureGroup(oneAttempt).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertOk(admin.configureGroup(oneAttempt).getStatus());
         try (Producer producer = client.producer().build();
                 SimpleConsumer clerks =
                         client.simpleConsumer("clerks").subscribe("claims").build();

@@ -24,7 +24,6 @@ record ServedMetrics(List<Sample> samples) {
 
     record Sample(String name, Set<String> labels, double value) {}
 
-    /** What an ops port answers. */
     static String text(HostPort opsPort) throws IOException, InterruptedException {
         return HttpClient.newHttpClient()
                 .send(

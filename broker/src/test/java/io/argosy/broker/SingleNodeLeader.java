@@ -28,7 +28,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
-/** The two lower floors of a broker that is alone in its group, at the newest feature level, without doors. */
+/** The state and leader layers of a single replica at the newest feature level, without protocol handlers. */
 public final class SingleNodeLeader implements AutoCloseable {
 
     private final ComponentLifecycle lifecycle = new ComponentLifecycle();
@@ -36,7 +36,6 @@ public final class SingleNodeLeader implements AutoCloseable {
     private final SingleNodeRaft raft = new SingleNodeRaft(state.machine());
     private final LeaderWiring leader;
 
-    /** @param directory for files that the floors need */
     public SingleNodeLeader(ResourceAuthorizer authorizer, Path directory) throws IOException {
         this(authorizer, directory, System::nanoTime);
     }

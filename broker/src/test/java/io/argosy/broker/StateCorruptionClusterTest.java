@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A replica whose state rots makes it anew and takes part again; one that forgot its vote is refused. */
+/** A replica with corrupt state rebuilds it and rejoins. A replica that has lost its vote is rejected. */
 final class StateCorruptionClusterTest {
 
     @TempDir

@@ -244,7 +244,7 @@ final class StoppedReplica implements AutoCloseable {
         }
     }
 
-    /** What is applied and was not flushed is forgotten, as by a kill. */
+    /** Discards unflushed state, as a kill would. */
     @Override
     public void close() throws IOException {
         state.close();

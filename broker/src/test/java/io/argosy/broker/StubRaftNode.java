@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** What doubles of a replica have in common: no disk, no neighbours to change, and a status of a few facts. */
+/** The base of Raft test doubles: no disk, no membership changes, and a minimal status. */
 public abstract class StubRaftNode implements RaftNode {
 
     protected static final ReplicaId SELF = new ReplicaId(1);

@@ -1,5 +1,13 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.AdminCalls.createGroup;
+import static io.argosy.broker.AdminCalls.deleteTopic;
+import static io.argosy.broker.AdminCalls.describeTopic;
+import static io.argosy.broker.AdminCalls.replaceSettings;
+import static io.argosy.broker.RpcAuthorizationMatrixTest.TestUser.SUPERUSER;
+import static io.argosy.broker.RpcAuthorizationMatrixTest.TestUser.WATCHER;
+import static io.argosy.broker.RpcAuthorizationMatrixTest.TestUser.WITHOUT_RIGHTS;
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.grant;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
@@ -18,10 +26,7 @@ import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.ClusterSettings;
-import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
-import io.argosy.proto.v1.DeleteTopicRequest;
-import io.argosy.proto.v1.DescribeTopicRequest;
 import io.argosy.proto.v1.ExplainMessageRequest;
 import io.argosy.proto.v1.ExplainMessageResponse;
 import io.argosy.proto.v1.FindMessagesRequest;
@@ -83,11 +88,8 @@ final class TenantIsolationTest {
     void start() throws Exception {
         server = new FileConfiguredBroker(directory);
         port = server.channel(server.broker.clientAddress());
-        assertOk(server.admin()
-                .replaceSettings(AccessSettings.replacement(settings(), 1))
-                .getStatus());
-        await().ignoreExceptions()
-                .until(() -> send(TestUser.SUPERUSER, "orders").getCode() == Code.OK);
+        assertOk(replaceSettings(server.admin(), settings(), 1));
+        await().ignoreExceptions().until(() -> send(SUPERUSER, "orders").getCode() == Code.OK);
     }
 
     @AfterAll
@@ -97,17 +99,17 @@ final class TenantIsolationTest {
 
     private ClusterSettings settings() {
         List<User.Builder> users = List.of(
-                user(TestUser.SUPERUSER).setSuperuser(true),
+                user(SUPERUSER).setSuperuser(true),
                 user(TestUser.MANAGER).setRemotingAdminDisabled(true),
                 user(TestUser.WRITER).setTopics(2),
                 user(TestUser.READER).setGroups(2),
-                user(TestUser.WATCHER).setBytesOut(1),
-                user(TestUser.WITHOUT_RIGHTS),
+                user(WATCHER).setBytesOut(1),
+                user(WITHOUT_RIGHTS),
                 User.newBuilder().setName("searcher"),
                 User.newBuilder().setName("viewer"));
         ClusterSettings.Builder settings =
                 AccessSettings.withUsers(server.secret, RpcAuthorizationMatrixTest.SECRET, users);
-        for (String reader : List.of("searcher", "viewer", TestUser.READER.name(), TestUser.WATCHER.name())) {
+        for (String reader : List.of("searcher", "viewer", TestUser.READER.name(), WATCHER.name())) {
             settings.addGrants(grant(reader, GRANTED_ACTION_SUBSCRIBE, "topic:orders"));
         }
         return settings.addGrants(grant(TestUser.MANAGER.name(), GRANTED_ACTION_MANAGE, "topic:*"))
@@ -121,7 +123,7 @@ final class TenantIsolationTest {
 
     @Test
     void softDeletedTopicKeepsItsPermissionsAndAPurgedTopicRequiresASuperuser() {
-        assertThat(send(TestUser.SUPERUSER, "hr").getCode()).isEqualTo(Code.OK);
+        assertThat(send(SUPERUSER, "hr").getCode()).isEqualTo(Code.OK);
         int topicId = delete("hr");
 
         assertThat(find(TestUser.MANAGER, "hr")).singleElement().satisfies(found -> {
@@ -130,21 +132,15 @@ final class TenantIsolationTest {
         });
         assertThat(explain(TestUser.MANAGER, "hr").getLacks()).isEqualTo("subscribe topic:hr");
         assertThat(explain(TestUser.MANAGER, "hr").getMessage().toStringUtf8()).doesNotContain(BODY);
-        assertThat(find(TestUser.SUPERUSER, "hr").get(0).getMessage().toStringUtf8())
-                .contains(BODY);
+        assertThat(find(SUPERUSER, "hr").get(0).getMessage().toStringUtf8()).contains(BODY);
         awaitAudit(NoteKind.NOTE_KIND_READ, "SUPERUSER read messages topic:hr");
 
-        assertOk(server.admin()
-                .purgeTopic(PurgeTopicRequest.newBuilder()
-                        .setName("hr")
-                        .setId(topicId)
-                        .build())
-                .getStatus());
+        var request = PurgeTopicRequest.newBuilder().setName("hr").setId(topicId);
+        assertOk(server.admin().purgeTopic(request.build()).getStatus());
 
         assertThat(find(TestUser.MANAGER, "hr")).isEmpty();
         assertThat(explain(TestUser.MANAGER, "hr").getMessage().toStringUtf8()).isEmpty();
-        assertThat(explain(TestUser.SUPERUSER, "hr").getMessage().toStringUtf8())
-                .contains(BODY);
+        assertThat(explain(SUPERUSER, "hr").getMessage().toStringUtf8()).contains(BODY);
     }
 
     @Test
@@ -155,15 +151,14 @@ final class TenantIsolationTest {
         assertThat(call(DELETE_TOPIC, lookup)).contains("--remoting-admin true");
         assertThat(call(LIST_TOPICS, lookup)).contains("--remoting-admin true");
 
-        assertThat(call(LIST_TOPICS, signed(TestUser.SUPERUSER.name(), Map.of())))
-                .contains("\"orders\"");
+        assertThat(call(LIST_TOPICS, signed(SUPERUSER.name(), Map.of()))).contains("\"orders\"");
         assertOk(create(TestUser.MANAGER, "created-over-grpc"));
         awaitAudit(NOTE_KIND_REFUSED, "MANAGER remoting request 215 ");
     }
 
     @Test
     void remotingSearchesAndTheirRejectionsAreAudited() throws Exception {
-        String user = TestUser.WITHOUT_RIGHTS.name();
+        String user = WITHOUT_RIGHTS.name();
 
         assertThat(call(QUERY_MESSAGE, signed("searcher", KEY_QUERY))).contains(BODY);
         assertThat(call(VIEW_MESSAGE, signed("viewer", OFFSET_QUERY))).contains(BODY);
@@ -179,11 +174,10 @@ final class TenantIsolationTest {
     void searchIsAcceptedWhetherOrNotItsUniqueKeyFlagIsSigned() throws Exception {
         Map<String, String> withFlag = new HashMap<>(KEY_QUERY);
         withFlag.put("_UNIQUE_KEY_QUERY", "false");
-        Map<String, String> ofVersion493 = signed(TestUser.SUPERUSER.name(), KEY_QUERY);
+        Map<String, String> ofVersion493 = signed(SUPERUSER.name(), KEY_QUERY);
         ofVersion493.put("_UNIQUE_KEY_QUERY", "false");
 
-        assertThat(call(QUERY_MESSAGE, signed(TestUser.SUPERUSER.name(), withFlag)))
-                .contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signed(SUPERUSER.name(), withFlag))).contains(BODY);
         assertThat(call(QUERY_MESSAGE, ofVersion493)).contains(BODY);
         ofVersion493.put("maxNum", "1");
         assertThat(call(QUERY_MESSAGE, ofVersion493)).contains("with this secret");
@@ -192,7 +186,7 @@ final class TenantIsolationTest {
     @Test
     void failedLoginIsAuditedAndBlocksFurtherLoginsOnItsConnectionUntilAnswered() throws Exception {
         Map<String, String> wrong = RemotingSocket.signedFields("viewer", "guessed", Map.of(), ByteString.EMPTY);
-        Map<String, String> right = signed(TestUser.SUPERUSER.name(), TOPIC_FIELDS);
+        Map<String, String> right = signed(SUPERUSER.name(), TOPIC_FIELDS);
         try (RemotingSocket socket =
                 new RemotingSocket(server.broker.clientAddress().toString())) {
             assertThat(socket.call(GET_ROUTE_CODE, right, "").text()).contains("queueDatas");
@@ -216,25 +210,21 @@ final class TenantIsolationTest {
     /** The first message uses up a quota of one byte per second for a minute. */
     @Test
     void remotingSearchesCountTowardTheQuotaOfTheirUserAlone() throws Exception {
-        assertThat(call(QUERY_MESSAGE, signed(TestUser.WATCHER.name(), KEY_QUERY)))
-                .contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signed(WATCHER.name(), KEY_QUERY))).contains(BODY);
 
-        assertThat(call(QUERY_MESSAGE, signed(TestUser.WATCHER.name(), KEY_QUERY)))
-                .contains("quota bytes-out");
-        assertThat(call(VIEW_MESSAGE, signed(TestUser.WATCHER.name(), OFFSET_QUERY)))
-                .contains("quota bytes-out");
-        assertThat(call(QUERY_MESSAGE, signed(TestUser.SUPERUSER.name(), KEY_QUERY)))
-                .contains(BODY);
+        assertThat(call(QUERY_MESSAGE, signed(WATCHER.name(), KEY_QUERY))).contains("quota bytes-out");
+        assertThat(call(VIEW_MESSAGE, signed(WATCHER.name(), OFFSET_QUERY))).contains("quota bytes-out");
+        assertThat(call(QUERY_MESSAGE, signed(SUPERUSER.name(), KEY_QUERY))).contains(BODY);
     }
 
     @Test
     void everyWayToCreateATopicIsLimitedByTheQuota() {
-        assertOk(create(TestUser.SUPERUSER, "shop-deleted"));
+        assertOk(create(SUPERUSER, "shop-deleted"));
         UndeleteRequest undelete = UndeleteRequest.newBuilder()
                 .setName("shop-deleted")
                 .setId(delete("shop-deleted"))
                 .build();
-        assertOk(create(TestUser.SUPERUSER, "shop-1"));
+        assertOk(create(SUPERUSER, "shop-1"));
         assertThat(send(TestUser.WRITER, "shop-2").getCode()).isEqualTo(Code.OK);
 
         assertThat(send(TestUser.WRITER, "shop-3").getCode()).isEqualTo(Code.FORBIDDEN);
@@ -247,25 +237,18 @@ final class TenantIsolationTest {
                                 .getMessage()))
                 .allSatisfy(error -> assertThat(error).contains("quota topics: 2", "--topics N"));
         assertThat(send(TestUser.WRITER, "shop-1").getCode()).isEqualTo(Code.OK);
-        assertOk(create(TestUser.SUPERUSER, "shop-5"));
+        assertOk(create(SUPERUSER, "shop-5"));
     }
 
     @Test
     void everyWayToCreateAConsumerGroupOrItsRetryTopicIsLimitedByTheQuota() {
         assertThat(commitOffset("shop-a").getCode()).isEqualTo(Code.OK);
         assertThat(send(TestUser.READER, "%RETRY%shop-b").getCode()).isEqualTo(Code.OK);
-        ConfigureGroupRequest create = ConfigureGroupRequest.newBuilder()
-                .setName("shop-e")
-                .setCreate(true)
-                .build();
 
         assertThat(List.of(
                         commitOffset("shop-c").getMessage(),
                         send(TestUser.READER, "%RETRY%shop-d").getMessage(),
-                        admin(TestUser.READER)
-                                .configureGroup(create)
-                                .getStatus()
-                                .getMessage()))
+                        createGroup(admin(TestUser.READER), "shop-e").getMessage()))
                 .allSatisfy(error -> assertThat(error).contains("quota groups: 2", "--groups N"));
         assertThat(send(TestUser.READER, "%RETRY%shop-a").getCode()).isEqualTo(Code.OK);
         assertThat(commitOffset("shop-b").getCode()).isEqualTo(Code.OK);
@@ -291,12 +274,8 @@ final class TenantIsolationTest {
             larger.addGrants(grant("viewer", GRANTED_ACTION_PUBLISH, topic));
             expected.addAll(List.of("grant viewer publish " + topic, "revoke viewer publish " + topic));
         }
-        assertOk(server.admin()
-                .replaceSettings(AccessSettings.replacement(larger.build(), 2))
-                .getStatus());
-        assertOk(server.admin()
-                .replaceSettings(AccessSettings.replacement(settings(), 3))
-                .getStatus());
+        assertOk(replaceSettings(server.admin(), larger.build(), 2));
+        assertOk(replaceSettings(server.admin(), settings(), 3));
 
         await().untilAsserted(() -> {
             var request = ListChangesRequest.newBuilder().addKinds(NoteKind.NOTE_KIND_RIGHTS);
@@ -318,10 +297,6 @@ final class TenantIsolationTest {
         return User.newBuilder().setName(who.name());
     }
 
-    private static void assertOk(AdminStatus status) {
-        assertThat(status.getCode()).as(status.getMessage()).isEqualTo(AdminCode.ADMIN_CODE_OK);
-    }
-
     private AdminGrpc.AdminBlockingStub admin(TestUser who) {
         return AdminGrpc.newBlockingStub(port)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(RpcAuthorizationMatrixTest.headers(who)));
@@ -341,12 +316,8 @@ final class TenantIsolationTest {
     }
 
     private Status commitOffset(String group) {
-        return client(TestUser.READER)
-                .updateOffset(UpdateOffsetRequest.newBuilder()
-                        .setGroup(resource(group))
-                        .setMessageQueue(ClientRequests.QUEUE)
-                        .build())
-                .getStatus();
+        var request = UpdateOffsetRequest.newBuilder().setGroup(resource(group)).setMessageQueue(ClientRequests.QUEUE);
+        return client(TestUser.READER).updateOffset(request.build()).getStatus();
     }
 
     private AdminStatus create(TestUser who, String topic) {
@@ -357,13 +328,8 @@ final class TenantIsolationTest {
 
     /** Returns the ID of the topic. */
     private int delete(String topic) {
-        int topicId = server.admin()
-                .describeTopic(DescribeTopicRequest.newBuilder().setName(topic).build())
-                .getTopic()
-                .getTopicId();
-        assertOk(server.admin()
-                .deleteTopic(DeleteTopicRequest.newBuilder().setName(topic).build())
-                .getStatus());
+        int topicId = describeTopic(server.admin(), topic).getTopic().getTopicId();
+        assertOk(deleteTopic(server.admin(), topic));
         return topicId;
     }
 

@@ -1,5 +1,8 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.RpcAuthorizationMatrixTest.TestUser.STRANGER;
+import static io.argosy.broker.RpcAuthorizationMatrixTest.TestUser.SUPERUSER;
+import static io.argosy.broker.RpcAuthorizationMatrixTest.TestUser.WITHOUT_RIGHTS;
 import static io.argosy.broker.TestProtos.grant;
 import static io.argosy.server.remoting.RemotingSocket.HEARTBEAT_CODE;
 import static io.argosy.server.remoting.RemotingSocket.PULL_CODE;
@@ -85,10 +88,8 @@ class TenantLimitsTest {
                         ClusterSecret.load(cluster.secretFile),
                         RpcAuthorizationMatrixTest.SECRET,
                         List.of(
-                                User.newBuilder()
-                                        .setName(TestUser.SUPERUSER.name())
-                                        .setSuperuser(true),
-                                User.newBuilder().setName(TestUser.WITHOUT_RIGHTS.name()),
+                                User.newBuilder().setName(SUPERUSER.name()).setSuperuser(true),
+                                User.newBuilder().setName(WITHOUT_RIGHTS.name()),
                                 User.newBuilder().setName(THROTTLED.name()).setBytesIn(1)))
                 .addGrants(grant(THROTTLED.name(), GrantedAction.GRANTED_ACTION_PUBLISH, "topic:*"));
         new ClusterSettingsFixture(cluster).replace(settings.build());
@@ -130,7 +131,7 @@ class TenantLimitsTest {
     /** The bodies are malformed, which the broker would report if it unpacked them. */
     @Test
     void remotingSendIsAuthorizedBeforeItIsUnpacked() throws Exception {
-        try (RemotingSocket client = connect(TestUser.WITHOUT_RIGHTS)) {
+        try (RemotingSocket client = connect(WITHOUT_RIGHTS)) {
             for (Map<String, String> fields :
                     List.of(sendFields("orders", "sysFlag", "1"), sendFields("orders", "batch", "true"))) {
                 Received rejection = client.call(SEND_CODE, fields, "malformed");
@@ -143,7 +144,7 @@ class TenantLimitsTest {
 
     @Test
     void replyNeedsTheAddressFromItsRequestAndIsChargedLikeASend() throws Exception {
-        try (RemotingSocket requester = connect(TestUser.SUPERUSER);
+        try (RemotingSocket requester = connect(SUPERUSER);
                 RemotingSocket replier = connect(THROTTLED)) {
             requester.call(HEARTBEAT_CODE, Map.of(), "{\"clientID\":\"host@7\"}");
             String request = properties(Map.of("REPLY_TO_CLIENT", "host@7", "CORRELATION_ID", "c1"));
@@ -170,7 +171,7 @@ class TenantLimitsTest {
 
     @Test
     void remotingSendToAQueueThatDoesNotExistIsRejected() throws Exception {
-        try (RemotingSocket client = connect(TestUser.SUPERUSER)) {
+        try (RemotingSocket client = connect(SUPERUSER)) {
             assertThat(client.call(SEND_CODE, sendFields("eight", "queueId", "7"), "last")
                             .fields())
                     .containsEntry("queueId", "7");
@@ -194,7 +195,7 @@ class TenantLimitsTest {
         for (int i = 0; i < 200; i++) {
             sent.put("p" + i, "x".repeat(140));
         }
-        try (RemotingSocket client = connect(TestUser.SUPERUSER)) {
+        try (RemotingSocket client = connect(SUPERUSER)) {
             assertThat(client.call(SEND_CODE, sendFields("wide", "properties", properties(sent)), "body")
                             .remark())
                     .isEmpty();
@@ -208,18 +209,17 @@ class TenantLimitsTest {
             pull.getGroupBuilder().setName("g");
             pull.getMessageQueueBuilder().getTopicBuilder().setName("wide");
             List<PullMessageResponse> responses = new ArrayList<>();
-            MessagingServiceGrpc.newBlockingStub(channelAs(TestUser.SUPERUSER))
+            MessagingServiceGrpc.newBlockingStub(channelAs(SUPERUSER))
                     .pullMessage(pull.build())
                     .forEachRemaining(responses::add);
             assertThat(responses)
                     .filteredOn(PullMessageResponse::hasMessage)
                     .singleElement()
-                    .satisfies(response -> {
-                        assertThat(response.getMessage().getUserPropertiesCount())
-                                .isEqualTo(200);
-                        assertThat(response.getMessage().getSystemProperties().getTag())
-                                .isEqualTo("paid||sent");
-                    });
+                    .extracting(PullMessageResponse::getMessage)
+                    .returns(200, Message::getUserPropertiesCount)
+                    .returns(
+                            "paid||sent",
+                            message -> message.getSystemProperties().getTag());
 
             for (String rejected : List.of("TAGS\1a\33b\2", "large\1" + "é".repeat(16_000))) {
                 assertThat(client.call(SEND_CODE, sendFields("wide", "properties", rejected), "body")
@@ -235,7 +235,7 @@ class TenantLimitsTest {
                 .addAllMessages(Collections.nCopies(200_000, Message.getDefaultInstance()))
                 .build();
 
-        assertThat(MessagingServiceGrpc.newBlockingStub(channelAs(TestUser.WITHOUT_RIGHTS))
+        assertThat(MessagingServiceGrpc.newBlockingStub(channelAs(WITHOUT_RIGHTS))
                         .sendMessage(request)
                         .getStatus()
                         .getMessage())
@@ -263,34 +263,34 @@ class TenantLimitsTest {
                         .build())
                 .build();
 
-        assertThat(MessagingServiceGrpc.newBlockingStub(channelAs(TestUser.WITHOUT_RIGHTS))
+        assertThat(MessagingServiceGrpc.newBlockingStub(channelAs(WITHOUT_RIGHTS))
                         .ackMessage(ack)
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.PAYLOAD_TOO_LARGE);
-        assertThatThrownBy(() -> firstResponse(
-                        TestUser.WITHOUT_RIGHTS, MessagingServiceGrpc.getTelemetryMethod(), telemetry.build()))
+        assertThatThrownBy(() ->
+                        firstResponse(WITHOUT_RIGHTS, MessagingServiceGrpc.getTelemetryMethod(), telemetry.build()))
                 .hasMessageContaining(ProtobufFieldLimit.LIMIT_EXCEEDED_TEXT);
-        assertThatThrownBy(() -> firstResponse(TestUser.WITHOUT_RIGHTS, BulkGrpc.getFetchMethod(), fetch))
+        assertThatThrownBy(() -> firstResponse(WITHOUT_RIGHTS, BulkGrpc.getFetchMethod(), fetch))
                 .isInstanceOf(StatusRuntimeException.class);
     }
 
     @Test
     void gzipRequestExpandsBeyond64KiBOnlyForAnAuthenticatedCaller() {
-        assertThat(sendWithGzip(TestUser.SUPERUSER, 1 << 20)).isEqualTo(Code.OK);
-        assertThat(sendWithGzip(TestUser.SUPERUSER, 6 << 20)).isEqualTo(Code.MESSAGE_BODY_TOO_LARGE);
-        assertThat(sendWithGzip(TestUser.STRANGER, 1_000)).isEqualTo(Code.UNAUTHORIZED);
-        assertThatThrownBy(() -> sendWithGzip(TestUser.STRANGER, 1 << 20)).isInstanceOf(StatusRuntimeException.class);
+        assertThat(sendWithGzip(SUPERUSER, 1 << 20)).isEqualTo(Code.OK);
+        assertThat(sendWithGzip(SUPERUSER, 6 << 20)).isEqualTo(Code.MESSAGE_BODY_TOO_LARGE);
+        assertThat(sendWithGzip(STRANGER, 1_000)).isEqualTo(Code.UNAUTHORIZED);
+        assertThatThrownBy(() -> sendWithGzip(STRANGER, 1 << 20)).isInstanceOf(StatusRuntimeException.class);
     }
 
     private static Code sendWithGzip(TestUser who, int bodyBytes) {
         Message.Builder message = Message.newBuilder().setBody(ByteString.copyFrom(new byte[bodyBytes]));
         message.getTopicBuilder().setName("gzip");
         message.getSystemPropertiesBuilder().setMessageId("id" + bodyBytes);
+        var request = SendMessageRequest.newBuilder().addMessages(message);
         return MessagingServiceGrpc.newBlockingStub(channelAs(who))
                 .withCompression("gzip")
-                .sendMessage(
-                        SendMessageRequest.newBuilder().addMessages(message).build())
+                .sendMessage(request.build())
                 .getStatus()
                 .getCode();
     }
@@ -299,7 +299,7 @@ class TenantLimitsTest {
     @Test
     void retryCopyOfAMessageAtThePropertyLimitIsAccepted() throws Exception {
         String copy = properties(Map.of("large", "x".repeat(31 << 10)));
-        try (RemotingSocket client = connect(TestUser.SUPERUSER)) {
+        try (RemotingSocket client = connect(SUPERUSER)) {
             assertThat(client.call(SEND_CODE, sendFields("wide", "properties", copy), "body")
                             .code())
                     .isEqualTo(MESSAGE_ILLEGAL);
@@ -319,9 +319,9 @@ class TenantLimitsTest {
         Arrays.fill(corrupt, corrupt.length - 12, corrupt.length, (byte) -1);
         CompactBatches.fixChecksum(corrupt);
 
-        assertThat(produce(TestUser.SUPERUSER, corrupt, 1)).isEqualTo(Code.MESSAGE_CORRUPTED);
-        assertThat(produce(TestUser.WITHOUT_RIGHTS, corrupt, 1)).isEqualTo(Code.FORBIDDEN);
-        assertThat(produce(TestUser.SUPERUSER, corrupt, 17)).isEqualTo(Code.PAYLOAD_TOO_LARGE);
+        assertThat(produce(SUPERUSER, corrupt, 1)).isEqualTo(Code.MESSAGE_CORRUPTED);
+        assertThat(produce(WITHOUT_RIGHTS, corrupt, 1)).isEqualTo(Code.FORBIDDEN);
+        assertThat(produce(SUPERUSER, corrupt, 17)).isEqualTo(Code.PAYLOAD_TOO_LARGE);
     }
 
     private static Code produce(TestUser who, byte[] batch, int copies) {

@@ -1,9 +1,14 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.AdminCalls.createGroup;
+import static io.argosy.broker.AdminCalls.deleteTopic;
+import static io.argosy.broker.AdminCalls.replaceSettings;
 import static io.argosy.broker.RpcAuthorizationMatrixTest.SECRET;
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.grant;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.sendRequest;
 import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -13,15 +18,11 @@ import io.argosy.broker.CallSweep.Exchange;
 import io.argosy.broker.CallSweep.Target;
 import io.argosy.broker.RpcAuthorizationMatrixTest.TestUser;
 import io.argosy.broker.api.RecallHandle;
-import io.argosy.proto.v1.AdminCode;
-import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.AlterTopicRequest;
 import io.argosy.proto.v1.BuryMessageRequest;
 import io.argosy.proto.v1.ClusterSettings;
-import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.DeleteGroupRequest;
-import io.argosy.proto.v1.DeleteTopicRequest;
 import io.argosy.proto.v1.DescribeGroupRequest;
 import io.argosy.proto.v1.DescribeReplicaRequest;
 import io.argosy.proto.v1.GrantedAction;
@@ -31,13 +32,10 @@ import io.argosy.proto.v1.SeekGroupRequest;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v1.WhenFull;
 import io.argosy.proto.v2.ClientType;
-import io.argosy.proto.v2.Code;
-import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageQueue;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.MessagingServiceGrpc;
 import io.argosy.proto.v2.ReceiveMessageRequest;
-import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.proto.v2.UpdateOffsetRequest;
 import io.argosy.server.config.HostPort;
@@ -106,9 +104,7 @@ final class TenantNamesTest {
     @BeforeEach
     void start(@TempDir Path directory) throws Exception {
         server = new FileConfiguredBroker(directory, "raft.maxBytes: 32MiB");
-        assertOk(server.admin()
-                .replaceSettings(AccessSettings.replacement(settings(), 1))
-                .getStatus());
+        assertOk(replaceSettings(server.admin(), settings(), 1));
         root = connect(TestUser.SUPERUSER.name());
         rootClient = MessagingServiceGrpc.newBlockingStub(server.channel(server.broker.clientAddress()))
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
@@ -116,21 +112,14 @@ final class TenantNamesTest {
 
         Target foreign = createTopic("bank%payments", "bank%ledger", 3 << 20);
         createTopic("bank%deleted", "bank%ledger", 0);
-        assertOk(server.admin()
-                .configureGroup(ConfigureGroupRequest.newBuilder()
-                        .setName("bank%former")
-                        .setCreate(true)
-                        .build())
-                .getStatus());
+        assertOk(createGroup(server.admin(), "bank%former"));
         deadLetter("shop%app", "bank%payments");
         deadLetter("shop%idle", "bank%deleted");
         Target own = createTopic("shop%orders", "shop%app", 64 << 10);
         commit("bank%ledger", "shop%orders");
         createTopic("shop%deleted", "bank%ledger", 0);
         for (String topic : List.of("bank%deleted", "shop%deleted")) {
-            assertOk(server.admin()
-                    .deleteTopic(DeleteTopicRequest.newBuilder().setName(topic).build())
-                    .getStatus());
+            assertOk(deleteTopic(server.admin(), topic));
         }
         await().untilAsserted(() -> assertOk(server.admin()
                 .deleteGroup(
@@ -206,14 +195,13 @@ final class TenantNamesTest {
     @Test
     @LongRun
     void noResponseLeaksTheConsumerGroupThatFillsReservedSpace() throws Exception {
-        assertOk(server.admin()
-                .seekGroup(SeekGroupRequest.newBuilder()
-                        .setGroup("shop%app")
-                        .setTopic("shop%orders")
-                        .setQueueId(0)
-                        .setOffset(2)
-                        .build())
-                .getStatus());
+        var request = SeekGroupRequest.newBuilder()
+                .setGroup("shop%app")
+                .setTopic("shop%orders")
+                .setQueueId(0)
+                .setOffset(2)
+                .build();
+        assertOk(server.admin().seekGroup(request).getStatus());
         refuseWhenFull("shop%orders");
         sendUntil("shop%orders", "of another namespace");
         assertReplicaNamesBankOnlyToOperators();
@@ -299,18 +287,14 @@ final class TenantNamesTest {
     }
 
     private ClusterSettings settings() {
-        ClusterSettings.Builder settings = AccessSettings.withUsers(
-                        server.secret,
-                        SECRET,
-                        List.of(
-                                User.newBuilder()
-                                        .setName(TestUser.SUPERUSER.name())
-                                        .setSuperuser(true),
-                                User.newBuilder().setName(SHOP.name()).setTopics(1),
-                                User.newBuilder().setName(SHOP_OPERATOR.name()),
-                                User.newBuilder().setName(TestUser.READER.name()),
-                                User.newBuilder().setName(BANK_PRODUCER.name()),
-                                User.newBuilder().setName("bank")))
+        List<User.Builder> users = List.of(
+                User.newBuilder().setName(TestUser.SUPERUSER.name()).setSuperuser(true),
+                User.newBuilder().setName(SHOP.name()).setTopics(1),
+                User.newBuilder().setName(SHOP_OPERATOR.name()),
+                User.newBuilder().setName(TestUser.READER.name()),
+                User.newBuilder().setName(BANK_PRODUCER.name()),
+                User.newBuilder().setName("bank"));
+        ClusterSettings.Builder settings = AccessSettings.withUsers(server.secret, SECRET, users)
                 .addAllNamespaces(List.of("bank", "shop"))
                 .putNamespaceReserves("shop", 2 << 20);
         Stream.of(
@@ -348,25 +332,14 @@ final class TenantNamesTest {
                         sent -> sent.code() == 0)
                 .fields()
                 .getOrDefault("msgId", "");
-        assertThat(root.call(
-                                RemotingSocket.SEND_CODE,
-                                RemotingSocket.sendFields(
-                                        topic, "properties", RemotingSocket.properties(Map.of("DELAY", "18"))),
-                                "delayed")
-                        .code())
+        var delayed = RemotingSocket.sendFields(topic, "properties", RemotingSocket.properties(Map.of("DELAY", "18")));
+        assertThat(root.call(RemotingSocket.SEND_CODE, delayed, "delayed").code())
                 .isZero();
         for (MessageType type : List.of(MessageType.NORMAL, MessageType.TRANSACTION)) {
-            Message.Builder message = textMessage(
-                    topic,
-                    propertiesWithId(type.name() + id).setMessageType(type).addKeys("key"),
-                    "body");
-            assertThat(rootClient
-                            .sendMessage(SendMessageRequest.newBuilder()
-                                    .addMessages(message)
-                                    .build())
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(Code.OK);
+            var properties =
+                    propertiesWithId(type.name() + id).setMessageType(type).addKeys("key");
+            var request = sendRequest(textMessage(topic, properties, "body"));
+            assertOk(rootClient.sendMessage(request).getStatus());
         }
         commit(group, topic);
         return new Target(topic, group, id, new RecallHandle("g1", id, 1, 1, "m").encode(), "NORMAL" + id, offsetId);
@@ -381,7 +354,7 @@ final class TenantNamesTest {
                 .setGroup(resource(group))
                 .setMessageQueue(MessageQueue.newBuilder().setTopic(resource(topic)))
                 .build();
-        assertThat(rootClient.updateOffset(request).getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(rootClient.updateOffset(request).getStatus());
     }
 
     private void deadLetter(String group, String topic) {
@@ -434,12 +407,8 @@ final class TenantNamesTest {
     }
 
     private void refuseWhenFull(String topic) {
-        assertOk(server.admin()
-                .alterTopic(AlterTopicRequest.newBuilder()
-                        .setName(topic)
-                        .setWhenFull(WhenFull.WHEN_FULL_REFUSE)
-                        .build())
-                .getStatus());
+        var request = AlterTopicRequest.newBuilder().setName(topic).setWhenFull(WhenFull.WHEN_FULL_REFUSE);
+        assertOk(server.admin().alterTopic(request.build()).getStatus());
     }
 
     private RemotingSocket.Received sendLarge(String topic) throws IOException {
@@ -448,9 +417,5 @@ final class TenantNamesTest {
 
     private void sendUntil(String topic, String error) {
         await().untilAsserted(() -> assertThat(sendLarge(topic).remark()).contains(error));
-    }
-
-    private static void assertOk(AdminStatus status) {
-        assertThat(status.getCode()).as(status.getMessage()).isEqualTo(AdminCode.ADMIN_CODE_OK);
     }
 }

@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,7 +14,6 @@ import io.argosy.client.Message;
 import io.argosy.client.PullConsumer;
 import io.argosy.client.ReceivedMessage;
 import io.argosy.client.Transaction;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.ConfigureGroupRequest;
 import io.argosy.proto.v1.ListTopicsRequest;
@@ -80,7 +80,7 @@ class TenantsTest {
                 .build());
     }
 
-    /** The official client, as the programs of one tenant use it. */
+    /** The RocketMQ gRPC clients of one tenant. */
     private static final class Tenant implements AutoCloseable {
         private final String namespace;
         private final ClientConfiguration configuration;
@@ -175,13 +175,8 @@ class TenantsTest {
     }
 
     private static List<String> topics() throws Exception {
-        return cluster
-                .admin(cluster.awaitLeader())
-                .listTopics(ListTopicsRequest.getDefaultInstance())
-                .getTopicsList()
-                .stream()
-                .map(topic -> topic.getName())
-                .toList();
+        var response = cluster.admin(cluster.awaitLeader()).listTopics(ListTopicsRequest.getDefaultInstance());
+        return response.getTopicsList().stream().map(topic -> topic.getName()).toList();
     }
 
     @Test
@@ -219,7 +214,7 @@ class TenantsTest {
                             "shop%steps", "stock%orders", "stock%steps", "%DLQ%shop%billing", "%DLQ%stock%billing")
                     .doesNotContain("steps", "%DLQ%billing");
 
-            // One that writes the full name itself; with access control on, it needs the right to it.
+            // A client can use the full name. With access control on, it needs a permission for it.
             assertThat(new Tenant("").receive("audit", "shop%orders").getTopic())
                     .isEqualTo("shop%orders");
             assertThatThrownBy(() -> shop.receive("audit", "t".repeat(123)))
@@ -247,19 +242,16 @@ class TenantsTest {
         }
     }
 
-    /** Whose messages fail for good at the second attempt. */
+    /** Creates a consumer group that dead-letters a message after two attempts. */
     private static void createGroup(String name) throws Exception {
-        assertThat(cluster.admin(cluster.awaitLeader())
-                        .configureGroup(ConfigureGroupRequest.newBuilder()
-                                .setName(name)
-                                .setCreate(true)
-                                .setAttempts(2)
-                                .setDelays(ConfigureGroupRequest.Delays.newBuilder()
-                                        .addMillis(1000))
-                                .build())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertOk(cluster.admin(cluster.awaitLeader())
+                .configureGroup(ConfigureGroupRequest.newBuilder()
+                        .setName(name)
+                        .setCreate(true)
+                        .setAttempts(2)
+                        .setDelays(ConfigureGroupRequest.Delays.newBuilder().addMillis(1000))
+                        .build())
+                .getStatus());
     }
 
     @Test
@@ -291,7 +283,7 @@ class TenantsTest {
         try (ArgosyClient client = cluster.clientBuilder().namespace("payers").build();
                 io.argosy.client.Producer producer = client.producer().build();
                 PullConsumer consumer = client.pullConsumer("pullers").build()) {
-            // The first ones may leave before the client has heard that the group takes their batches.
+            // The first sends may start before the client learns that the broker accepts transactional batches.
             await().pollInSameThread().until(() -> {
                 List<CompletableFuture<Void>> ends = new ArrayList<>();
                 for (int i = 0; i < 50; i++) {

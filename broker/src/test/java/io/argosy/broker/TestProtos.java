@@ -1,18 +1,26 @@
 package io.argosy.broker;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Duration;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import io.argosy.proto.v1.AdminCode;
+import io.argosy.proto.v1.AdminStatus;
 import io.argosy.proto.v1.CreateTopicRequest;
 import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v2.AckMessageEntry;
+import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.SendMessageRequest;
+import io.argosy.proto.v2.Status;
 import io.argosy.proto.v2.SystemProperties;
+import java.nio.ByteBuffer;
 
-/** Builds and parses the protobuf messages that many tests use. */
+/** Builds, parses and checks the protobuf messages that many tests use. */
 public final class TestProtos {
 
     private TestProtos() {}
@@ -54,6 +62,22 @@ public final class TestProtos {
                 .setAction(action)
                 .setResource(resource)
                 .build();
+    }
+
+    public static void assertOk(Status status) {
+        assertThat(status.getCode()).as("%s", status).isEqualTo(Code.OK);
+    }
+
+    public static void assertOk(AdminStatus status) {
+        assertThat(status.getCode()).as("%s", status).isEqualTo(AdminCode.ADMIN_CODE_OK);
+    }
+
+    public static Duration seconds(long seconds) {
+        return Duration.newBuilder().setSeconds(seconds).build();
+    }
+
+    public static <T> T parse(Parser<T> parser, ByteBuffer bytes) {
+        return parse(parser, ByteString.copyFrom(bytes.duplicate()));
     }
 
     public static <T> T parse(Parser<T> parser, ByteString bytes) {

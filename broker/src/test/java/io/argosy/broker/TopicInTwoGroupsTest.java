@@ -1,5 +1,6 @@
 package io.argosy.broker;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.createTopicRequest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The official client with a topic that has queues in two broker groups, whatever address it was given. */
+/** The RocketMQ gRPC client with a topic that spans two broker groups, through each kind of endpoint. */
 final class TopicInTwoGroupsTest {
 
     private static final String TOPIC = "orders";
@@ -135,7 +136,7 @@ final class TopicInTwoGroupsTest {
                 DescribeGroupRequest.newBuilder().setName("latest").build();
         var first = cluster.admin(admins.get(0));
         var second = cluster.admin(admins.get(1));
-        assertThat(first.configureGroup(latest).getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertOk(first.configureGroup(latest).getStatus());
         // A change without a time is copied, too.
         await().atMost(TIMEOUT)
                 .until(() -> second.describeGroup(question).getSettings().getStartsAtEnd());

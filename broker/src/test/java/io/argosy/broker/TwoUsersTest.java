@@ -3,7 +3,11 @@ package io.argosy.broker;
 import static io.argosy.broker.ClientRequests.GROUP;
 import static io.argosy.broker.ClientRequests.QUEUE;
 import static io.argosy.broker.ClientRequests.TOPIC;
+import static io.argosy.broker.TestProtos.assertOk;
+import static io.argosy.broker.TestProtos.grant;
 import static io.argosy.broker.TestProtos.propertiesWithId;
+import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.seconds;
 import static io.argosy.broker.TestProtos.sendRequest;
 import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,7 +16,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.TextFormat;
 import io.argosy.broker.leader.timer.TransactionCheckScheduler;
-import io.argosy.proto.v1.AccessMode;
 import io.argosy.proto.v1.AdminGrpc;
 import io.argosy.proto.v1.BulkGrpc;
 import io.argosy.proto.v1.CallsGrpc;
@@ -20,7 +23,6 @@ import io.argosy.proto.v1.ClientEnd;
 import io.argosy.proto.v1.ClientInfo;
 import io.argosy.proto.v1.ClusterGrpc;
 import io.argosy.proto.v1.ClusterSettings;
-import io.argosy.proto.v1.Grant;
 import io.argosy.proto.v1.GrantedAction;
 import io.argosy.proto.v1.ListClientsRequest;
 import io.argosy.proto.v1.ProduceRequest;
@@ -28,7 +30,6 @@ import io.argosy.proto.v1.RedriveRequest;
 import io.argosy.proto.v1.RedriveResponse;
 import io.argosy.proto.v1.User;
 import io.argosy.proto.v2.ClientType;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.FilterExpression;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.Message;
@@ -40,12 +41,9 @@ import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Resource;
 import io.argosy.proto.v2.Settings;
-import io.argosy.proto.v2.Subscription;
-import io.argosy.proto.v2.SubscriptionEntry;
 import io.argosy.proto.v2.SystemProperties;
 import io.argosy.proto.v2.TelemetryCommand;
 import io.argosy.server.config.HostPort;
-import io.argosy.wire.access.UserSecretCipher;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.grpc.PeerEndpoints;
 import io.grpc.ManagedChannel;
@@ -58,20 +56,19 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HexFormat;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
@@ -80,21 +77,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A neighbour in the same cluster, with rights to its own topic alone, calls every method on every port for clients
- * with the client ids of a shop: for the shop's names, and for its own. It reads nothing of the shop, and the shop
- * notices nothing.
+ * A user with permissions only on its own resources calls every client RPC with the client IDs of the user "shop", for
+ * the resources of both. It must neither read nor disrupt the shop's traffic.
  */
 class TwoUsersTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final byte[] SECRET = "0123456789abcdef".getBytes(StandardCharsets.UTF_8);
+    private static final String SECRET = "0123456789abcdef";
     private static final String SHOP = "shop";
     private static final String NEIGHBOUR = "neighbour";
 
     /** It may send to the shop's topic, and not read it. */
     private static final String PARTNER = "partner";
 
-    /** It reads the shop's topic with a group that it looks after, and may not send there. */
+    /** It manages a consumer group that reads the shop's topic, and may not send to that topic. */
     private static final String READER = "reader";
 
     /** It works on a message all the time. */
@@ -106,13 +102,13 @@ class TwoUsersTest {
     /** It is asked about a transaction. */
     private static final String PRODUCER = "producer@1";
 
-    /** What name servers answer themselves; they keep nothing of it. */
+    /** Name servers serve these RPCs themselves, and keep no state for them. */
     private static final Set<String> STATELESS_CALLS = Set.of(
             "apache.rocketmq.v2.MessagingService/Telemetry",
             "apache.rocketmq.v2.MessagingService/Heartbeat",
             "apache.rocketmq.v2.MessagingService/NotifyClientTermination");
 
-    /** What they are for stands in a handle: there is none of the neighbour's own. */
+    /** These RPCs name their topic in a handle, and the neighbour has no handle of its own. */
     private static final Set<String> NAMED_BY_HANDLES = Set.of(
             "apache.rocketmq.v2.MessagingService/EndTransaction",
             "apache.rocketmq.v2.MessagingService/RecallMessage",
@@ -129,20 +125,13 @@ class TwoUsersTest {
     @BeforeEach
     void start() throws Exception {
         cluster = LocalCluster.start(directory, 1);
-        SecureRandom random = new SecureRandom();
-        UserSecretCipher cipher = UserSecretCipher.withRandomKey(random);
-        ClusterSettings.Builder settings = ClusterSettings.newBuilder()
-                .setAccess(AccessMode.ACCESS_MODE_ON)
-                .addAllLockedKeys(cipher.wrapKey(ClusterSecret.load(cluster.secretFile), random))
-                .addUsers(User.newBuilder()
-                        .setName("admin")
-                        .setSuperuser(true)
-                        .addSecrets(cipher.encrypt(SECRET, random)));
-        for (String user : List.of(SHOP, NEIGHBOUR, PARTNER, READER)) {
-            settings.addUsers(User.newBuilder().setName(user).addSecrets(cipher.encrypt(SECRET, random)));
-        }
-        grant(settings, SHOP, "orders", "billing");
-        grant(settings, NEIGHBOUR, "own", "own");
+        List<User.Builder> users = Stream.of("admin", SHOP, NEIGHBOUR, PARTNER, READER)
+                .map(name -> User.newBuilder().setName(name).setSuperuser(name.equals("admin")))
+                .toList();
+        ClusterSettings.Builder settings =
+                AccessSettings.withUsers(ClusterSecret.load(cluster.secretFile), SECRET, users);
+        grantUse(settings, SHOP, "orders", "billing");
+        grantUse(settings, NEIGHBOUR, "own", "own");
         settings.addGrants(grant(PARTNER, GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:orders"))
                 .addGrants(grant(READER, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:readers"))
@@ -152,14 +141,10 @@ class TwoUsersTest {
         nameServer = channel(cluster.namesrv().clientAddress());
     }
 
-    private static void grant(ClusterSettings.Builder settings, String user, String topic, String group) {
+    private static void grantUse(ClusterSettings.Builder settings, String user, String topic, String group) {
         settings.addGrants(grant(user, GrantedAction.GRANTED_ACTION_PUBLISH, "topic:" + topic))
                 .addGrants(grant(user, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "topic:" + topic))
                 .addGrants(grant(user, GrantedAction.GRANTED_ACTION_SUBSCRIBE, "group:" + group));
-    }
-
-    private static Grant.Builder grant(String user, GrantedAction action, String resource) {
-        return Grant.newBuilder().setUser(user).setAction(action).setResource(resource);
     }
 
     private ManagedChannel channel(HostPort address) {
@@ -181,7 +166,7 @@ class TwoUsersTest {
                 .withZone(ZoneOffset.UTC)
                 .format(Instant.now());
         Mac mac = Mac.getInstance("HmacSHA1");
-        mac.init(new SecretKeySpec(SECRET, "HmacSHA1"));
+        mac.init(new SecretKeySpec(SECRET.getBytes(StandardCharsets.UTF_8), "HmacSHA1"));
         String signature = HexFormat.of().formatHex(mac.doFinal(date.getBytes(StandardCharsets.UTF_8)));
         Metadata headers = new Metadata();
         headers.put(key("x-mq-client-id"), clientId);
@@ -253,53 +238,36 @@ class TwoUsersTest {
                 .build();
     }
 
-    private static Settings consumerSettings() {
-        return Settings.newBuilder()
-                .setClientType(ClientType.PUSH_CONSUMER)
-                .setSubscription(Subscription.newBuilder()
-                        .setGroup(GROUP)
-                        .addSubscriptions(SubscriptionEntry.newBuilder()
-                                .setTopic(TOPIC)
-                                .setExpression(FilterExpression.newBuilder().setExpression("*"))))
-                .build();
-    }
-
     private void send(String body, MessageType type) throws GeneralSecurityException {
         send(SHOP, body, "id-of-" + body, type);
     }
 
     private void send(String user, String body, String id, MessageType type) throws GeneralSecurityException {
-        assertThat(stub(user, "sender@1")
-                        .sendMessage(sendRequest(textMessage(
-                                        propertiesWithId(id)
-                                                .setMessageType(type)
-                                                .setBornHost("test"),
-                                        body)
-                                .setTopic(TOPIC)))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        var properties = propertiesWithId(id).setMessageType(type).setBornHost("test");
+        var request = sendRequest(textMessage(properties, body).setTopic(TOPIC));
+        assertOk(stub(user, "sender@1").sendMessage(request).getStatus());
     }
 
-    /** The next message, for as long as the client lives. */
+    /** Receives as a push consumer, and returns the body. */
     private String receive(String clientId) throws GeneralSecurityException {
-        Iterator<ReceiveMessageResponse> responses = stub(clientId)
-                .receiveMessage(ReceiveMessageRequest.newBuilder()
-                        .setGroup(GROUP)
-                        .setMessageQueue(QUEUE.toBuilder().setId(-1))
-                        .setFilterExpression(FilterExpression.newBuilder().setExpression("*"))
-                        .setBatchSize(1)
-                        .setAutoRenew(true)
-                        .setAttemptId(clientId)
-                        .setLongPollingTimeout(
-                                com.google.protobuf.Duration.newBuilder().setSeconds(30))
-                        .build());
-        String body = "nothing";
-        while (responses.hasNext()) {
-            ReceiveMessageResponse response = responses.next();
-            body = response.hasMessage() ? response.getMessage().getBody().toStringUtf8() : body;
-        }
-        return body;
+        var request = ReceiveMessageRequest.newBuilder()
+                .setGroup(GROUP)
+                .setAutoRenew(true)
+                .setAttemptId(clientId);
+        return receiveOne(SHOP, clientId, request).getBody().toStringUtf8();
+    }
+
+    private Message receiveOne(String user, String clientId, ReceiveMessageRequest.Builder request)
+            throws GeneralSecurityException {
+        request.setMessageQueue(QUEUE.toBuilder().setId(-1))
+                .setFilterExpression(FilterExpression.newBuilder().setExpression("*"))
+                .setBatchSize(1)
+                .setLongPollingTimeout(seconds(30));
+        List<ReceiveMessageResponse> responses = new ArrayList<>();
+        stub(user, clientId).receiveMessage(request.build()).forEachRemaining(responses::add);
+        responses.removeIf(response -> !response.hasMessage());
+        assertThat(responses).hasSize(1);
+        return responses.get(0).getMessage();
     }
 
     @Test
@@ -307,8 +275,8 @@ class TwoUsersTest {
         send("first", MessageType.NORMAL);
         send("second", MessageType.NORMAL);
         List<TelemetrySession> ofShop = List.of(
-                TelemetrySession.openSession(broker, SHOP, WORKER, consumerSettings()),
-                TelemetrySession.openSession(broker, SHOP, CLOSING_CLIENT, consumerSettings()),
+                TelemetrySession.openSession(broker, SHOP, WORKER, ClientRequests.CONSUMER_SETTINGS),
+                TelemetrySession.openSession(broker, SHOP, CLOSING_CLIENT, ClientRequests.CONSUMER_SETTINGS),
                 TelemetrySession.openSession(broker, SHOP, PRODUCER, producerSettings(TOPIC)));
         List<TelemetrySession> ofPartner = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
@@ -318,19 +286,16 @@ class TwoUsersTest {
         assertThat(held).containsExactlyInAnyOrder("first", "second");
         send("half", MessageType.TRANSACTION);
 
-        TelemetrySession ofNeighbour = TelemetrySession.openSession(
-                broker,
-                NEIGHBOUR,
-                PRODUCER,
-                producerSettings(TOPIC.toBuilder().setName("own").build()));
+        TelemetrySession ofNeighbour =
+                TelemetrySession.openSession(broker, NEIGHBOUR, PRODUCER, producerSettings(resource("own")));
         assertThat(unexpectedResponses()).isEmpty();
 
-        // The question comes, and to the shop.
+        // Only the shop receives the transaction check.
         cluster.advanceTime(Duration.ofMillis(TransactionCheckScheduler.FIRST_CHECK_MILLIS));
         await().until(ofShop.get(2)::receivedCheck);
         assertThat(ofNeighbour.receivedCheck()).isFalse();
         assertThat(ofPartner)
-                .as("the question shows the message, and they may not read the topic")
+                .as("a transaction check contains the message, which they may not read")
                 .noneMatch(TelemetrySession::receivedCheck);
         assertThat(ofShop).noneMatch(conversation -> conversation.closed);
         assertThat(cluster.admin(1)
@@ -341,18 +306,16 @@ class TwoUsersTest {
                 .filteredOn(client -> client.getEnd() == ClientEnd.CLIENT_END_NONE)
                 .extracting(ClientInfo::getClientId)
                 .contains(WORKER, CLOSING_CLIENT);
-        // What a client that leaves had comes again. So would that of the other one, if it had been said to leave.
-        assertThat(stub(CLOSING_CLIENT)
-                        .notifyClientTermination(NotifyClientTerminationRequest.newBuilder()
-                                .setGroup(GROUP)
-                                .build())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        // Only this client's message is redelivered. The spoofed termination of the worker had no effect.
+        assertOk(stub(CLOSING_CLIENT)
+                .notifyClientTermination(NotifyClientTerminationRequest.newBuilder()
+                        .setGroup(GROUP)
+                        .build())
+                .getStatus());
         assertThat(receive("heir@1")).isEqualTo(held.get(1));
     }
 
-    /** Message ids tell consumers the number of their producer, and those of official clients can be guessed. */
+    /** Message IDs reveal the producer ID, and those of RocketMQ gRPC clients are predictable. */
     @Test
     void secondUserOnTheSameTopicCannotSuppressMessages() throws Exception {
         send(PARTNER, "of partner", "id-of-next", MessageType.NORMAL);
@@ -366,43 +329,23 @@ class TwoUsersTest {
         assertThat(produce(SHOP, 7, 2)).isEqualTo("LET IN");
     }
 
-    /** Dead letters that go back come to all groups of the topic once more. */
+    /** A redrive delivers the messages to all consumer groups of the topic again. */
     @Test
     void consumerCannotPublishThroughItsDeadLetters() throws Exception {
         send("first", MessageType.NORMAL);
         Resource readers = GROUP.toBuilder().setName("readers").build();
-        List<Message> received = new ArrayList<>();
-        Iterator<ReceiveMessageResponse> responses = stub(READER, "reader@1")
-                .receiveMessage(ReceiveMessageRequest.newBuilder()
+        var request = ReceiveMessageRequest.newBuilder().setGroup(readers).setInvisibleDuration(seconds(60));
+        SystemProperties message = receiveOne(READER, "reader@1", request).getSystemProperties();
+        assertOk(stub(READER, "reader@1")
+                .forwardMessageToDeadLetterQueue(ForwardMessageToDeadLetterQueueRequest.newBuilder()
                         .setGroup(readers)
-                        .setMessageQueue(QUEUE.toBuilder().setId(-1))
-                        .setFilterExpression(FilterExpression.newBuilder().setExpression("*"))
-                        .setBatchSize(1)
-                        .setInvisibleDuration(
-                                com.google.protobuf.Duration.newBuilder().setSeconds(60))
-                        .setLongPollingTimeout(
-                                com.google.protobuf.Duration.newBuilder().setSeconds(30))
-                        .build());
-        while (responses.hasNext()) {
-            ReceiveMessageResponse response = responses.next();
-            if (response.hasMessage()) {
-                received.add(response.getMessage());
-            }
-        }
-        assertThat(received).hasSize(1);
-        SystemProperties message = received.get(0).getSystemProperties();
-        assertThat(stub(READER, "reader@1")
-                        .forwardMessageToDeadLetterQueue(ForwardMessageToDeadLetterQueueRequest.newBuilder()
-                                .setGroup(readers)
-                                .setTopic(TOPIC)
-                                .setReceiptHandle(message.getReceiptHandle())
-                                .setMessageId(message.getMessageId())
-                                .setDeliveryAttempt(1)
-                                .setMaxDeliveryAttempts(1)
-                                .build())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+                        .setTopic(TOPIC)
+                        .setReceiptHandle(message.getReceiptHandle())
+                        .setMessageId(message.getMessageId())
+                        .setDeliveryAttempt(1)
+                        .setMaxDeliveryAttempts(1)
+                        .build())
+                .getStatus());
 
         RedriveResponse rejected = AdminGrpc.newBlockingStub(broker)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(READER, "reader@1")))
@@ -419,14 +362,11 @@ class TwoUsersTest {
     }
 
     private String produce(String user, long producer, long sequence) throws GeneralSecurityException {
+        var request = ProduceRequest.newBuilder()
+                .setTopic(TOPIC.getName())
+                .addBatches(RpcAuthorizationMatrixTest.batch(producer, sequence));
         return RpcAuthorizationMatrixTest.outcome(
-                broker,
-                BulkGrpc.getProduceMethod(),
-                ProduceRequest.newBuilder()
-                        .setTopic(TOPIC.getName())
-                        .addBatches(RpcAuthorizationMatrixTest.batch(producer, sequence))
-                        .build(),
-                headers(user, "producer@1"));
+                broker, BulkGrpc.getProduceMethod(), request.build(), headers(user, "producer@1"));
     }
 
     /** Each method, for the shop's names and for the neighbour's own, with each client id of the shop. */
@@ -451,22 +391,10 @@ class TwoUsersTest {
                 for (String clientId : List.of(WORKER, PRODUCER)) {
                     Metadata headers = headers(NEIGHBOUR, clientId);
                     expect(isForAll ? "LET IN" : "FORBIDDEN", broker, method, row.request(), headers, wrong);
-                    expect(
-                            NAMED_BY_HANDLES.contains(name) ? "FORBIDDEN" : "LET IN",
-                            broker,
-                            method,
-                            forOwnResources(row.request()),
-                            headers,
-                            wrong);
-                    expect(
-                            isBrokers
-                                    ? "UNIMPLEMENTED"
-                                    : isForAll || STATELESS_CALLS.contains(name) ? "LET IN" : "FORBIDDEN",
-                            nameServer,
-                            method,
-                            row.request(),
-                            headers,
-                            wrong);
+                    String forOwn = NAMED_BY_HANDLES.contains(name) ? "FORBIDDEN" : "LET IN";
+                    expect(forOwn, broker, method, forOwnResources(row.request()), headers, wrong);
+                    String ifServed = isForAll || STATELESS_CALLS.contains(name) ? "LET IN" : "FORBIDDEN";
+                    expect(isBrokers ? "UNIMPLEMENTED" : ifServed, nameServer, method, row.request(), headers, wrong);
                 }
             }
         }
@@ -490,9 +418,7 @@ class TwoUsersTest {
 
     /** The same request for the neighbour's topic and consumer group. */
     private static MessageLite forOwnResources(MessageLite request) {
-        com.google.protobuf.Message.Builder own = ((com.google.protobuf.Message) request).toBuilder();
-        rename(own);
-        return own.build();
+        return (MessageLite) renamed(request);
     }
 
     private static void rename(com.google.protobuf.Message.Builder request) {

@@ -24,44 +24,27 @@ final class ReferencePagesTest {
 
     @Test
     void metricsAreCurrent() throws IOException {
-        assertCurrent(
-                "metrics",
-                table(
-                        MetricCatalog.all().stream()
-                                .map(metric -> row(
-                                        "`" + metric.name() + "`",
-                                        metric.kind().name().toLowerCase(Locale.ROOT),
-                                        String.join(", ", metric.labels()),
-                                        metric.description())),
-                        "Metric",
-                        "Type",
-                        "Labels",
-                        "Description"));
+        var rows = MetricCatalog.all().stream()
+                .map(metric -> row(
+                        "`" + metric.name() + "`",
+                        metric.kind().name().toLowerCase(Locale.ROOT),
+                        String.join(", ", metric.labels()),
+                        metric.description()));
+        assertCurrent("metrics", table(rows, "Metric", "Type", "Labels", "Description"));
     }
 
     @Test
     void alertsAreCurrent() throws IOException {
-        assertCurrent(
-                "alerts",
-                table(
-                        AlertRules.all().stream()
-                                .map(rule -> row(
-                                        rule.alert(), rule.severity(), rule.duration(), "`" + rule.expression() + "`")),
-                        "Alert",
-                        "Severity",
-                        "Fires after",
-                        "Expression"));
+        var rows = AlertRules.all().stream()
+                .map(rule -> row(rule.alert(), rule.severity(), rule.duration(), "`" + rule.expression() + "`"));
+        assertCurrent("alerts", table(rows, "Alert", "Severity", "Fires after", "Expression"));
     }
 
     @Test
     void featureLevelsAreCurrent() throws IOException {
-        assertCurrent(
-                "feature-levels",
-                table(
-                        Stream.of(Feature.values())
-                                .map(feature -> row(String.valueOf(feature.level()), capitalized(feature.label()))),
-                        "Level",
-                        "Feature"));
+        var rows = Stream.of(Feature.values())
+                .map(feature -> row(String.valueOf(feature.level()), capitalized(feature.label())));
+        assertCurrent("feature-levels", table(rows, "Level", "Feature"));
     }
 
     private static void assertCurrent(String name, String table) throws IOException {

@@ -23,14 +23,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Breaks each rule about attempts, dead letters, order and restores once, and checks that its test fails. */
 class AttemptMutantsTest {
 
-    /** As the mutated ones are loaded, so that nothing else differs. */
+    /** Loads the unchanged classes in the same way as the mutated ones. */
     private static Optional<ClassLoader> baselineLoader = Optional.empty();
 
     /**
      * One place of the sources with one rule broken.
      *
      * @param file below {@code io/argosy/broker}
-     * @param from stands there exactly once
+     * @param from the text to replace, which must occur exactly once
      * @param test that must fail, Class.method
      */
     record Mutant(String description, String file, String from, String to, String test) {
@@ -47,43 +47,43 @@ class AttemptMutantsTest {
     static Stream<Mutant> mutants() {
         return Stream.of(
                 new Mutant(
-                        "a letter is added for an attempt that is not the last any more",
+                        "a message is dead-lettered for a stale attempt",
                         "state/group/ConsumerGroupTable.java",
                         ".filter(lease -> lease.nonce() == settled.nonce())",
                         "",
                         "state.release.ConditionalEnqueueApplierTest.deadLetterMoveWithAStaleAttemptHasNoEffect"),
                 new Mutant(
-                        "the message of a letter stays unacknowledged",
+                        "a dead-lettered message stays unacknowledged",
                         "state/group/ConsumerGroupTable.java",
                         "queue.get().apply(new ProgressChange.Acked(settled.offset(), 1));",
                         "",
                         "state.release.ConditionalEnqueueApplierTest.deadLetterIsAddedAndItsMessageAcknowledgedOnce"),
                 new Mutant(
-                        "a letter is added whatever became of its cause",
+                        "a message is dead-lettered although its lease has ended",
                         "state/release/ConditionalEnqueueApplier.java",
                         "if (!progress.ackLeased(release.cause().movedMessage().orElseThrow())) {",
                         "if (!progress.ackLeased(release.cause().movedMessage().orElseThrow()) && topic.isEmpty()) {",
                         "state.release.ConditionalEnqueueApplierTest.deadLetterIsAddedAndItsMessageAcknowledgedOnce"),
                 new Mutant(
-                        "what is made of a message is stored although somebody else has it",
+                        "an atomic send stores its output although another consumer holds the input",
                         "state/release/ConditionalEnqueueApplier.java",
                         "if (!together.acked().stream().allMatch(progress::hasLease)) {",
                         "if (together == null) {",
                         "state.release.ConditionalEnqueueApplierTest.atomicSendStoresAllMessagesOrNone"),
                 new Mutant(
-                        "a message comes again although what is made of it is stored",
+                        "the input of a stored atomic send is redelivered",
                         "state/release/ConditionalEnqueueApplier.java",
                         "together.acked().forEach(progress::ackLeased);",
                         "",
                         "state.release.ConditionalEnqueueApplierTest.atomicSendStoresAllMessagesOrNone"),
                 new Mutant(
-                        "a letter is in somebody's hands as well",
+                        "a dead-lettered message stays leased",
                         "leader/deadletter/DeadLetterMover.java",
                         "if (outcome == ConditionalEnqueueApplier.Outcome.DONE) {",
                         "if (outcome == null) {",
                         "leader.consume.DeadLettersTest.deadLetterIsNotLeasedEvenIfItsLeaseWasExtendedDuringTheMove"),
                 new Mutant(
-                        "letters that are about to be deleted become letters",
+                        "expiring dead-letter messages are dead-lettered again",
                         "leader/deadletter/RetentionDeadLetterJob.java",
                         ".filter(known -> !known.name().startsWith(ResourceNames.DEAD_LETTER_PREFIX));",
                         ".filter(known -> !known.name().isEmpty());",
@@ -95,13 +95,13 @@ class AttemptMutantsTest {
                         "> groupTable.settings(group)",
                         "leader.consume.DeadLettersTest.timeoutOfTheLastAttemptAlsoDeadLetters"),
                 new Mutant(
-                        "a consumer goes on holding what it refused",
+                        "a consumer keeps the lease of a message that it nacked",
                         "leader/leases/LeaseTable.java",
                         "rejected ? \"\" : clientId",
                         "clientId",
                         "leader.consume.LostResponsesTest.consumerCrashCountsNoAttemptForANackedMessage"),
                 new Mutant(
-                        "a group passes over what a consumer works on",
+                        "a consumer group skips an in-flight message",
                         "leader/leases/SubscriptionDispatcher.java",
                         "if (queue.redeliverable.containsKey(offset)) {",
                         "if (queue.deliveries.containsKey(offset)) {",
@@ -119,19 +119,19 @@ class AttemptMutantsTest {
                         "return policies",
                         "leader.consume.DeadLettersTest.deadLetterThatFailsStaysInTheDeadLetterQueue"),
                 new Mutant(
-                        "an old handle acknowledges what comes again",
+                        "a receipt handle from before a seek stays valid",
                         "state/group/QueueProgress.java",
                         "minValidNonce = Math.max(minValidNonce, newHandlesFrom);",
                         "",
                         "leader.consume.SeekTest.oldReceiptHandleCannotAcknowledgeAMessageThatWillBeRedelivered"),
                 new Mutant(
-                        "a group that goes back does not get what it had acknowledged",
+                        "a backward seek does not redeliver acknowledged messages",
                         "state/group/QueueProgress.java",
                         "acked = new AckedOffsets(base);\n        leases.clear();",
                         "leases.clear();",
                         "leader.consume.SeekTest.oldReceiptHandleCannotAcknowledgeAMessageThatWillBeRedelivered"),
                 new Mutant(
-                        "a message is given out while somebody has one before it",
+                        "a message is delivered while its predecessor is in flight",
                         "leader/leases/FifoDeliveryScheduler.java",
                         "return group.inFlightCount == 0 && ",
                         "return ",
@@ -161,13 +161,13 @@ class AttemptMutantsTest {
                         "pendingTable.scan(scanStart, nowMillis + 1000,",
                         "leader.timer.DelayedMessagesTest.delayedMessageIsDeliveredWhenDueAndNotEarlier"),
                 new Mutant(
-                        "questions that a replica took before it died are not asked for hours",
+                        "transaction checks that were assigned to a failed replica are delayed for hours",
                         "leader/timer/TransactionCheckScheduler.java",
                         "CONFIRM_TIMEOUT_MILLIS = TimeUnit.SECONDS",
                         "CONFIRM_TIMEOUT_MILLIS = TimeUnit.HOURS",
                         "leader.timer.DelayedMessagesTest.onlyDeliveredTransactionChecksAreCounted"),
                 new Mutant(
-                        "a commit right after an election hears that there is no such transaction",
+                        "a commit just after an election is rejected as an unknown transaction",
                         "leader/timer/TransactionResolver.java",
                         "|| find(decision).isPresent();",
                         ";",

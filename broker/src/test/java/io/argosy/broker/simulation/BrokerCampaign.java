@@ -2,7 +2,7 @@ package io.argosy.broker.simulation;
 
 import io.argosy.raft.sim.Campaign;
 
-/** What {@code scripts/simulate.sh --state broker} and {@code --state rocksdb} start. */
+/** The main class of {@code scripts/simulate.sh --state broker} and {@code --state rocksdb}. */
 public final class BrokerCampaign {
 
     private BrokerCampaign() {}

@@ -68,19 +68,16 @@ import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/**
- * Topics that come and go, messages, some of them sent twice, and the progress of consumers, on the broker's own state
- * machine.
- */
+/** Random commands for the broker's state machine: topic changes, messages with duplicates, and consumer progress. */
 final class BrokerWorkload implements Workload {
 
     private static final int TOPICS = 6;
     private static final int MESSAGE_IDS = 300;
 
-    /** Days of deletions end at so few times that entries which name one are often right; 0 is for good. */
+    /** There are few purge deadlines, so that a random one often matches. 0 deletes permanently. */
     private static final int PURGE_DEADLINES = 3;
 
-    /** Of the stores of this run; empty if they are in memory alone. */
+    /** The directory of the stores; empty if they are only in memory. */
     private final Optional<Path> directory;
 
     private final List<Machine> machines = new ArrayList<>();
@@ -119,9 +116,7 @@ final class BrokerWorkload implements Workload {
         directory.ifPresent(TwinStateStore::delete);
     }
 
-    /**
-     * The command's time is its number: that tells it again, and goes back as often as commands overtake each other.
-     */
+    /** The operation number is the timestamp. It identifies the command, and decreases if commands are reordered. */
     @Override
     public ByteBuffer command(long operation, int payloadBytesMax, SplittableRandom random) {
         int roll = random.nextInt(100);
@@ -153,32 +148,21 @@ final class BrokerWorkload implements Workload {
             return new TrimLog(operation, random.nextLong(operation)).encode();
         }
         if (roll == 10) {
-            // Half of them bring the newest level: most runs have a part before it, and one after.
+            // Half of these raise to the newest level, so most runs cover both older levels and the newest.
             int level = Math.min(Feature.LEVEL_SUPPORTED, 1 + random.nextInt(2 * Feature.LEVEL_SUPPORTED));
             return new RaiseFeatureLevel(operation, level).encode();
         }
         if (roll == 11) {
-            return new ConfigureTopic(
-                            operation,
-                            "topic" + random.nextInt(TOPICS),
-                            new TopicSettings(
-                                            Optional.of(
-                                                    random.nextBoolean()
-                                                            ? FullLogPolicy.REFUSE
-                                                            : FullLogPolicy.DELETE_OLDEST),
-                                            Optional.of(Duration.ofSeconds(10 + random.nextInt(100)))
-                                                    .filter(time -> random.nextBoolean()),
-                                            Optional.of(random.nextBoolean() ? TopicType.FIFO : TopicType.NORMAL)
-                                                    .filter(type -> random.nextBoolean()),
-                                            Optional.of(TopicPermission.READ)
-                                                    .filter(permission -> random.nextBoolean()),
-                                            random.nextBoolean()
-                                                    ? OptionalInt.of(1 + random.nextInt(8))
-                                                    : OptionalInt.empty(),
-                                            OptionalInt.empty(),
-                                            changedMillis(operation))
-                                    .withGrace(oldRetention(operation)),
-                            operation % 3 == 0)
+            String name = "topic" + random.nextInt(TOPICS);
+            TopicSettings settings = new TopicSettings(
+                    Optional.of(random.nextBoolean() ? FullLogPolicy.REFUSE : FullLogPolicy.DELETE_OLDEST),
+                    maybe(Duration.ofSeconds(10 + random.nextInt(100)), random),
+                    maybe(random.nextBoolean() ? TopicType.FIFO : TopicType.NORMAL, random),
+                    maybe(TopicPermission.READ, random),
+                    random.nextBoolean() ? OptionalInt.of(1 + random.nextInt(8)) : OptionalInt.empty(),
+                    OptionalInt.empty(),
+                    changedMillis(operation));
+            return new ConfigureTopic(operation, name, settings.withGrace(oldRetention(operation)), operation % 3 == 0)
                     .encode();
         }
         if (roll == 12) {
@@ -189,14 +173,10 @@ final class BrokerWorkload implements Workload {
                     : new DeleteTopicProgress(operation, group, 1 + number % 3).encode();
         }
         if (roll == 13) {
-            return new ConfigureConsumerGroup(
-                            operation,
-                            "g" + random.nextInt(3),
-                            settings(random)
-                                    .ifAllFail(randomAllFailPolicy(operation))
-                                    .withChangeTime(changedMillis(operation)),
-                            operation % 3 == 0)
-                    .encode();
+            String group = "g" + random.nextInt(3);
+            ConsumerGroupSettings settings =
+                    settings(random).ifAllFail(randomAllFailPolicy(operation)).withChangeTime(changedMillis(operation));
+            return new ConfigureConsumerGroup(operation, group, settings, operation % 3 == 0).encode();
         }
         if (roll == 14) {
             return ConsumerProgressWorkload.randomFilterCommand(operation, random);
@@ -235,7 +215,7 @@ final class BrokerWorkload implements Workload {
                 .encode();
     }
 
-    /** Ids are guessed; some come back under another name, some in place of another one, some are gone for good. */
+    /** IDs are random. A restore may use a new name, or one that is taken. */
     private static ByteBuffer restoreOrPurgeCommand(long operation, SplittableRandom random) {
         List<UndoWindow.Action> steps = List.of(UndoWindow.Action.values());
         UndoWindow.Action step = steps.get(random.nextInt(steps.size()));
@@ -254,14 +234,14 @@ final class BrokerWorkload implements Workload {
                         .encode();
     }
 
-    /** At once, soon, and after the run. */
+    /** Returns a grace period that ends immediately, soon, or after the run. */
     private static RetentionGracePeriod oldRetention(long operation) {
         return operation % 2 == 0
                 ? RetentionGracePeriod.NONE
                 : new RetentionGracePeriod(operation + operation % 7 * 50, Duration.ZERO);
     }
 
-    /** Older and newer ones, equal ones, and none. */
+    /** Returns a change time that may be older than, newer than or equal to the previous one, or absent. */
     private static long changedMillis(long operation) {
         return operation % 5 * (operation / 100);
     }
@@ -273,41 +253,39 @@ final class BrokerWorkload implements Workload {
 
     private static ConsumerGroupSettings settings(SplittableRandom random) {
         return new ConsumerGroupSettings(
-                Optional.of(random.nextInt(4)).filter(some -> random.nextBoolean()),
-                Optional.of(random.nextBoolean() ? List.<Duration>of() : List.of(Duration.ofSeconds(random.nextInt(9))))
-                        .filter(some -> random.nextBoolean()),
-                Optional.of(ConsumerGroupSettings.StartPosition.LATEST).filter(some -> random.nextBoolean()),
-                Optional.of(new ConsumerGroupSettings.Pause(random.nextInt(3), "why"))
-                        .filter(some -> random.nextBoolean()));
+                maybe(random.nextInt(4), random),
+                maybe(random.nextBoolean() ? List.of() : List.of(Duration.ofSeconds(random.nextInt(9))), random),
+                maybe(ConsumerGroupSettings.StartPosition.LATEST, random),
+                maybe(new ConsumerGroupSettings.Pause(random.nextInt(3), "why"), random));
     }
 
-    /** The leases of {@link ConsumerProgressWorkload} have few nonces: many of these hold, and some come again. */
+    private static <T> Optional<T> maybe(T value, SplittableRandom random) {
+        return random.nextBoolean() ? Optional.of(value) : Optional.empty();
+    }
+
+    /** {@link ConsumerProgressWorkload} uses few nonces, so many of these match a lease, and some are duplicates. */
     private static ByteBuffer releaseCommand(long operation, SplittableRandom random) {
         byte[] message = Message.newBuilder()
                 .setBody(ByteString.copyFrom(new byte[1 + random.nextInt(20)]))
                 .build()
                 .toByteArray();
-        return new ConditionalEnqueue(
-                        operation,
-                        new ConditionalEnqueue.LeasedMessage(
-                                "g" + random.nextInt(2),
-                                1 + random.nextInt(10),
-                                random.nextInt(2),
-                                ConsumerProgressWorkload.offset(operation, random),
-                                random.nextInt(ConsumerProgressWorkload.NONCES)),
-                        new PublishBatch.Builder(
-                                        1 + random.nextInt(10),
-                                        random.nextInt(3),
-                                        operation,
-                                        ClientHash.NONE,
-                                        1,
-                                        message.length)
-                                .add(ByteBuffer.wrap(message), 0, message.length, random.nextInt(3))
-                                .build())
-                .encode();
+        ConditionalEnqueue.LeasedMessage leased = leasedMessage(operation, random);
+        PublishBatch.Builder batch = new PublishBatch.Builder(
+                1 + random.nextInt(10), random.nextInt(3), operation, ClientHash.NONE, 1, message.length);
+        batch.add(ByteBuffer.wrap(message), 0, message.length, random.nextInt(3));
+        return new ConditionalEnqueue(operation, leased, batch.build()).encode();
     }
 
-    /** Messages for several queues and acknowledgements: some hold, some come again, some lack a queue or a lease. */
+    private static ConditionalEnqueue.LeasedMessage leasedMessage(long operation, SplittableRandom random) {
+        return new ConditionalEnqueue.LeasedMessage(
+                "g" + random.nextInt(2),
+                1 + random.nextInt(10),
+                random.nextInt(2),
+                ConsumerProgressWorkload.offset(operation, random),
+                random.nextInt(ConsumerProgressWorkload.NONCES));
+    }
+
+    /** The result may be valid, be a duplicate, or refer to a missing queue or lease. */
     private static ByteBuffer atomicSend(long operation, SplittableRandom random) {
         int count = 1 + random.nextInt(3);
         List<ByteString> messages = new ArrayList<>();
@@ -320,27 +298,16 @@ final class BrokerWorkload implements Workload {
                     .toByteString());
             places.add(new ConditionalEnqueue.QueueTarget(1 + random.nextInt(10), random.nextInt(3), 1));
         }
-        PublishBatch.Builder batch = new PublishBatch.Builder(
-                1,
-                0,
-                operation,
-                ClientHash.of("c"),
-                count,
-                messages.stream().mapToInt(ByteString::size).sum());
+        int bytes = messages.stream().mapToInt(ByteString::size).sum();
+        PublishBatch.Builder batch = new PublishBatch.Builder(1, 0, operation, ClientHash.of("c"), count, bytes);
         messages.forEach(message -> batch.add(message.asReadOnlyByteBuffer(), 0, message.size(), random.nextInt(3)));
-        List<ConditionalEnqueue.LeasedMessage> settled = random.nextBoolean()
-                ? List.of()
-                : List.of(new ConditionalEnqueue.LeasedMessage(
-                        "g" + random.nextInt(2),
-                        1 + random.nextInt(10),
-                        random.nextInt(2),
-                        ConsumerProgressWorkload.offset(operation, random),
-                        random.nextInt(ConsumerProgressWorkload.NONCES)));
+        List<ConditionalEnqueue.LeasedMessage> settled =
+                random.nextBoolean() ? List.of() : List.of(leasedMessage(operation, random));
         return new ConditionalEnqueue(operation, new ConditionalEnqueue.AtomicSend(places, settled), batch.build())
                 .encode();
     }
 
-    /** Messages that wait, and what becomes of them: most tickets are those that the furthest replica knows. */
+    /** Stores or resolves pending messages. Most tickets come from the replica with the highest applied index. */
     private ByteBuffer pendingCommand(long operation, SplittableRandom random) {
         PendingMessageTable pendingTable = Collections.max(machines, Comparator.comparingLong(Machine::appliedIndex))
                 .state
@@ -375,15 +342,12 @@ final class BrokerWorkload implements Workload {
             case 3, 4 ->
                 new ConditionalEnqueue(operation, new ConditionalEnqueue.PendingDue(numbers), batch.build()).encode();
             case 5 -> new ExpirePendingOutcomes(operation, numbers).encode();
-            case 6 ->
-                new CopyPendingToStore(
-                                operation,
-                                numbers.stream()
-                                        .map(ticket ->
-                                                new CopyPendingToStore.Message(ticket, 1, ByteBuffer.allocate(8)))
-                                        .toList(),
-                                List.of())
-                        .encode();
+            case 6 -> {
+                List<CopyPendingToStore.Message> copies = numbers.stream()
+                        .map(ticket -> new CopyPendingToStore.Message(ticket, 1, ByteBuffer.allocate(8)))
+                        .toList();
+                yield new CopyPendingToStore(operation, copies, List.of()).encode();
+            }
             default -> {
                 int topicId = pendingTable
                         .find(numbers.get(0))
@@ -408,7 +372,7 @@ final class BrokerWorkload implements Workload {
         return untils;
     }
 
-    /** The same in compact batches, of which some come again. */
+    /** As {@link #pendingCommand}, with compact batches, some of which are duplicates. */
     private static ByteBuffer pendingBatchCommand(long operation, long ticket, SplittableRandom random) {
         boolean half = random.nextBoolean();
         long[] times = random.longs(1 + random.nextInt(4), 1, 1000)
@@ -421,10 +385,10 @@ final class BrokerWorkload implements Workload {
                 : new ReleasePendingBatch(operation, ticket, batch).encode();
     }
 
-    /** Few producers and numbers that hardly rise: some batches come again, some come late. */
+    /** Few producers and slowly rising sequence numbers cause duplicate and late batches. */
     private static ByteBuffer compactBatch(long operation, int payloadBytesMax, SplittableRandom random) {
         CompactBatchBuilder builder = new CompactBatchBuilder(new byte[64], "");
-        // It belongs to the queue of its batch now and then.
+        // The message group sometimes maps to the queue of the batch.
         Optional<String> group = operation % 3 == 0 ? Optional.of("group" + operation % 7) : Optional.empty();
         int count = 1 + random.nextInt(4);
         for (int i = 0; i < count; i++) {
@@ -480,7 +444,7 @@ final class BrokerWorkload implements Workload {
             return store.appliedIndex();
         }
 
-        /** What readers can see: which dead keys were swept already may differ. */
+        /** Hashes only the visible state, because replicas remove obsolete keys at different times. */
         @Override
         public long stateHash() {
             QueueIndex queues = state.queues();
@@ -504,7 +468,6 @@ final class BrokerWorkload implements Workload {
             return hash;
         }
 
-        /** Of its rows, to the byte. */
         private long pendingHash() {
             long[] hash = {state.pending().totals().hashCode()};
             store.scan(StateStore.Family.META, new byte[] {1}, new byte[] {6}, (key, value) -> {

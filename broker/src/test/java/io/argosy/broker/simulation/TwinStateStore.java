@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 final class TwinStateStore implements StateStore {
 
     private static final long MEMORY_BYTES = 64 << 20;
-    /** On the simulated disk, where a snapshot travels. */
+    /** Marks RocksDB's files in a snapshot on the simulated disk. */
     private static final String PREFIX = "rocksdb-";
 
     /** RocksDB's own, among those of the family META. */
@@ -59,7 +59,7 @@ final class TwinStateStore implements StateStore {
         return new TwinStateStore(directory, disk, new InMemoryStateStore(disk));
     }
 
-    /** As the next process finds both. */
+    /** Returns both stores as a restarted process finds them. */
     TwinStateStore crash() {
         rocks.close();
         return new TwinStateStore(directory, disk, memory.crash());
@@ -83,10 +83,7 @@ final class TwinStateStore implements StateStore {
     public Optional<byte[]> get(Family family, byte[] key) {
         Optional<byte[]> inMemory = memory.get(family, key);
         Optional<byte[]> onDisk = rocks.get(family, key);
-        require(
-                inMemory.isPresent() == onDisk.isPresent()
-                        && (inMemory.isEmpty() || Arrays.equals(inMemory.get(), onDisk.get())),
-                family + " " + Arrays.toString(key));
+        require(Arrays.equals(inMemory.orElse(null), onDisk.orElse(null)), family + " " + Arrays.toString(key));
         return inMemory;
     }
 
@@ -210,7 +207,6 @@ final class TwinStateStore implements StateStore {
         }
     }
 
-    /** With all that is in it. */
     static void delete(Path directory) {
         if (!Files.exists(directory)) {
             return;

@@ -176,7 +176,7 @@ final class UndoTest {
         assertThat(leader.progress.hasReadRetainedMessages("billing")).isTrue();
 
         leader.commit(batch(ORDERS_ID, 7)); // Refused.
-        updateProgress("billing", ORDERS_ID, new ProgressChange.Acked(50_000, 10)); // Was under way.
+        updateProgress("billing", ORDERS_ID, new ProgressChange.Acked(50_000, 10)); // Was in flight.
         releasePending(delayed.subList(0, 30));
         releasePending(open.subList(0, 2));
         restart();

@@ -77,7 +77,7 @@ class ClientAuthorizerTest {
                 "shop", copyFromUtf8(SIGNED_TEXT), Base64.getEncoder().encodeToString(signature(secret)), operator);
     }
 
-    /** A call that waits for messages is judged again when one comes, and access control may be on by then. */
+    /** A long poll is authorized again when a message arrives, and access control may be on by then. */
     @Test
     void validAccessKeyIdentifiesItsUserWhileAccessControlIsOff() throws Exception {
         ClientAuthorizer authorizer = authorizerIn(AccessMode.ACCESS_MODE_OFF);

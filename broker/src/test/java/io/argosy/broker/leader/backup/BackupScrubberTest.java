@@ -29,13 +29,9 @@ final class BackupScrubberTest {
     private final InMemoryStore store = new InMemoryStore();
 
     private ArchivingReplica start(long rate, List<LogEntry> log) {
-        return new ArchivingReplica(
-                store,
-                new BackupConfig(
-                        Optional.empty(), Optional.empty(), ofSeconds(5), ofDays(1), 0, BackupConfig.S3.DEFAULT, rate),
-                directory,
-                log,
-                0);
+        var config = new BackupConfig(
+                Optional.empty(), Optional.empty(), ofSeconds(5), ofDays(1), 0, BackupConfig.S3.DEFAULT, rate);
+        return new ArchivingReplica(store, config, directory, log, 0);
     }
 
     private ArchivingReplica startWithBackup(long rate, int level) {

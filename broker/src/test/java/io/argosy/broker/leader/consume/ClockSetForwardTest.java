@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** What a consumer leaves comes to the others as soon as ever, though the clock was set while it had it. */
+/** A clock jump during a lease does not delay the redelivery after the consumer leaves. */
 class ClockSetForwardTest {
 
     private final ConsumingFixture f = new ConsumingFixture();

@@ -1,8 +1,10 @@
 package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.parse;
 import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.seconds;
 import static io.argosy.broker.leader.consume.ConsumingFixture.push;
 import static io.argosy.broker.leader.consume.ConsumingFixture.receive;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -60,12 +62,7 @@ class ConsumeServiceTest {
 
         assertThat(received.ids()).containsExactlyInAnyOrder("M0-0", "M0-1", "M2-0");
         assertThat(received.attempt(0)).isEqualTo(1);
-        assertThat(received.messages()
-                        .get(0)
-                        .getSystemProperties()
-                        .getBodyDigest()
-                        .getChecksum())
-                .matches("[0-9A-F]{32}");
+        assertThat(received.properties(0).getBodyDigest().getChecksum()).matches("[0-9A-F]{32}");
     }
 
     @Test
@@ -149,7 +146,7 @@ class ConsumeServiceTest {
         f.loop.runUntilIdle();
 
         assertThat(acked.ackResponse().getStatus().getCode()).isEqualTo(Code.MULTIPLE_RESULTS);
-        assertThat(acked.ackResponse().getEntries(0).getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(acked.ackResponse().getEntries(0).getStatus());
         assertThat(acked.ackResponse().getEntries(1).getStatus().getCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(acked.ackResponse().getEntries(1).getReceiptHandle()).isEqualTo("nonsense");
     }
@@ -197,7 +194,7 @@ class ConsumeServiceTest {
 
         Sink changed = f.changeInvisibility("g", received.handle(0), 30);
 
-        assertThat(changed.changeResponse().getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(changed.changeCode()).isEqualTo(Code.OK);
         f.advanceTime(20_000);
         assertThat(f.ackCode("g", received.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(f.ackCode("g", changed.changeResponse().getReceiptHandle())).isEqualTo(Code.OK);
@@ -218,7 +215,7 @@ class ConsumeServiceTest {
     void failedInvisibleDurationChangeReturnsTheOldHandle() {
         Sink changed = f.changeInvisibility("g", "nonsense", 30);
 
-        assertThat(changed.changeResponse().getStatus().getCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(changed.changeCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(changed.changeResponse().getReceiptHandle()).isEqualTo("nonsense");
     }
 
@@ -230,7 +227,7 @@ class ConsumeServiceTest {
         f.changeInvisibility("g", received.handle(0), 10);
         Sink repeated = f.changeInvisibility("g", received.handle(0), 10);
 
-        assertThat(repeated.changeResponse().getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(repeated.changeCode()).isEqualTo(Code.OK);
         Sink waiting = f.call("c2", push("g").setLongPollingTimeout(seconds(15)));
         f.advanceTime(10_000);
         assertThat(waiting.attempt(0)).isEqualTo(2);
@@ -497,11 +494,8 @@ class ConsumeServiceTest {
         int before = f.raft.readCount();
 
         for (int i = 0; i < 10; i++) {
-            GrpcCalls.receiveMessage(f.consumeService)
-                    .handle(
-                            f.client("c" + i),
-                            receive("g").setBatchSize(1).build().toByteString(),
-                            new Sink());
+            ByteString request = receive("g").setBatchSize(1).build().toByteString();
+            GrpcCalls.receiveMessage(f.consumeService).handle(f.client("c" + i), request, new Sink());
         }
         f.loop.runUntilIdle();
 
@@ -575,14 +569,10 @@ class ConsumeServiceTest {
 
         assertThat(f.raft.entries).isEmpty();
         assertThat(f.ackCode("g", first.handle(3))).isEqualTo(Code.OK);
-        assertThat(f.changeInvisibility("g", first.handle(4), 20)
-                        .changeResponse()
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        assertThat(f.changeInvisibility("g", first.handle(4), 20).changeCode()).isEqualTo(Code.OK);
         Sink second = f.call("c2", receive("g"));
         assertThat(second.ids()).doesNotContain("M0-3", "M0-4").contains("M0-2", "M0-5");
-        assertThat(f.ackCode("g", first.handle(5))).as("handed out again").isEqualTo(Code.INVALID_RECEIPT_HANDLE);
+        assertThat(f.ackCode("g", first.handle(5))).as("redelivered").isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }
 
     @Test
@@ -609,9 +599,7 @@ class ConsumeServiceTest {
         List<String> handles = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
             Sink received = f.call("c" + i, i % 2 == 0 ? push("g") : receive("g"));
-            received.messages()
-                    .forEach(
-                            message -> handles.add(message.getSystemProperties().getReceiptHandle()));
+            handles.addAll(received.handles());
         }
         for (int i = 0; i < handles.size(); i += 3) {
             f.ack("g", handles.get(i));
@@ -637,10 +625,7 @@ class ConsumeServiceTest {
         f.publish(0, 1024);
         List<String> handles = new ArrayList<>();
         for (int i = 0; i < 32; i++) {
-            f.call("c1", receive("g"))
-                    .messages()
-                    .forEach(
-                            message -> handles.add(message.getSystemProperties().getReceiptHandle()));
+            handles.addAll(f.call("c1", receive("g")).handles());
         }
         f.advanceTime(100);
         int before = f.raft.entries.size();
@@ -695,7 +680,7 @@ class ConsumeServiceTest {
         for (int i = 0; i < 2; i++) {
             Sink rejected = f.changeInvisibility("g", handle, 1);
             f.advanceTime(3_000);
-            assertThat(rejected.changeResponse().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
+            assertThat(rejected.changeCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         }
     }
 
@@ -711,7 +696,7 @@ class ConsumeServiceTest {
         f.raft.mode(SingleReplicaLog.Mode.COMMIT);
         f.advanceTime(20);
 
-        assertThat(acked.ackResponse().getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(acked.ackResponse().getStatus());
     }
 
     @Test
@@ -748,7 +733,7 @@ class ConsumeServiceTest {
 
         Sink changed = f.changeInvisibility("g", received.handle(0), 20);
 
-        assertThat(changed.changeResponse().getStatus().getCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
+        assertThat(changed.changeCode()).isEqualTo(Code.HA_NOT_AVAILABLE);
         assertThat(changed.changeResponse().getReceiptHandle()).isEqualTo(received.handle(0));
     }
 
@@ -763,7 +748,7 @@ class ConsumeServiceTest {
         Sink received = f.call("c2", receive("g"));
         f.advanceTime(50);
 
-        assertThat(received.ids()).as("the first hand-out is not in the log").containsExactly("M0-0", "M0-1");
+        assertThat(received.ids()).as("the first delivery is not in the log").containsExactly("M0-0", "M0-1");
         assertThat(f.dispatcher("g").leases.progress(0)).contains(f.progress(0));
     }
 
@@ -805,7 +790,7 @@ class ConsumeServiceTest {
         assertThat(stopped.messages()).hasSize(1);
     }
 
-    /** One group that acknowledges nothing takes no memory that others need to go on. */
+    /** A consumer group that acknowledges nothing must not starve the others. */
     @Test
     void inFlightMessagesOfAllGroupsAreBoundedByMemory() {
         LeaderMemoryBudget memory = new LeaderMemoryBudget(2 * 100 * LeaseTable.BYTES_PER_LEASE);
@@ -814,8 +799,7 @@ class ConsumeServiceTest {
         List<String> greedy = new ArrayList<>();
         Sink last = f.call("c1", push("greedy").setBatchSize(10));
         while (last.answered()) {
-            last.messages()
-                    .forEach(message -> greedy.add(message.getSystemProperties().getReceiptHandle()));
+            greedy.addAll(last.handles());
             last = f.call("c1", push("greedy").setBatchSize(10));
         }
         assertThat(greedy).hasSize(100);
@@ -825,8 +809,7 @@ class ConsumeServiceTest {
         Set<String> others = new HashSet<>();
         Sink waiting = f.call("c2", push("modest").setBatchSize(32));
         while (waiting.answered()) {
-            waiting.messages()
-                    .forEach(message -> others.add(message.getSystemProperties().getReceiptHandle()));
+            others.addAll(waiting.handles());
             waiting = f.call("c2", push("modest").setBatchSize(32));
         }
         assertThat(others).hasSize(SubscriptionDispatcher.IN_FLIGHT_MIN);
@@ -835,9 +818,7 @@ class ConsumeServiceTest {
         f.advanceTime(1_000);
         assertThat(waiting.messages()).hasSize(32);
         others.forEach(handle -> f.ackCode("modest", handle));
-        waiting.messages()
-                .forEach(message ->
-                        f.ackCode("modest", message.getSystemProperties().getReceiptHandle()));
+        waiting.handles().forEach(handle -> f.ackCode("modest", handle));
         assertThat(f.memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes())
                 .isZero();
     }
@@ -867,11 +848,7 @@ class ConsumeServiceTest {
         f.publish(1, 100);
         Set<Integer> served = new HashSet<>();
         for (int i = 0; i < 2; i++) {
-            served.add(f.call("c1", push("g"))
-                    .messages()
-                    .get(0)
-                    .getSystemProperties()
-                    .getQueueId());
+            served.add(f.call("c1", push("g")).properties(0).getQueueId());
         }
 
         assertThat(served).containsExactlyInAnyOrder(0, 1);
@@ -981,7 +958,7 @@ class ConsumeServiceTest {
         assertThat(f.raft.entries).isEmpty();
     }
 
-    /** Programs look for these words of the official server. */
+    /** Applications match this text. */
     @Test
     void tooShortDurationIsRejectedWithRocketMqsErrorText() {
         assertThat(f.call("c1", receive("g").setInvisibleDuration(seconds(9))).receiveText())
@@ -1002,7 +979,7 @@ class ConsumeServiceTest {
     void invalidLeaseChangesReturnAnErrorAndTheOldHandle() {
         Sink changed = f.changeInvisibility("g", "h", 12 * 3600 + 1);
 
-        assertThat(changed.changeResponse().getStatus().getCode()).isEqualTo(Code.ILLEGAL_INVISIBLE_TIME);
+        assertThat(changed.changeCode()).isEqualTo(Code.ILLEGAL_INVISIBLE_TIME);
         assertThat(changed.changeResponse().getStatus().getMessage()).contains("the invisibleTime is too large");
         assertThat(changed.changeResponse().getReceiptHandle()).isEqualTo("h");
     }
@@ -1024,7 +1001,7 @@ class ConsumeServiceTest {
         var responses = f.pull(5, 1).pullResponses();
 
         assertThat(responses).hasSize(12);
-        assertThat(responses.get(0).getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(responses.get(0).getStatus());
         assertThat(responses.get(1).getMessage().getSystemProperties().getQueueOffset())
                 .isEqualTo(5);
         assertThat(responses.get(11).getNextOffset()).isEqualTo(15);
@@ -1064,26 +1041,15 @@ class ConsumeServiceTest {
                 .build();
         Sink before = new Sink();
         GrpcCalls.getOffset(f.consumeService).handle(f.client("c"), get.toByteString(), before);
-        Sink update = new Sink();
-        GrpcCalls.updateOffset(f.consumeService)
-                .handle(
-                        f.client("c"),
-                        UpdateOffsetRequest.newBuilder()
-                                .setGroup(resource("g"))
-                                .setMessageQueue(ConsumingFixture.queue(1))
-                                .setOffset(42)
-                                .build()
-                                .toByteString(),
-                        update);
-        f.loop.runUntilIdle();
-        Sink after = new Sink();
-        GrpcCalls.getOffset(f.consumeService).handle(f.client("c"), get.toByteString(), after);
-        f.loop.runUntilIdle();
+        UpdateOffsetRequest commit = UpdateOffsetRequest.newBuilder()
+                .setGroup(resource("g"))
+                .setMessageQueue(ConsumingFixture.queue(1))
+                .setOffset(42)
+                .build();
+        Sink update = new Sink().call(GrpcCalls.updateOffset(f.consumeService), f.client("c"), commit, f.loop);
+        Sink after = new Sink().call(GrpcCalls.getOffset(f.consumeService), f.client("c"), get, f.loop);
 
-        assertThat(parse(UpdateOffsetResponse.parser(), update.responses.get(0))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        assertOk(parse(UpdateOffsetResponse.parser(), update.responses.get(0)).getStatus());
         assertThat(parse(GetOffsetResponse.parser(), after.responses.get(0)).getOffset())
                 .isEqualTo(42);
         assertThat(f.groupTable.group("g").orElseThrow().queues().get(0).pullOffset())
@@ -1106,25 +1072,21 @@ class ConsumeServiceTest {
                 .setMessageQueue(MessageQueue.newBuilder().setTopic(resource("%DLQ%g")))
                 .setQueryOffsetPolicy(QueryOffsetPolicy.END)
                 .build();
-        Sink sink = new Sink();
-        GrpcCalls.queryOffset(f.consumeService).handle(f.client("c1"), request.toByteString(), sink);
-        f.loop.runUntilIdle();
+        Sink sink = new Sink().call(GrpcCalls.queryOffset(f.consumeService), f.client("c1"), request, f.loop);
 
         QueryOffsetResponse response = parse(QueryOffsetResponse.parser(), sink.responses.get(0));
-        assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(response.getStatus());
         assertThat(response.getOffset()).isZero();
     }
 
     private long query(QueryOffsetPolicy policy) {
-        Sink sink = new Sink();
         QueryOffsetRequest request = QueryOffsetRequest.newBuilder()
                 .setMessageQueue(ConsumingFixture.queue(0))
                 .setQueryOffsetPolicy(policy)
                 .setTimestamp(
                         com.google.protobuf.Timestamp.newBuilder().setSeconds(1).setNanos(4_000_000))
                 .build();
-        GrpcCalls.queryOffset(f.consumeService).handle(f.client("c"), request.toByteString(), sink);
-        f.loop.runUntilIdle();
+        Sink sink = new Sink().call(GrpcCalls.queryOffset(f.consumeService), f.client("c"), request, f.loop);
         return parse(QueryOffsetResponse.parser(), sink.responses.get(0)).getOffset();
     }
 
@@ -1142,10 +1104,6 @@ class ConsumeServiceTest {
         return FilterExpression.newBuilder().setType(type).setExpression(expression);
     }
 
-    private static com.google.protobuf.Duration seconds(int seconds) {
-        return com.google.protobuf.Duration.newBuilder().setSeconds(seconds).build();
-    }
-
     @Test
     void reelectedLeaderSendsNoDeliveryOfItsEarlierTerm() {
         f.publish(0, 1);
@@ -1160,7 +1118,7 @@ class ConsumeServiceTest {
         assertThat(f.call("c", receive("g")).ids()).containsExactly("M0-0");
     }
 
-    /** It does not know the handles of the next one, and clients give up what they are told to have lost. */
+    /** It does not know the next leader's handles, and clients abandon a message whose handle is rejected. */
     @Test
     void deposedLeaderDoesNotReportHandlesAsInvalid() {
         f.publish(0, 1);

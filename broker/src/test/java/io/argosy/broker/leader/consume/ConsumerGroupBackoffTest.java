@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -73,7 +74,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
             return sink;
         }
 
-        /** So many answers at most. */
+        /** Processes at most this number of responses. */
         void process(int responses) {
             for (int i = 0; i < responses; i++) {
                 Sink sink = pendingReceive.orElseGet(this::poll);
@@ -190,7 +191,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         }
         SendMessageRequest request =
                 SendMessageRequest.newBuilder().addMessages(message).build();
-        assertThat(leader.send(request).getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(leader.send(request).getStatus());
     }
 
     /** One trial after the other would need half an hour. */
@@ -289,7 +290,7 @@ class ConsumerGroupBackoffTest extends ConsumerGroupFixture {
         assertThat(backoff()).isPresent();
 
         succeeds = number -> true;
-        new PollingConsumer("mended", false).pollSeconds = 3; // It always stands last in the line.
+        new PollingConsumer("mended", false).pollSeconds = 3; // It is always the last candidate.
 
         runUntil(() -> !processedNumbers.isEmpty(), 11);
     }

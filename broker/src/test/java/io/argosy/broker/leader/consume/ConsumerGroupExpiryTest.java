@@ -111,15 +111,13 @@ final class ConsumerGroupExpiryTest {
     void groupSettingsAreKeptUntilExplicitDeletion() {
         leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.attempts(3)));
         leader.commit(ConsumerProgressWorkload.consumeUpTo("h", 1, 0, 0));
-        leader.commit(new ConfigureConsumerGroup(
-                1,
-                "h",
-                new ConsumerGroupSettings(
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(Duration.ofDays(7)))));
+        var settings = new ConsumerGroupSettings(
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(Duration.ofDays(7)));
+        leader.commit(new ConfigureConsumerGroup(1, "h", settings));
 
         advanceTime(Duration.ofDays(3000));
 

@@ -3,6 +3,7 @@ package io.argosy.broker.leader.consume;
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
 import static io.argosy.broker.TestProtos.ackEntry;
+import static io.argosy.broker.TestProtos.parse;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
 import static io.argosy.broker.TestProtos.textMessage;
@@ -27,7 +28,6 @@ import io.argosy.broker.state.command.PublishBatch;
 import io.argosy.broker.state.command.PublishBatch.ClientHash;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.queue.QueueReader;
-import io.argosy.broker.state.queue.StoredMessage;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v2.AckMessageRequest;
 import io.argosy.proto.v2.ChangeInvisibleDurationRequest;
@@ -59,7 +59,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     boolean isLeader = true;
     boolean attemptsLimited = true;
     boolean filtersKept = true;
-    /** What living clients want; empty while the leader does not know it. */
+    /** The filters of live clients; empty while the leader does not know them. */
     Optional<Set<MessageFilter>> filters = Optional.empty();
 
     boolean failuresKept = true;
@@ -109,7 +109,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
         return made;
     }
 
-    /** The leader dies, and another process goes on with what the log says. */
+    /** Crashes the leader, and starts a new one from its log. */
     void failOver() {
         isLeader = false;
         leadershipListeners.forEach(Runnable::run);
@@ -175,18 +175,12 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     }
 
     Sink receiveFrom(String topic, CallContext client, ReceiveMessageRequest.Builder request) {
-        Sink sink = new Sink();
         request.getMessageQueueBuilder().getTopicBuilder().setName(topic);
-        GrpcCalls.receiveMessage(consumeService).handle(client, request.build().toByteString(), sink);
-        loop.runUntilIdle();
-        return sink;
+        return new Sink().call(GrpcCalls.receiveMessage(consumeService), client, request.build(), loop);
     }
 
     Code nack(Message message, int seconds, String agent) {
-        return changeInvisibility(message, seconds, agent)
-                .changeResponse()
-                .getStatus()
-                .getCode();
+        return changeInvisibility(message, seconds, agent).changeCode();
     }
 
     Sink changeInvisibility(Message message, int seconds, String agent) {
@@ -194,21 +188,16 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     }
 
     Sink changeInvisibility(Message message, int seconds, String agent, String failure) {
-        Sink sink = new Sink();
         ChangeInvisibleDurationRequest.Builder request = ChangeInvisibleDurationRequest.newBuilder()
                 .setGroup(resource("g"))
                 .setTopic(resource("orders"))
                 .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
                 .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds));
         ConsumerFailureText.addTo(request, failure);
-        GrpcCalls.changeInvisibleDuration(consumeService)
-                .handle(client(agent), request.build().toByteString(), sink);
-        loop.runUntilIdle();
-        return sink;
+        return new Sink().call(GrpcCalls.changeInvisibleDuration(consumeService), client(agent), request.build(), loop);
     }
 
     Code acknowledge(Message message) {
-        Sink sink = new Sink();
         AckMessageRequest request = AckMessageRequest.newBuilder()
                 .setGroup(resource("g"))
                 .setTopic(resource("orders"))
@@ -216,8 +205,7 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
                         message.getSystemProperties().getMessageId(),
                         message.getSystemProperties().getReceiptHandle()))
                 .build();
-        GrpcCalls.ackMessage(consumeService).handle(client("grpc-java"), request.toByteString(), sink);
-        loop.runUntilIdle();
+        Sink sink = new Sink().call(GrpcCalls.ackMessage(consumeService), client("grpc-java"), request, loop);
         return sink.ackResponse().getStatus().getCode();
     }
 
@@ -226,17 +214,10 @@ abstract class ConsumerGroupFixture implements LeadershipView, ClientLiveness {
     }
 
     List<Message> deadLetters() {
-        List<Message> deadLetters = new ArrayList<>();
-        leader.topics.topic(DLQ_TOPIC).ifPresent(topic -> {
-            for (StoredMessage stored : leader.messages(topic.topicId(), 0)) {
-                try {
-                    deadLetters.add(Message.parseFrom(stored.bytes()));
-                } catch (com.google.protobuf.InvalidProtocolBufferException e) {
-                    throw new AssertionError(e);
-                }
-            }
-        });
-        return deadLetters;
+        return leader.topics.topic(DLQ_TOPIC).stream()
+                .flatMap(topic -> leader.messages(topic.topicId(), 0).stream())
+                .map(stored -> parse(Message.parser(), stored.bytes()))
+                .toList();
     }
 
     long lag() {

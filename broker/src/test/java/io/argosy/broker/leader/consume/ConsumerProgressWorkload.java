@@ -28,7 +28,7 @@ public final class ConsumerProgressWorkload {
 
     private ConsumerProgressWorkload() {}
 
-    /** What consumers want, and do not want any more. */
+    /** Returns a command that adds or removes filters. */
     public static ByteBuffer randomFilterCommand(long timestampMillis, SplittableRandom random) {
         List<RetainedFilter> filters = new ArrayList<>();
         for (int i = random.nextInt(3); i >= 0; i--) {

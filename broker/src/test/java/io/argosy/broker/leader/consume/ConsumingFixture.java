@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
+import com.google.protobuf.MessageLite;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.leader.core.CommandProposer;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
@@ -21,6 +22,7 @@ import io.argosy.broker.leader.leases.ManualLoop;
 import io.argosy.broker.leader.leases.QueueMessageSource;
 import io.argosy.broker.leader.leases.SubscriptionDispatcher;
 import io.argosy.broker.leader.session.ClientLiveness;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
 import io.argosy.broker.protocol.rocketmq.ResponseSink;
 import io.argosy.broker.state.filter.MessageFilter;
 import io.argosy.broker.state.group.ConsumerGroupTable;
@@ -49,6 +51,7 @@ import io.argosy.proto.v2.PullMessageResponse;
 import io.argosy.proto.v2.ReceiveMessageRequest;
 import io.argosy.proto.v2.ReceiveMessageResponse;
 import io.argosy.proto.v2.Status;
+import io.argosy.proto.v2.SystemProperties;
 import io.argosy.server.listener.ByteBudget;
 import io.argosy.wire.protocol.ClientRpcMethod;
 import java.nio.ByteBuffer;
@@ -83,7 +86,6 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     /** Happens once, as soon as the leader has seen where a queue ends. */
     Runnable onOffsetLookup = () -> {};
 
-    /** How often somebody asked for the offsets of a queue. */
     long offsetLookups;
 
     final ManualLoop loop = new ManualLoop();
@@ -102,14 +104,13 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     private final List<Consumer<String>> disconnectedListeners = new ArrayList<>();
     private final List<Consumer<Change>> topicListeners = new ArrayList<>();
     private boolean topicExists = true;
-    /** What other living clients of any group want. */
+    /** The filters of other live clients, in any consumer group. */
     Optional<Set<MessageFilter>> otherFilters = Optional.of(Set.of());
-    /** What consumers may do. */
+
     boolean permissionsRevoked;
 
     private final ResourceAuthorizer authorizer = (caller, action, resource, name) -> !permissionsRevoked;
 
-    /** How many messages were read. */
     long messagesRead;
     /** Happens between the look into the index and the read. */
     Runnable beforeRead = () -> {};
@@ -125,16 +126,16 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     ConsumingFixture(ConsumeConfig config, LeaderMemoryBudget memory) {
         this.config = config;
         this.memory = memory;
-        groupTable = new ConsumerGroupTable(
-                store,
-                topicId -> topicExists,
-                topicId -> true,
-                this,
-                new DeletionCounts(new TopicTable(store), this, () -> true),
-                () -> ackTimeouts);
+        groupTable = loadGroupTable();
         raft = new SingleReplicaLog(store, groupTable);
         consumeService = create();
         loop.runUntilIdle();
+    }
+
+    private ConsumerGroupTable loadGroupTable() {
+        DeletionCounts deletions = new DeletionCounts(new TopicTable(store), this, () -> true);
+        return new ConsumerGroupTable(
+                store, topicId -> topicExists, topicId -> true, this, deletions, () -> ackTimeouts);
     }
 
     private ConsumeService create() {
@@ -169,13 +170,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     void restart() {
         raft.becomeLeader(raft.view().term(), false);
         loop.runUntilIdle();
-        groupTable = new ConsumerGroupTable(
-                store,
-                topicId -> topicExists,
-                topicId -> true,
-                this,
-                new DeletionCounts(new TopicTable(store), this, () -> true),
-                () -> ackTimeouts);
+        groupTable = loadGroupTable();
         raft.applier(groupTable);
         raft.becomeLeader(raft.view().term() + 1, true);
         consumeService = create();
@@ -190,7 +185,6 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         loop.runUntilIdle();
     }
 
-    /** What a leader keeps for its consumers is gone with its term. */
     void assertTermEndFreesMemory() {
         raft.becomeLeader(raft.view().term(), false);
         loop.runUntilIdle();
@@ -317,10 +311,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
     }
 
     Sink call(CallContext context, ReceiveMessageRequest.Builder request) {
-        Sink sink = new Sink();
-        GrpcCalls.receiveMessage(consumeService).handle(context, request.build().toByteString(), sink);
-        loop.runUntilIdle();
-        return sink;
+        return new Sink().call(GrpcCalls.receiveMessage(consumeService), context, request.build(), loop);
     }
 
     Sink ack(String group, String... handles) {
@@ -346,8 +337,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                 .setTopic(resource("topic"))
                 .addAllReceiptHandles(List.of(handles))
                 .build();
-        GrpcCalls.renewLeases(consumeService).handle(client(client), request.toByteString(), sink);
-        loop.runUntilIdle();
+        sink.call(GrpcCalls.renewLeases(consumeService), client(client), request, loop);
         return parse(RenewLeasesResponse.parser(), sink.responses.get(0));
     }
 
@@ -359,9 +349,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                 .setInvisibleDuration(Duration.newBuilder().setSeconds(seconds))
                 .build();
         Sink sink = new Sink(ClientRpcMethod.CHANGE_INVISIBLE_DURATION, request.toByteString());
-        GrpcCalls.changeInvisibleDuration(consumeService).handle(client("c"), request.toByteString(), sink);
-        loop.runUntilIdle();
-        return sink;
+        return sink.call(GrpcCalls.changeInvisibleDuration(consumeService), client("c"), request, loop);
     }
 
     Sink pull(long offset, int queueId) {
@@ -378,9 +366,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                 .setBatchSize(10)
                 .setLongPollingTimeout(Duration.newBuilder().setSeconds(5))
                 .build();
-        GrpcCalls.pullMessage(consumeService).handle(client("c"), request.toByteString(), sink);
-        loop.runUntilIdle();
-        return sink;
+        return sink.call(GrpcCalls.pullMessage(consumeService), client("c"), request, loop);
     }
 
     static MessageQueue queue(int queueId) {
@@ -390,7 +376,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                 .build();
     }
 
-    /** What arrived at a client. */
+    /** Collects the responses to a request. */
     static final class Sink implements ResponseSink {
 
         final List<ByteString> responses = new ArrayList<>();
@@ -409,6 +395,13 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         Sink(ClientRpcMethod method, ByteString request) {
             this.method = method;
             this.request = request;
+        }
+
+        /** Sends a request whose responses go to this sink, and runs the loop until it is idle. */
+        Sink call(LeaderRpcHandler handler, CallContext context, MessageLite message, ManualLoop loop) {
+            handler.handle(context, message.toByteString(), this);
+            loop.runUntilIdle();
+            return this;
         }
 
         void cancel() {
@@ -445,12 +438,22 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
                     .toList();
         }
 
+        List<String> handles() {
+            return messages().stream()
+                    .map(message -> message.getSystemProperties().getReceiptHandle())
+                    .toList();
+        }
+
+        SystemProperties properties(int i) {
+            return messages().get(i).getSystemProperties();
+        }
+
         String handle(int i) {
-            return messages().get(i).getSystemProperties().getReceiptHandle();
+            return properties(i).getReceiptHandle();
         }
 
         int attempt(int i) {
-            return messages().get(i).getSystemProperties().getDeliveryAttempt();
+            return properties(i).getDeliveryAttempt();
         }
 
         private List<ReceiveMessageResponse> receiveResponses() {
@@ -467,6 +470,10 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         ChangeInvisibleDurationResponse changeResponse() {
             assertThat(completed).isTrue();
             return parse(ChangeInvisibleDurationResponse.parser(), responses.get(0));
+        }
+
+        Code changeCode() {
+            return changeResponse().getStatus().getCode();
         }
 
         List<PullMessageResponse> pullResponses() {
@@ -515,7 +522,7 @@ final class ConsumingFixture implements QueueMessageSource, TopicCatalog, Client
         }
     }
 
-    // ---- what consuming stands on ----
+    // ---- dependencies of ConsumeService ----
 
     @Override
     public long minOffset(int topicId, int queueId) {

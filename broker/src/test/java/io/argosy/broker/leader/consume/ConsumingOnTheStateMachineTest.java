@@ -3,6 +3,7 @@ package io.argosy.broker.leader.consume;
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.OPEN_GATE;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.parse;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
@@ -111,11 +112,7 @@ class ConsumingOnTheStateMachineTest {
     void topicDeletionRemovesProgressAndEndsLongPolls() {
         replica.propose(new CreateTopic(1, "topic", 4, Duration.ofDays(3)));
         replica.publish(0, 1);
-        assertThat(replica.ack(awaitResponse(replica.receive())
-                        .messages()
-                        .get(0)
-                        .getSystemProperties()
-                        .getReceiptHandle()))
+        assertThat(replica.ack(awaitResponse(replica.receive()).properties(0).getReceiptHandle()))
                 .isEqualTo(Code.OK);
         Sink waiting = replica.receive();
 
@@ -138,7 +135,7 @@ class ConsumingOnTheStateMachineTest {
         SendTogetherResponse repeated = replica.sendAtomically("a", received.handle(0));
         SendTogetherResponse late = replica.sendAtomically("b", received.handle(0));
 
-        assertThat(done.getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(done.getStatus());
         assertThat(done.getPlacesList()).extracting(StoredPlace::getOffset).containsExactly(0L, 0L, 1L);
         assertThat(repeated).isEqualTo(done);
         assertThat(late.getStatus().getCode()).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
@@ -149,8 +146,7 @@ class ConsumingOnTheStateMachineTest {
         replica.crash();
 
         assertThat(replica.sendAtomically("a", received.handle(0))).isEqualTo(done);
-        assertThat(replica.sendAtomically("c", received.handle(1)).getStatus().getCode())
-                .isEqualTo(Code.OK);
+        assertOk(replica.sendAtomically("c", received.handle(1)).getStatus());
         assertThat(replica.storedCount("parcels")).isEqualTo(2);
         assertThat(replica.lag()).isZero();
     }
@@ -259,17 +255,10 @@ class ConsumingOnTheStateMachineTest {
                             .setReceiptHandle(handle))
                     .build();
             CommandProposer proposer = new CommandProposer(raft, state.machine()::result);
+            var resolver = LeaderFixture.topicResolver(
+                    proposer, state.topics(), TopicCatalog.AutoCreate.DEFAULT, OPEN_GATE, InstantSource.system());
             AtomicSendPublisher call = new AtomicSendPublisher(
-                    proposer,
-                    LeaderFixture.topicResolver(
-                            proposer,
-                            state.topics(),
-                            TopicCatalog.AutoCreate.DEFAULT,
-                            OPEN_GATE,
-                            InstantSource.system()),
-                    state.features(),
-                    consumeService.ackClaimer(),
-                    InstantSource.system());
+                    proposer, resolver, state.features(), consumeService.ackClaimer(), InstantSource.system());
             Sink sink = new Sink();
             ProducerRpcMethods.sendTogether(call).handle(context(), request, sink);
             return parse(

@@ -10,10 +10,10 @@ import io.argosy.broker.TestSettings;
 import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.DeadLetterRef;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
 import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveResult;
 import io.argosy.broker.state.command.ConfigureConsumerGroup;
-import io.argosy.broker.state.command.ConsumerGroupSettings;
 import io.argosy.broker.state.command.ConsumerGroupSettings.StartPosition;
 import io.argosy.broker.state.command.CreateTopic;
 import io.argosy.broker.state.command.DeleteTopic;
@@ -35,7 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of messages that always fail. */
+/** Dead-lettering and redrive of messages that keep failing. */
 class DeadLettersTest extends ConsumerGroupFixture {
 
     private static final RedriveOptions TO_ALL_GROUPS =
@@ -77,7 +77,15 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     private void fail(String failure) {
         Sink sink = changeInvisibility(receive(true).messages().get(0), 1, "argosy-client", failure);
-        assertThat(sink.changeResponse().getStatus().getCode()).isEqualTo(Code.OK);
+        assertThat(sink.changeCode()).isEqualTo(Code.OK);
+    }
+
+    /** Publishes messages and lets their only attempt time out. */
+    private void createDeadLetters(int count) {
+        attempts(1);
+        publish(count);
+        receive(false);
+        advanceTime(11);
     }
 
     private Map<String, String> deadLetterProperties() {
@@ -92,7 +100,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         fail("NoRoute: first");
         advanceTime(2);
         Message last = receive(true).messages().get(0);
-        // The refusal gets into the log, and nothing after it.
+        // The nack is the last entry that reaches the log.
         leader.raft.pauseCommits();
         changeInvisibility(last, 1, "argosy-client", "NoWeight: order\n[order-378]");
         leader.raft.resumeCommits();
@@ -197,7 +205,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(lag()).isZero();
     }
 
-    /** An entry whose proposer never heard what became of it is not done twice. */
+    /** A move whose outcome the proposer never learned is not applied twice. */
     @Test
     void deadLetterMoveWithUnknownOutcomeIsResolved() {
         attempts(1);
@@ -218,11 +226,9 @@ class DeadLettersTest extends ConsumerGroupFixture {
     void defaultAttemptLimitIsSeventeen() {
         publish(1);
         for (int attempt = 1; attempt <= 17; attempt++) {
-            assertThat(receive(false).messages())
-                    .singleElement()
-                    .satisfies(
-                            message -> assertThat(message.getSystemProperties().getDeliveryAttempt())
-                                    .isPositive());
+            Sink received = receive(false);
+            assertThat(received.messages()).hasSize(1);
+            assertThat(received.attempt(0)).isPositive();
             assertThat(deadLetters()).isEmpty();
             advanceTime(11);
         }
@@ -243,10 +249,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void deadLetterThatFailsStaysInTheDeadLetterQueue() {
-        attempts(1);
-        publish(1);
-        receive(false);
-        advanceTime(11);
+        createDeadLetters(1);
         leader.commit(new ConfigureConsumerGroup(1, "readers", TestSettings.attempts(1)));
         for (int attempt = 0; attempt < 3; attempt++) {
             var request = ConsumingFixture.receive("readers");
@@ -273,7 +276,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(receive(true).answered()).isFalse();
     }
 
-    /** It takes the seconds that it was told for milliseconds. */
+    /** That client interprets the configured seconds as milliseconds. */
     @Test
     void nodeJsClientRetryDelaysAreInterpretedAsSeconds() {
         publish(1);
@@ -292,16 +295,14 @@ class DeadLettersTest extends ConsumerGroupFixture {
         Sink sink = forwardToDlq(message);
 
         assertThat(code(sink)).isEqualTo(Code.OK);
-        assertThat(deadLetters())
-                .singleElement()
-                .satisfies(deadLetter -> assertThat(deadLetter.getUserPropertiesMap())
-                        .containsEntry("DLQ_REASON", "given up by its consumer")
-                        .containsEntry("DLQ_ATTEMPTS", "1"));
+        assertThat(deadLetterProperties())
+                .containsEntry("DLQ_REASON", "given up by its consumer")
+                .containsEntry("DLQ_ATTEMPTS", "1");
         assertThat(code(forwardToDlq(message))).isEqualTo(Code.OK);
         assertThat(deadLetters()).hasSize(1);
     }
 
-    /** A yes means that the letter is there; else the next leader is asked, with the same handle. */
+    /** Success means that the move is committed. Otherwise the client retries its handle at the next leader. */
     @Test
     void consumerGetsItsResponseOnceTheMessageIsDeadLettered() throws Exception {
         publish(1);
@@ -318,7 +319,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(deadLetters()).hasSize(1);
     }
 
-    /** The log says that it is a letter, whatever its consumer decided meanwhile. */
+    /** The committed move takes precedence over the consumer's later request. */
     @Test
     void deadLetterIsNotLeasedEvenIfItsLeaseWasExtendedDuringTheMove() {
         publish(1);
@@ -343,23 +344,17 @@ class DeadLettersTest extends ConsumerGroupFixture {
     }
 
     private Sink forwardToDlq(Message message) {
-        Sink sink = new Sink();
         ForwardMessageToDeadLetterQueueRequest request = ForwardMessageToDeadLetterQueueRequest.newBuilder()
                 .setGroup(resource("g"))
                 .setTopic(resource("orders"))
                 .setReceiptHandle(message.getSystemProperties().getReceiptHandle())
                 .build();
-        GrpcCalls.forwardToDeadLetters(consumeService).handle(client("grpc-java"), request.toByteString(), sink);
-        loop.runUntilIdle();
-        return sink;
+        return new Sink().call(GrpcCalls.forwardToDeadLetters(consumeService), client("grpc-java"), request, loop);
     }
 
     @Test
     void deletedDeadLetterTopicIsCreatedAgain() {
-        attempts(1);
-        publish(1);
-        receive(false);
-        advanceTime(11);
+        createDeadLetters(1);
         leader.commit(new DeleteTopic(1, DLQ_TOPIC));
         publish(1);
         receive(false);
@@ -370,10 +365,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void deadLettersAreRedrivenOnceEvenIfTheRedriveStartsRepeatedly() {
-        attempts(1);
-        publish(5);
-        receive(false);
-        advanceTime(11);
+        createDeadLetters(5);
         assertThat(deadLetters()).hasSize(5);
         leader.raft.rejectWith(new ProposeResult.Busy("disk full"));
         List<RedriveResult> broken = redrive(MessageFilter.ALL, 3);
@@ -398,10 +390,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void deadLettersThatAFilterExcludesCanStillBeRedriven() {
-        attempts(1);
-        publish(5);
-        receive(false);
-        advanceTime(11);
+        createDeadLetters(5);
         filters = Optional.of(Set.of());
 
         assertThat(redrive(MessageFilter.ofTags("other"), 100)).containsExactly(new RedriveResult(true, 0, ""));
@@ -409,7 +398,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(redrive(MessageFilter.ALL, 100)).containsExactly(new RedriveResult(true, 3, ""));
     }
 
-    /** To two message groups in turns, all in queue 0. */
+    /** Alternates between two message groups, both in queue 0. */
     private void publishInOrder(int count) {
         leader.commit(new CreateTopic(
                 1, "orders", 1, java.time.Duration.ofDays(3), FullLogPolicy.DELETE_OLDEST, TopicType.FIFO));
@@ -428,7 +417,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         return receiveFrom("orders", client("grpc-java"), request);
     }
 
-    /** Ten of each group, which end in another order than they were sent. */
+    /** Dead-letters ten messages of each message group, out of send order. */
     private void shuffledDeadLetters() {
         publishInOrder(20);
         attempts(1);
@@ -446,7 +435,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
                 .toList();
     }
 
-    private List<DeadLetterOperations.DeadLetterRef> listDeadLetters(MessageFilter filter, long from) {
+    private List<DeadLetterRef> listDeadLetters(MessageFilter filter, long from) {
         List<DeadLetterOperations.DeadLetterPage> pages = new ArrayList<>();
         consumeService.listDeadLetters("g", filter, 0, from, pages::add);
         loop.runUntilIdle();
@@ -456,8 +445,8 @@ class DeadLettersTest extends ConsumerGroupFixture {
     @Test
     void redriveKeepsMessageGroupOrder() {
         shuffledDeadLetters();
-        List<DeadLetterOperations.DeadLetterRef> deadLetters = new ArrayList<>(listDeadLetters(MessageFilter.ALL, 0));
-        deadLetters.sort(java.util.Comparator.comparing(DeadLetterOperations.DeadLetterRef::originOffset));
+        List<DeadLetterRef> deadLetters = new ArrayList<>(listDeadLetters(MessageFilter.ALL, 0));
+        deadLetters.sort(java.util.Comparator.comparing(DeadLetterRef::originOffset));
         List<RedriveResult> responses = new ArrayList<>();
 
         consumeService.redrive("g", deadLetters, TO_ALL_GROUPS, responses::add);
@@ -488,10 +477,9 @@ class DeadLettersTest extends ConsumerGroupFixture {
     @Test
     void deadLettersStayIfTheOperatorMayNotWriteToTheirTopic() {
         shuffledDeadLetters();
-        // What a caller says of the letters does not count.
-        List<DeadLetterOperations.DeadLetterRef> deadLetters = listDeadLetters(MessageFilter.ALL, 0).stream()
-                .map(deadLetter -> new DeadLetterOperations.DeadLetterRef(
-                        deadLetter.queueId(), deadLetter.offset(), "own", 0, 0, ""))
+        // The origin topic that the caller states is ignored.
+        List<DeadLetterRef> deadLetters = listDeadLetters(MessageFilter.ALL, 0).stream()
+                .map(deadLetter -> new DeadLetterRef(deadLetter.queueId(), deadLetter.offset(), "own", 0, 0, ""))
                 .toList();
         List<RedriveResult> responses = new ArrayList<>();
         DeadLetterOperations.RedriveGuard nacking =
@@ -509,7 +497,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     @Test
     void deadLettersOfADeletedTopicStay() {
         shuffledDeadLetters();
-        List<DeadLetterOperations.DeadLetterRef> deadLetters = listDeadLetters(MessageFilter.ALL, 0);
+        List<DeadLetterRef> deadLetters = listDeadLetters(MessageFilter.ALL, 0);
         leader.commit(new DeleteTopic(1, "orders"));
         List<RedriveResult> responses = new ArrayList<>();
 
@@ -526,13 +514,10 @@ class DeadLettersTest extends ConsumerGroupFixture {
 
     @Test
     void deadLetterListAppliesTheFilter() {
-        attempts(1);
-        publish(5);
-        receive(false);
-        advanceTime(11);
+        createDeadLetters(5);
 
         assertThat(listDeadLetters(MessageFilter.ofSql("number > 2"), 0))
-                .extracting(DeadLetterOperations.DeadLetterRef::originOffset)
+                .extracting(DeadLetterRef::originOffset)
                 .containsExactlyInAnyOrder(3L, 4L);
         assertThat(listDeadLetters(MessageFilter.ofTags("other"), 0)).isEmpty();
         assertThat(listDeadLetters(MessageFilter.ALL, 3)).hasSize(2);
@@ -562,10 +547,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
         assertThat(buried.messageId()).isEqualTo("M0");
         assertThat(buried.messageGroup()).isEqualTo("even");
         assertThat(buried.blockingOffset()).isEmpty();
-        assertThat(deadLetters())
-                .singleElement()
-                .satisfies(deadLetter -> assertThat(deadLetter.getUserPropertiesMap())
-                        .containsEntry("DLQ_REASON", "moved by an operator"));
+        assertThat(deadLetterProperties()).containsEntry("DLQ_REASON", "moved by an operator");
         assertThat(acknowledge(poison)).isEqualTo(Code.OK);
         assertThat(bodies(waiting.messages())).containsExactly("even 02");
         assertThat(deadLetters()).hasSize(1);
@@ -608,16 +590,7 @@ class DeadLettersTest extends ConsumerGroupFixture {
     @Test
     void waitingConsumerGetsMessagesSoonAfterAPause() {
         publish(1);
-        ConsumerGroupSettings none =
-                new ConsumerGroupSettings(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
-        leader.commit(new ConfigureConsumerGroup(
-                1,
-                "g",
-                new ConsumerGroupSettings(
-                        none.attempts(),
-                        none.delays(),
-                        none.start(),
-                        Optional.of(new ConsumerGroupSettings.Pause(loop.millis() + 2500, "")))));
+        leader.commit(new ConfigureConsumerGroup(1, "g", TestSettings.pausedUntil(loop.millis() + 2500, "")));
         Sink waiting = receive(false);
         advanceTime(2);
         assertThat(waiting.answered()).isFalse();

@@ -26,7 +26,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** What becomes of messages that a group has failed on when the log needs their room, or their time is over. */
+/** Failed messages that retention is about to delete, by size or by age. */
 class FailedMessageExpiryTest extends ConsumerGroupFixture {
 
     private static final int FILLER_BYTES = 1000;
@@ -120,7 +120,7 @@ class FailedMessageExpiryTest extends ConsumerGroupFixture {
         assertThat(receive(false).messages()).hasSize(10);
     }
 
-    /** Consumers that are gone for good ask for nothing; their last attempts end the moment somebody looks. */
+    /** Consumers that have left send no receives, so their last attempts end only when the leader checks them. */
     @Test
     void newLeaderDeadLettersExpiringMessagesWithoutAReceive() {
         publish(10);

@@ -119,7 +119,7 @@ class FilteredReceiveTest {
         assertThat(f.call("c2", tagRequest("b")).ids()).containsExactly("M0-2");
     }
 
-    /** It may be millions of runs between two messages that somebody wants. */
+    /** There can be millions of offset ranges between two matching messages. */
     @Test
     void removedFilterCausesNoDuplicateAcks() {
         f.otherFilters = Optional.of(Set.of(MessageFilter.ofTags("a"), MessageFilter.ofTags("b")));

@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.TestProtos.ackEntry;
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
 import static io.argosy.broker.TestProtos.sendRequest;
@@ -47,13 +48,9 @@ class MessageOrderTest extends ConsumerGroupFixture {
     }
 
     private void alter(int queues, TopicType type, TopicPermission permission) {
-        leader.commit(new ConfigureTopic(
-                1,
-                "orders",
-                TestSettings.topic(
-                        Optional.of(type),
-                        Optional.of(permission),
-                        queues == 0 ? OptionalInt.empty() : OptionalInt.of(queues))));
+        var settings = TestSettings.topic(
+                Optional.of(type), Optional.of(permission), queues == 0 ? OptionalInt.empty() : OptionalInt.of(queues));
+        leader.commit(new ConfigureTopic(1, "orders", settings));
         loop.runUntilIdle();
     }
 
@@ -72,7 +69,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
 
     private void send(String group, int count) {
         for (int i = 0; i < count; i++) {
-            assertThat(send(group).getStatus().getCode()).isEqualTo(Code.OK);
+            assertOk(send(group).getStatus());
         }
     }
 
@@ -130,17 +127,10 @@ class MessageOrderTest extends ConsumerGroupFixture {
 
     private Code ack(Message message) {
         Sink sink = new Sink();
+        var ack = AckMessageRequest.newBuilder().setGroup(resource("g")).setTopic(resource("orders"));
+        ack.addEntries(ackEntry("m", message.getSystemProperties().getReceiptHandle()));
         GrpcCalls.ackMessage(consumeService)
-                .handle(
-                        client("grpc-java"),
-                        AckMessageRequest.newBuilder()
-                                .setGroup(resource("g"))
-                                .setTopic(resource("orders"))
-                                .addEntries(ackEntry(
-                                        "m", message.getSystemProperties().getReceiptHandle()))
-                                .build()
-                                .toByteString(),
-                        sink);
+                .handle(client("grpc-java"), ack.build().toByteString(), sink);
         loop.runUntilIdle();
         return sink.ackResponse().getStatus().getCode();
     }
@@ -254,7 +244,7 @@ class MessageOrderTest extends ConsumerGroupFixture {
         assertThat(send("").getStatus().getCode()).isEqualTo(Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE);
         alter(0, TopicType.NORMAL, TopicPermission.READ_WRITE);
         assertThat(send("a").getStatus().getCode()).isEqualTo(Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE);
-        assertThat(send("").getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(send("").getStatus());
         alter(0, TopicType.NORMAL, TopicPermission.READ);
         assertThat(send("").getStatus().getCode()).isEqualTo(Code.FORBIDDEN);
         assertThat(bodies(receive(false))).hasSize(1);

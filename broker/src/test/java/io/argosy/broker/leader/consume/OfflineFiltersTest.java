@@ -1,6 +1,7 @@
 package io.argosy.broker.leader.consume;
 
 import static io.argosy.broker.BrokerFixtures.topicView;
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.sendRequest;
 import static io.argosy.broker.TestProtos.textMessage;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is left by some consumers of a group, and by those that are away. */
+/** Messages that match the filters of only some consumers of a group, including offline ones. */
 class OfflineFiltersTest extends ConsumerGroupFixture {
 
     private void createTopic(TopicType type) {
@@ -47,10 +48,7 @@ class OfflineFiltersTest extends ConsumerGroupFixture {
         if (!messageGroup.isEmpty()) {
             system.setMessageGroup(messageGroup).setMessageType(MessageType.FIFO);
         }
-        assertThat(leader.send(sendRequest(textMessage("orders", system, id)))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        assertOk(leader.send(sendRequest(textMessage("orders", system, id))).getStatus());
         loop.runUntilIdle();
     }
 

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.consume;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.parse;
 import static io.argosy.broker.TestProtos.resource;
 import static io.argosy.broker.leader.consume.ConsumingFixture.TOPIC_ID;
@@ -62,17 +63,14 @@ class OffsetConsumingTest {
     }
 
     private Sink pull(Protocol protocol, long offset) {
-        return call(
-                protocol,
-                GrpcCalls.pullMessage(leader.consumeService),
-                ClientRpcMethod.PULL_MESSAGE,
-                PullMessageRequest.newBuilder()
-                        .setGroup(GROUP)
-                        .setMessageQueue(ConsumingFixture.queue(0))
-                        .setOffset(offset)
-                        .setBatchSize(10)
-                        .setLongPollingTimeout(Duration.newBuilder().setSeconds(5))
-                        .build());
+        var request = PullMessageRequest.newBuilder()
+                .setGroup(GROUP)
+                .setMessageQueue(ConsumingFixture.queue(0))
+                .setOffset(offset)
+                .setBatchSize(10)
+                .setLongPollingTimeout(Duration.newBuilder().setSeconds(5))
+                .build();
+        return call(protocol, GrpcCalls.pullMessage(leader.consumeService), ClientRpcMethod.PULL_MESSAGE, request);
     }
 
     private static long nextOffset(Sink pull) {
@@ -84,30 +82,20 @@ class OffsetConsumingTest {
     }
 
     private void commit(Protocol protocol, int queueId, long offset) {
-        Sink sink = call(
-                protocol,
-                GrpcCalls.updateOffset(leader.consumeService),
-                ClientRpcMethod.UPDATE_OFFSET,
-                UpdateOffsetRequest.newBuilder()
-                        .setGroup(GROUP)
-                        .setMessageQueue(ConsumingFixture.queue(queueId))
-                        .setOffset(offset)
-                        .build());
-        assertThat(parse(UpdateOffsetResponse.parser(), sink.responses.get(0))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        var request = UpdateOffsetRequest.newBuilder()
+                .setGroup(GROUP)
+                .setMessageQueue(ConsumingFixture.queue(queueId))
+                .setOffset(offset)
+                .build();
+        Sink sink =
+                call(protocol, GrpcCalls.updateOffset(leader.consumeService), ClientRpcMethod.UPDATE_OFFSET, request);
+        assertOk(parse(UpdateOffsetResponse.parser(), sink.responses.get(0)).getStatus());
     }
 
     private OptionalLong committedOffset(Protocol protocol, int queueId) {
-        Sink sink = call(
-                protocol,
-                GrpcCalls.getOffset(leader.consumeService),
-                ClientRpcMethod.GET_OFFSET,
-                GetOffsetRequest.newBuilder()
-                        .setGroup(GROUP)
-                        .setMessageQueue(ConsumingFixture.queue(queueId))
-                        .build());
+        var request = GetOffsetRequest.newBuilder().setGroup(GROUP).setMessageQueue(ConsumingFixture.queue(queueId));
+        Sink sink =
+                call(protocol, GrpcCalls.getOffset(leader.consumeService), ClientRpcMethod.GET_OFFSET, request.build());
         GetOffsetResponse response = parse(GetOffsetResponse.parser(), sink.responses.get(0));
         assertThat(response.getStatus().getCode()).isIn(Code.OK, Code.OFFSET_NOT_FOUND);
         return response.getStatus().getCode() == Code.OK ? OptionalLong.of(response.getOffset()) : OptionalLong.empty();

@@ -221,10 +221,7 @@ class PushLeasesTest {
         Sink simple = deliverOne(receive("g"));
         f.advanceTime(60_000);
 
-        assertThat(f.changeInvisibility("g", pushed.handle(0), 600)
-                        .changeResponse()
-                        .getStatus()
-                        .getCode())
+        assertThat(f.changeInvisibility("g", pushed.handle(0), 600).changeCode())
                 .isEqualTo(Code.INVALID_RECEIPT_HANDLE);
         assertThat(f.ackCode("g", simple.handle(0))).isEqualTo(Code.INVALID_RECEIPT_HANDLE);
     }

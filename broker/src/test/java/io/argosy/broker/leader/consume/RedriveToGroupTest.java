@@ -4,6 +4,7 @@ import static io.argosy.broker.TestProtos.ackEntry;
 import static io.argosy.broker.TestProtos.parse;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
+import static io.argosy.broker.TestProtos.seconds;
 import static io.argosy.broker.TestProtos.sendRequest;
 import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -120,7 +121,7 @@ final class RedriveToGroupTest extends ConsumerGroupFixture {
                 .setOffset(offset)
                 .setFilterExpression(FilterExpression.newBuilder().setExpression(tags))
                 .setBatchSize(2)
-                .setLongPollingTimeout(com.google.protobuf.Duration.newBuilder().setSeconds(5))
+                .setLongPollingTimeout(seconds(5))
                 .build();
         GrpcCalls.pullMessage(consumeService).handle(client("grpc-java"), request.toByteString(), sink);
         advanceTime(6);

@@ -7,7 +7,7 @@ import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.proto.v2.Code;
 import org.junit.jupiter.api.Test;
 
-/** A consumer that waits for messages gets none after its right was taken away. */
+/** A long poll returns no messages after the consumer's permission is revoked. */
 class RevokedPermissionsTest {
 
     private final ConsumingFixture f = new ConsumingFixture();

@@ -23,9 +23,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * While a consumer works on a message of a message group, the group waits: also if an operator lets it go on elsewhere.
- */
+/** A message group stays blocked while one of its messages is in flight, even after a seek. */
 class SeekInOrderTest extends ConsumerGroupFixture {
 
     private int topicId;

@@ -28,7 +28,7 @@ class SeekTest {
         return responses.get(0);
     }
 
-    /** What they hold there stays theirs. */
+    /** Leases in the other queues stay valid. */
     @Test
     void seekDoesNotAffectOtherQueues() {
         f.publish(0, 2);
@@ -62,7 +62,7 @@ class SeekTest {
         assertThat(f.call("c2", push("g")).answered()).isFalse();
     }
 
-    /** Its progress is where it says it stands, before and after. */
+    /** The progress of a pull consumer is its committed offset, before and after a seek. */
     @Test
     void pullGroupCommitsStillApplyAfterASeek() {
         QueueProgress pulled = new QueueProgress();

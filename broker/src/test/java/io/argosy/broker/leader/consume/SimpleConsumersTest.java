@@ -6,10 +6,7 @@ import io.argosy.broker.leader.consume.ConsumingFixture.Sink;
 import io.argosy.proto.v2.Code;
 import org.junit.jupiter.api.Test;
 
-/**
- * Whether an attempt of a simple consumer counts whose connection ended: such a consumer may ask with several threads,
- * so its questions prove nothing.
- */
+/** Attempts of simple consumers that disconnect. They may poll concurrently, so a poll confirms no earlier response. */
 class SimpleConsumersTest extends ConsumerGroupFixture {
 
     /** Longer than a message is invisible. */

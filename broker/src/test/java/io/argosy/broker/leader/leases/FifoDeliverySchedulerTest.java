@@ -38,7 +38,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
     private LeaderMemoryBudget memory = new LeaderMemoryBudget(0);
     private final int[] hashes = new int[MESSAGES];
     private final boolean[] acked = new boolean[MESSAGES];
-    /** What clients work on, by offset. */
+    /** The in-flight messages, by offset. */
     private final Map<Long, ReceiptHandle> hands = new TreeMap<>();
 
     private Random random = new Random();
@@ -119,9 +119,7 @@ class FifoDeliverySchedulerTest extends SubscriptionFixture {
         assertThat(memory.of(LeaderMemoryBudget.Category.HELD_MESSAGES).bytes()).isZero();
     }
 
-    /**
-     * Somebody had it when this leader came, and only its time ended since: it was never counted among those that wait.
-     */
+    /** The message was leased when this leader took over and has expired since, so it was never counted as waiting. */
     @Test
     void releasedMessageOutsideTheScanWindowIsRedeliveredInOrder() {
         FifoDeliveryScheduler groups = new FifoDeliveryScheduler(

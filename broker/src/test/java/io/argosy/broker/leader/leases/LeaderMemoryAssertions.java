@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.broker.leader.core.LeaderMemoryBudget;
 
-/** What a leader keeps for its consumers is gone with its term. */
+/** Checks that a leader frees its consumer state when its term ends. */
 public final class LeaderMemoryAssertions {
 
     private LeaderMemoryAssertions() {}

@@ -31,7 +31,7 @@ class LongBacklogsTest extends SubscriptionFixture {
             ConsumeConfig.DEFAULT.longPollsMax(),
             false);
 
-    /** More than are handed out above a queue's base when memory is short. */
+    /** More than are delivered above a queue's base when memory is short. */
     private static final int MESSAGES = LongRun.ENABLED ? 3_000_000 : 1_100_000 / SCALE;
 
     /** For tests whose bounds are proportional to the length of the backlog. */

@@ -30,7 +30,7 @@ class ReceiptHandleTest {
         assertThat(ReceiptHandle.decode(HANDLE.encode(GROUP), GROUP)).contains(HANDLE);
     }
 
-    /** What one group handed out must not acknowledge a message of another one that has the same place there. */
+    /** A handle must not acknowledge the message with the same offset in another broker group. */
     @Test
     void handleIsValidOnlyInItsBrokerGroup() {
         for (String other : List.of("broker-b", "broker", "broker-a2", "")) {

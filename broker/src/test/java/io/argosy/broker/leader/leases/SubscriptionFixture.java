@@ -10,12 +10,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * What a {@link SubscriptionDispatcher} needs around it when it is tested without a broker: no filters, and no end of attempts.
- */
+/** The dependencies of a {@link SubscriptionDispatcher} without a broker: no filters, and unlimited attempts. */
 abstract class SubscriptionFixture implements SubscriptionFilters.FilterEnvironment, LeaseTable.AttemptLimit {
 
-    /** What it wants to know of its queue, to be told when the test says so. */
+    /** Queue scans that run when the test triggers them. */
     final Deque<Runnable> pendingScans = new ArrayDeque<>();
 
     /** Of one queue, not yet open. */

@@ -1,5 +1,6 @@
 package io.argosy.broker.leader.publish;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
 import static io.argosy.broker.TestProtos.textMessage;
@@ -49,9 +50,9 @@ class MessagePublisherTest {
 
         SendMessageResponse response = send(message);
 
-        assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(response.getStatus());
         SendResultEntry entry = response.getEntries(0);
-        assertThat(entry.getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(entry.getStatus());
         assertThat(entry.getMessageId()).isEqualTo(message.getSystemProperties().getMessageId());
         assertThat(entry.getTransactionId()).isEqualTo(entry.getMessageId());
         assertThat(entry.getOffset()).isZero();
@@ -84,8 +85,8 @@ class MessagePublisherTest {
 
         leader.raft.resumeCommits();
 
-        assertThat(first.response().orElseThrow().getStatus().getCode()).isEqualTo(Code.OK);
-        assertThat(second.response().orElseThrow().getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(first.response().orElseThrow().getStatus());
+        assertOk(second.response().orElseThrow().getStatus());
         assertThat(leader.topics.all()).hasSize(1);
         assertThat(leader.topics.version()).isEqualTo(1);
         assertThat(storedMessages("fresh")).hasSize(2);
@@ -138,8 +139,8 @@ class MessagePublisherTest {
 
     @Test
     void outOfRangeQueueMeansAnyQueue() {
-        assertThat(send(toQueue("orders", 8)).getStatus().getCode()).isEqualTo(Code.OK);
-        assertThat(send(toQueue("orders", -1)).getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(send(toQueue("orders", 8)).getStatus());
+        assertOk(send(toQueue("orders", -1)).getStatus());
     }
 
     @Test
@@ -165,7 +166,7 @@ class MessagePublisherTest {
 
         SendMessageResponse response = send(messages);
 
-        assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(response.getStatus());
         assertThat(response.getEntriesList())
                 .extracting(SendResultEntry::getOffset)
                 .containsExactly(0L, 0L, 0L, 1L, 1L, 1L);
@@ -202,7 +203,7 @@ class MessagePublisherTest {
                 .setSystemProperties(message.getSystemProperties().toBuilder().setQueueId(5))
                 .build());
 
-        assertThat(again.getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(again.getStatus());
         assertThat(again.getEntries(0).getOffset()).isEqualTo(offset).isEqualTo(1);
         assertThat(storedMessages("orders")).hasSize(3);
     }
@@ -276,7 +277,7 @@ class MessagePublisherTest {
 
         assertThat(rejected.getStatus().getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(rejected.getStatus().getMessage()).contains("group billing is slow", "retry-after");
-        assertThat(taken.getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(taken.getStatus());
     }
 
     @Test
@@ -421,7 +422,7 @@ class MessagePublisherTest {
             message.putUserProperties("k" + i, "v".repeat(100));
         }
 
-        assertThat(send(message.build()).getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(send(message.build()).getStatus());
     }
 
     // ---- fixtures ----
@@ -487,7 +488,7 @@ class MessagePublisherTest {
     void topicCreatedByHandIsUsed() {
         leader.commit(new CreateTopic(1, "orders", 3, Duration.ofHours(1)));
 
-        assertThat(send(toQueue("orders", 2)).getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(send(toQueue("orders", 2)).getStatus());
         assertThat(leader.raft.entries()).hasSize(2);
     }
 

@@ -32,7 +32,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Calls that come while an entry is under way; here, the log is held for that. */
+/** Sends that arrive while an entry is in flight. The tests pause the log to cause that. */
 final class SendBatcherTest {
 
     private static final int QUEUES = 64;
@@ -241,17 +241,10 @@ final class SendBatcherTest {
     }
 
     private Response remotingSend(long sender, String id) {
-        return leader.startSend(SendMessageRequest.newBuilder()
-                .addMessages(message(id))
-                .setUnknownFields(UnknownFieldSet.newBuilder()
-                        .addField(
-                                1000,
-                                UnknownFieldSet.Field.newBuilder()
-                                        .addFixed64(sender)
-                                        .build())
-                        .build())
-                .build()
-                .toByteString());
+        var field = UnknownFieldSet.Field.newBuilder().addFixed64(sender).build();
+        var unknown = UnknownFieldSet.newBuilder().addField(1000, field).build();
+        var request = SendMessageRequest.newBuilder().addMessages(message(id)).setUnknownFields(unknown);
+        return leader.startSend(request.build().toByteString());
     }
 
     private Response startSend(Message.Builder... messages) {

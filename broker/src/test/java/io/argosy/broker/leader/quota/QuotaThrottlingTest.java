@@ -114,23 +114,16 @@ class QuotaThrottlingTest {
 
     private Response call(String method, String user) {
         Response response = new Response();
+        long deadlineNanos = timers.nanoTime() + Duration.ofSeconds(10).toNanos();
         CallContext context = new CallContext(
-                "client",
-                new AuthenticationResult(user, ""),
-                "",
-                "JAVA",
-                "5",
-                "",
-                "",
-                timers.nanoTime() + Duration.ofSeconds(10).toNanos(),
-                0);
+                "client", new AuthenticationResult(user, ""), "", "JAVA", "5", "", "", deadlineNanos, 0);
         Objects.requireNonNull(calls.get(method)).handler().handle(context, ONE_MESSAGE, response);
         return response;
     }
 
     @Test
     void sequentialSenderIsThrottledWithoutErrors() {
-        // What was not used in the last second may still be.
+        // The unused quota of the last second is still available.
         for (int i = 0; i < 10; i++) {
             assertThat(call("SendMessage", "shop").text).isEqualTo("done");
         }

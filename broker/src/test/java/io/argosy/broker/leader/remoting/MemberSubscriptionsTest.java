@@ -67,13 +67,8 @@ final class MemberSubscriptionsTest {
     }
 
     private CallContext context(String member) {
-        return anonymousContext(
-                member + "@g",
-                "JAVA",
-                "",
-                "",
-                "",
-                timers.nanoTime() + Duration.ofHours(1).toNanos());
+        long deadlineNanos = timers.nanoTime() + Duration.ofHours(1).toNanos();
+        return anonymousContext(member + "@g", "JAVA", "", "", "", deadlineNanos);
     }
 
     private <Q extends MessageLite> LeaderFixture.Response call(

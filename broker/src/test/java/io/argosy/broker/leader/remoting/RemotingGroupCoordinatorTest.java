@@ -30,7 +30,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Members of a group of classic consumers and their locks, on a clock that stands still. */
+/** The members and queue locks of a remoting consumer group, with a manual clock. */
 final class RemotingGroupCoordinatorTest {
 
     private static final Duration ONE_MILLI = Duration.ofMillis(1);
@@ -65,17 +65,15 @@ final class RemotingGroupCoordinatorTest {
     }
 
     private LeaderFixture.Response watch(String member, String... known) {
-        return call(
-                WatchMembersRequest.parser(),
-                RemotingRpcMethods.watchMembers(members),
-                WatchMembersRequest.newBuilder()
-                        .setGroup(resource("g"))
-                        .setMember(member)
-                        .setConnection(member)
-                        .addAllKnown(List.of(known))
-                        .addTopics(resource("t"))
-                        .setWaitMillis(20_000)
-                        .build());
+        var request = WatchMembersRequest.newBuilder()
+                .setGroup(resource("g"))
+                .setMember(member)
+                .setConnection(member)
+                .addAllKnown(List.of(known))
+                .addTopics(resource("t"))
+                .setWaitMillis(20_000)
+                .build();
+        return call(WatchMembersRequest.parser(), RemotingRpcMethods.watchMembers(members), request);
     }
 
     private static List<String> memberIds(LeaderFixture.Response response) throws InvalidProtocolBufferException {
@@ -176,32 +174,28 @@ final class RemotingGroupCoordinatorTest {
 
     private List<Integer> lock(String member, String topic, int queueId, boolean unlock)
             throws InvalidProtocolBufferException {
-        LeaderFixture.Response response = call(
-                LockQueuesRequest.parser(),
-                RemotingRpcMethods.lockQueues(locks),
-                LockQueuesRequest.newBuilder()
-                        .setGroup(resource("g"))
-                        .setMember(member)
-                        .setUnlock(unlock)
-                        .addQueues(ClassicQueue.newBuilder()
-                                .setTopic(resource(topic))
-                                .setQueueId(queueId))
-                        .build());
+        var request = LockQueuesRequest.newBuilder()
+                .setGroup(resource("g"))
+                .setMember(member)
+                .setUnlock(unlock)
+                .addQueues(ClassicQueue.newBuilder().setTopic(resource(topic)).setQueueId(queueId))
+                .build();
+        LeaderFixture.Response response =
+                call(LockQueuesRequest.parser(), RemotingRpcMethods.lockQueues(locks), request);
         return LockQueuesResponse.parseFrom(response.bytes().get(0)).getLockedList();
     }
 
     /** Returns whether the call is waiting or was answered with a member list. */
     private boolean isAccepted(String group, String member, int waitMillis) throws InvalidProtocolBufferException {
-        LeaderFixture.Response response = call(
-                WatchMembersRequest.parser(),
-                RemotingRpcMethods.watchMembers(members),
-                WatchMembersRequest.newBuilder()
-                        .setGroup(resource(group))
-                        .setMember(member)
-                        .setConnection("connection")
-                        .addKnown(member)
-                        .setWaitMillis(waitMillis)
-                        .build());
+        var request = WatchMembersRequest.newBuilder()
+                .setGroup(resource(group))
+                .setMember(member)
+                .setConnection("connection")
+                .addKnown(member)
+                .setWaitMillis(waitMillis)
+                .build();
+        LeaderFixture.Response response =
+                call(WatchMembersRequest.parser(), RemotingRpcMethods.watchMembers(members), request);
         return !response.completed
                 || WatchMembersResponse.parseFrom(response.bytes().get(0))
                                 .getStatus()

@@ -254,7 +254,7 @@ class ClientRegistryTest {
         assertThat(clients.alive("c1")).isTrue();
     }
 
-    /** The registry of a leader that hears of clients by reports. */
+    /** The registry of a leader that learns of clients from reports. */
     private final class Leader {
         private final LeaderMemoryBudget.Account memory;
         private final ClientRegistry leaderRegistry;
@@ -312,20 +312,11 @@ class ClientRegistryTest {
         subscribe("bad", 2, "a > 5 b = ");
         leader.deliverReport(true);
 
+        String error = "expected AND, OR or the end, found 'b', at character 7";
         assertThat(leader.leaderRegistry.invalidFilters("g"))
                 .containsExactly(
-                        new InvalidFilter(
-                                "bad",
-                                "t1",
-                                true,
-                                "a > 5 b = 1",
-                                "expected AND, OR or the end, found 'b', at character 7"),
-                        new InvalidFilter(
-                                "bad",
-                                "t2",
-                                true,
-                                "a > 5 b = 2",
-                                "expected AND, OR or the end, found 'b', at character 7"));
+                        new InvalidFilter("bad", "t1", true, "a > 5 b = 1", error),
+                        new InvalidFilter("bad", "t2", true, "a > 5 b = 2", error));
         assertThat(leader.leaderRegistry.invalidFilters("other")).isEmpty();
 
         subscribe("many", 2 * ClientRegistry.INVALID_FILTERS_MAX, "NULL = ");
@@ -497,7 +488,7 @@ class ClientRegistryTest {
         assertThat(singleClient(clients).departure()).isEqualTo(ClientDescription.DepartureKind.NONE);
     }
 
-    /** Only a leader hears of clients that went on elsewhere. */
+    /** Only a leader learns that clients have moved to other replicas. */
     @Test
     void newLeaderDoesNotReportRemoteClientsAsTimedOut() {
         clients.onActivity("c1", ClientKind.PUSH_CONSUMER, "g1");

@@ -2,6 +2,7 @@ package io.argosy.broker.leader.share;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.TestProtos.assertOk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -31,7 +32,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The call as the leader answers it, over real topics and a clock that stands still. */
+/** Queue assignment at the leader, with real topics and a manual clock. */
 final class QueueAssignmentCoordinatorTest {
 
     private static final Duration ONE_MILLI = Duration.ofMillis(1);
@@ -90,7 +91,7 @@ final class QueueAssignmentCoordinatorTest {
     }
 
     private static List<Integer> queues(LeaderFixture.Response response) {
-        assertThat(response(response).getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(response(response).getStatus());
         return response(response).getQueuesList();
     }
 

@@ -1,15 +1,16 @@
 package io.argosy.broker.leader.timer;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.api.ErrorCode.MESSAGE_PROPERTIES_TOO_LARGE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.BatchWrites;
 import io.argosy.broker.LeaderFixture;
 import io.argosy.broker.LeaderFixture.Response;
+import io.argosy.broker.TestProtos;
 import io.argosy.broker.api.BrokerError;
 import io.argosy.broker.api.CallContext;
 import io.argosy.broker.api.ErrorCode;
@@ -109,17 +110,14 @@ class CompactPendingMessagesTest {
             work.remove().run();
         }
         assertThat(response.bytes()).hasSize(1);
-        try {
-            return EndTransactionsResponse.parseFrom(response.bytes().get(0));
-        } catch (InvalidProtocolBufferException e) {
-            throw new AssertionError(e);
-        }
+        return TestProtos.parse(
+                EndTransactionsResponse.parser(), response.bytes().get(0));
     }
 
     /** Returns the numbers of those that fail. */
     private List<Integer> end(EndTransactionsRequest.Builder request) {
         EndTransactionsResponse response = endTransactions(request);
-        assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(response.getStatus());
         assertThat(response.getResultsList()).isEmpty();
         assertThat(response.getFailuresList())
                 .allMatch(failed -> failed.getStatus().getCode() == Code.INVALID_TRANSACTION_ID);
@@ -127,11 +125,7 @@ class CompactPendingMessagesTest {
     }
 
     private static Message parsed(ByteBuffer bytes) {
-        try {
-            return Message.parseFrom(bytes);
-        } catch (InvalidProtocolBufferException e) {
-            throw new AssertionError(e);
-        }
+        return TestProtos.parse(Message.parser(), bytes);
     }
 
     private List<Message> delivered() {
@@ -246,7 +240,7 @@ class CompactPendingMessagesTest {
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(36);
     }
 
-    /** Questions to producers, lists of operators and what outlives the log are made of this. */
+    /** Transaction checks, listings and copies that outlive the log all use this form. */
     @Test
     void batchedMessageLooksLikeAnUnbatchedOne() {
         long due = leader.nowMillis.get() + 60_000;
@@ -301,7 +295,7 @@ class CompactPendingMessagesTest {
         EndTransactionsResponse response =
                 endTransactions(request(ticketRange(readable, 2, true), ticketRange(lost, 2, true)));
 
-        assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(response.getStatus());
         assertThat(response.getFailuresList())
                 .extracting(FailedEnd::getNumber, failed -> failed.getStatus().getCode())
                 .containsExactly(tuple(2, Code.TOO_MANY_REQUESTS), tuple(3, Code.TOO_MANY_REQUESTS));

@@ -2,11 +2,14 @@ package io.argosy.broker.leader.timer;
 
 import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
 import static io.argosy.broker.BrokerFixtures.anonymousContext;
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.parse;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
 import static io.argosy.broker.TestProtos.sendRequest;
 import static io.argosy.broker.TestProtos.textMessage;
+import static io.argosy.proto.v2.TransactionResolution.COMMIT;
+import static io.argosy.proto.v2.TransactionResolution.ROLLBACK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -63,6 +66,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,10 +91,9 @@ class DelayedMessagesTest implements LeadershipView {
         return Feature.LEVEL_SUPPORTED;
     }
 
-    private DelayedMessagesTest raiseFeatureLevel() {
+    private void raiseFeatureLevel() {
         leader.commit(new RaiseFeatureLevel(1, level()));
         startScheduler();
-        return this;
     }
 
     /** The time is the clock of {@link LeaderFixture}. */
@@ -169,18 +172,15 @@ class DelayedMessagesTest implements LeadershipView {
     private String sendHalf(Message.Builder message) {
         SendMessageResponse response =
                 leader.send(SendMessageRequest.newBuilder().addMessages(message).build());
-        assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(response.getStatus());
         assertThat(response.getEntries(0).getRecallHandle()).isEmpty();
         return response.getEntries(0).getTransactionId();
     }
 
     private Code endTransaction(String transactionId, TransactionResolution resolution) {
-        return parse(
-                        EndTransactionResponse.parser(),
-                        invokeHandler(
-                                ProducerRpcMethods.endTransaction(transactions()), request(transactionId, resolution)))
-                .getStatus()
-                .getCode();
+        var handler = ProducerRpcMethods.endTransaction(transactions());
+        ByteString response = invokeHandler(handler, request(transactionId, resolution));
+        return parse(EndTransactionResponse.parser(), response).getStatus().getCode();
     }
 
     private EndTransactionProcessor transactions() {
@@ -214,11 +214,11 @@ class DelayedMessagesTest implements LeadershipView {
                 invokeHandler(
                         ProducerRpcMethods.endTransactions(transactions()),
                         EndTransactionsRequest.newBuilder()
-                                .addEnds(request(ids.get(0), TransactionResolution.COMMIT))
-                                .addEnds(request(ids.get(0), TransactionResolution.COMMIT))
-                                .addEnds(request(ids.get(1), TransactionResolution.ROLLBACK))
-                                .addEnds(request("M1", TransactionResolution.COMMIT))
-                                .addEnds(request(ids.get(2), TransactionResolution.COMMIT))
+                                .addEnds(request(ids.get(0), COMMIT))
+                                .addEnds(request(ids.get(0), COMMIT))
+                                .addEnds(request(ids.get(1), ROLLBACK))
+                                .addEnds(request("M1", COMMIT))
+                                .addEnds(request(ids.get(2), COMMIT))
                                 .build()));
 
         assertThat(response.getResultsList())
@@ -237,18 +237,16 @@ class DelayedMessagesTest implements LeadershipView {
                 new RecallHandle("g1", open.topicId() + 1, open.dueMillis(), open.ticket(), "b"));
 
         for (RecallHandle other : others) {
-            assertThat(endTransaction(other.encode(), TransactionResolution.COMMIT))
-                    .isEqualTo(Code.INVALID_TRANSACTION_ID);
-            assertThat(endTransaction(other.encode(), TransactionResolution.ROLLBACK))
-                    .isEqualTo(Code.INVALID_TRANSACTION_ID);
+            assertThat(endTransaction(other.encode(), COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+            assertThat(endTransaction(other.encode(), ROLLBACK)).isEqualTo(Code.INVALID_TRANSACTION_ID);
         }
 
         assertThat(deliveredIds()).isEmpty();
-        assertThat(endTransaction(open.encode(), TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(endTransaction(open.encode(), COMMIT)).isEqualTo(Code.OK);
         assertThat(deliveredIds()).containsExactly("a");
     }
 
-    /** Those that come while two rounds are under way share an entry, and nothing is delivered twice. */
+    /** Requests that arrive while two rounds are in flight share an entry, and nothing is delivered twice. */
     @Test
     void concurrentTransactionEndsShareLogEntries() {
         raiseFeatureLevel();
@@ -289,26 +287,26 @@ class DelayedMessagesTest implements LeadershipView {
         failOver();
         assertThat(deliveredIds()).isEmpty();
 
-        assertThat(endTransaction(committed, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
-        assertThat(endTransaction(rolledBack, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
+        assertThat(endTransaction(committed, COMMIT)).isEqualTo(Code.OK);
+        assertThat(endTransaction(rolledBack, ROLLBACK)).isEqualTo(Code.OK);
         assertThat(endTransaction(open, TransactionResolution.TRANSACTION_RESOLUTION_UNSPECIFIED))
                 .isEqualTo(Code.OK);
         failOver();
-        assertThat(endTransaction(committed, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
-        assertThat(endTransaction(committed, TransactionResolution.ROLLBACK)).isEqualTo(Code.INVALID_TRANSACTION_ID);
-        assertThat(endTransaction(rolledBack, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
-        assertThat(endTransaction(rolledBack, TransactionResolution.COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
-        assertThat(endTransaction("M1", TransactionResolution.COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+        assertThat(endTransaction(committed, COMMIT)).isEqualTo(Code.OK);
+        assertThat(endTransaction(committed, ROLLBACK)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+        assertThat(endTransaction(rolledBack, ROLLBACK)).isEqualTo(Code.OK);
+        assertThat(endTransaction(rolledBack, COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
+        assertThat(endTransaction("M1", COMMIT)).isEqualTo(Code.INVALID_TRANSACTION_ID);
 
         assertThat(deliveredIds()).containsExactly("committed");
         assertThat(leader.pendingTable.totals().messages()).isEqualTo(1);
         advanceTime(Duration.ofHours(25).toMillis());
         assertThat(leader.pendingTable.nextDueTime(0)).isEmpty();
-        assertThat(endTransaction(open, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(endTransaction(open, COMMIT)).isEqualTo(Code.OK);
         assertThat(deliveredIds()).containsExactlyInAnyOrder("committed", "open");
     }
 
-    /** Its producer gives a transaction up when it hears that there is none. */
+    /** A producer abandons a transaction that is reported as unknown. */
     @Test
     void newLeaderChecksAgainBeforeItReportsAnUnknownTransaction() {
         raiseFeatureLevel();
@@ -353,7 +351,7 @@ class DelayedMessagesTest implements LeadershipView {
         return questions;
     }
 
-    /** A replica with producers of these topics, which got the questions of these numbers. */
+    /** The report of a replica that has producers of these topics, and has delivered the checks of these tickets. */
     private static ClientReport.Builder report(List<String> topics, List<Long> asked) {
         return ClientReport.newBuilder()
                 .setTellsAsked(true)
@@ -421,7 +419,7 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(asked.get(1) - asked.get(0))
                 .isBetween(TransactionCheckScheduler.INTERVAL_MILLIS, TransactionCheckScheduler.INTERVAL_MILLIS + 1000);
         assertThat(memory.of(Category.PRODUCER_QUESTIONS).bytes()).isZero();
-        assertThat(endTransaction(id, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(endTransaction(id, COMMIT)).isEqualTo(Code.OK);
     }
 
     private static Message.Builder halfWithImmunity(String id, String seconds) {
@@ -487,7 +485,7 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(dueChecks(checks, report(List.of("bills"), List.of()))).isEmpty();
         assertThat(memory.of(Category.PRODUCER_QUESTIONS).bytes()).isPositive();
 
-        assertThat(endTransaction(id, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(endTransaction(id, COMMIT)).isEqualTo(Code.OK);
         advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS);
 
         assertThat(dueChecks(checks, report(List.of("bills"), List.of()))).isEmpty();
@@ -503,7 +501,7 @@ class DelayedMessagesTest implements LeadershipView {
         for (int i = 0; i < count; i++) {
             many.addMessages(halfWithImmunity("m" + i, "20"));
         }
-        assertThat(leader.send(many.build()).getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(leader.send(many.build()).getStatus());
         sendHalf(halfMessage("other").setTopic(resource("others")));
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
         List<String> topics = List.of("bills", "others");
@@ -590,8 +588,7 @@ class DelayedMessagesTest implements LeadershipView {
         for (int i = 0; i < 100 && !open.isEmpty(); i++) {
             numbers = tickets(dueChecks(checks, report(List.of("bills"), numbers)));
             assertThat(numbers).hasSizeLessThanOrEqualTo(10);
-            numbers.forEach(
-                    ticket -> endTransaction(String.valueOf(open.remove(ticket)), TransactionResolution.COMMIT));
+            numbers.forEach(ticket -> endTransaction(String.valueOf(open.remove(ticket)), COMMIT));
             advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS);
         }
 
@@ -678,21 +675,19 @@ class DelayedMessagesTest implements LeadershipView {
         }
         long dueMillis = leader.nowMillis.get() + 4000;
 
-        assertThat(UpcomingDelayedMessages.of(leader.pendingTable, message -> true, PendingMessage::ticket, 2, 3)
-                        .messages())
-                .hasSize(2);
-        assertThat(UpcomingDelayedMessages.of(
-                        leader.pendingTable, message -> message.topicId() == 1, PendingMessage::ticket, 10, 5))
-                .satisfies(all -> assertThat(all.messages()).hasSize(5))
-                .satisfies(all -> assertThat(all.scanEndMillis()).isEmpty());
-        assertThat(UpcomingDelayedMessages.of(
-                        leader.pendingTable, message -> message.topicId() == 1, PendingMessage::ticket, 10, 3))
-                .satisfies(some -> assertThat(some.messages()).hasSize(3))
-                .satisfies(some -> assertThat(some.scanEndMillis()).hasValue(dueMillis));
-        assertThat(UpcomingDelayedMessages.of(
-                                leader.pendingTable, message -> message.topicId() == 2, PendingMessage::ticket, 10, 3)
-                        .messages())
+        assertThat(upcoming(message -> true, 2, 3).messages()).hasSize(2);
+        var all = upcoming(message -> message.topicId() == 1, 10, 5);
+        assertThat(all.messages()).hasSize(5);
+        assertThat(all.scanEndMillis()).isEmpty();
+        var some = upcoming(message -> message.topicId() == 1, 10, 3);
+        assertThat(some.messages()).hasSize(3);
+        assertThat(some.scanEndMillis()).hasValue(dueMillis);
+        assertThat(upcoming(message -> message.topicId() == 2, 10, 3).messages())
                 .isEmpty();
+    }
+
+    private UpcomingDelayedMessages<Long> upcoming(Predicate<PendingMessage> filter, int limit, int scanLimit) {
+        return UpcomingDelayedMessages.of(leader.pendingTable, filter, PendingMessage::ticket, limit, scanLimit);
     }
 
     private SendMessageResponse send(String id, long delayMillis) {
@@ -709,49 +704,31 @@ class DelayedMessagesTest implements LeadershipView {
 
     private String handle(String id, long delayMillis) {
         SendMessageResponse response = send(id, delayMillis);
-        assertThat(response.getStatus().getCode())
-                .as(response.getStatus().getMessage())
-                .isEqualTo(Code.OK);
+        assertOk(response.getStatus());
         return response.getEntries(0).getRecallHandle();
     }
 
     private RecallMessageResponse recall(String handle) {
-        Response response = new Response();
         DelayedMessageRecaller call = new DelayedMessageRecaller(
                 leader.proposer,
                 new TopicAccessChecker(leader.topics, ALLOW_ALL),
                 new DelayedMessageAdmission(
                         "g1", leader.features, leader.pendingTable, () -> true, any -> Optional.empty()),
                 leader.clock);
-        LeaderRpcHandler.parsing(RecallMessageRequest.parser(), ProducerRpcMethods.recallMessage(call))
-                .handle(
-                        anonymousContext("c", "JAVA", "5", "", "grpc-java", 0),
-                        RecallMessageRequest.newBuilder()
-                                .setTopic(resource("bills"))
-                                .setRecallHandle(handle)
-                                .build()
-                                .toByteString(),
-                        response);
-        try {
-            return RecallMessageResponse.parseFrom(response.bytes().get(0));
-        } catch (InvalidProtocolBufferException e) {
-            throw new AssertionError(e);
-        }
+        var request =
+                RecallMessageRequest.newBuilder().setTopic(resource("bills")).setRecallHandle(handle);
+        ByteString response = invokeHandler(ProducerRpcMethods.recallMessage(call), request.build());
+        return parse(RecallMessageResponse.parser(), response);
     }
 
     private List<String> deliveredIds() {
         List<String> ids = new ArrayList<>();
         for (int queueId = 0; queueId < 8; queueId++) {
             for (StoredMessage stored : leader.messages(1, queueId)) {
-                try {
-                    Message message = Message.parseFrom(stored.bytes());
-                    ids.add(message.getSystemProperties().getMessageId());
-                    assertThat(message.getBody().toStringUtf8())
-                            .isEqualTo(
-                                    "body of " + message.getSystemProperties().getMessageId());
-                } catch (InvalidProtocolBufferException e) {
-                    throw new AssertionError(e);
-                }
+                Message message = parse(Message.parser(), stored.bytes());
+                String id = message.getSystemProperties().getMessageId();
+                ids.add(id);
+                assertThat(message.getBody().toStringUtf8()).isEqualTo("body of " + id);
             }
         }
         return ids;
@@ -847,7 +824,7 @@ class DelayedMessagesTest implements LeadershipView {
         assertThat(recall(early).getStatus().getMessage()).contains("was delivered then");
         assertThat(recall(late).getMessageId()).isEqualTo("late");
         failOver();
-        assertThat(recall(late).getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(recall(late).getStatus());
         assertThat(recall("bm9uc2Vuc2U").getStatus().getCode()).isEqualTo(Code.BAD_REQUEST);
         advanceTime(3_700_000);
         assertThat(deliveredIds()).containsExactly("early");
@@ -891,7 +868,7 @@ class DelayedMessagesTest implements LeadershipView {
         leader.nowMillis.addAndGet(Duration.ofDays(2).toMillis());
         advanceTime(2000);
 
-        assertThat(endTransaction(id, TransactionResolution.ROLLBACK)).isEqualTo(Code.OK);
+        assertThat(endTransaction(id, ROLLBACK)).isEqualTo(Code.OK);
         advanceTime(2000);
 
         assertThat(leader.pendingTable.nextDueTime(0)).isEmpty();
@@ -911,18 +888,18 @@ class DelayedMessagesTest implements LeadershipView {
         ClientReport.Builder report = ClientReport.newBuilder();
 
         advanceTime(TransactionCheckScheduler.FIRST_CHECK_MILLIS);
-        assertThat(endTransaction(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(endTransaction(transaction, COMMIT)).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(dueChecks(checks, report)).isEmpty();
         assertThat(deliveredIds()).containsExactly("c");
 
         leader.raft.makeUnreadableUpTo(0);
         advanceTime(TransactionCheckScheduler.INTERVAL_MILLIS);
         assertThat(dueChecks(checks, report)).hasSize(1);
-        assertThat(endTransaction(transaction, TransactionResolution.COMMIT)).isEqualTo(Code.OK);
+        assertThat(endTransaction(transaction, COMMIT)).isEqualTo(Code.OK);
         assertThat(deliveredIds()).containsExactlyInAnyOrder("a", "b", "c");
     }
 
-    /** More than one look takes, and more than may be under way. */
+    /** There are more of them than one scan reads, and than may be in flight. */
     @Test
     void unreadableMessagesBlockNeitherDeliveriesNorChecks() {
         raiseFeatureLevel();

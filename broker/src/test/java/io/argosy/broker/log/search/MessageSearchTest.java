@@ -1,5 +1,6 @@
 package io.argosy.broker.log.search;
 
+import static io.argosy.broker.TestProtos.parse;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.resource;
 import static io.argosy.broker.TestProtos.sendRequest;
@@ -192,20 +193,10 @@ class MessageSearchTest {
                     List.of(key),
                     Map.of());
         }
-        byte[] batch = builder.seal(new HeaderFields(
-                        queueId,
-                        7,
-                        first + 1,
-                        1_700_000_000_000L,
-                        MessageIdFormatter.seconds(1_700_000_000_000L),
-                        first))
-                .toByteBuffer()
-                .array();
-        CompactBatch.stampHeader(
-                batch,
-                0,
-                leader.nowMillis.get(),
-                leader.topics.topic(topic).orElseThrow().topicId());
+        long bornMillis = 1_700_000_000_000L;
+        var header = new HeaderFields(queueId, 7, first + 1, bornMillis, MessageIdFormatter.seconds(bornMillis), first);
+        byte[] batch = builder.seal(header).toByteBuffer().array();
+        CompactBatch.stampHeader(batch, 0, leader.nowMillis.get(), topicId(topic));
         return CompactBatch.of(ByteBuffer.wrap(batch));
     }
 
@@ -215,11 +206,7 @@ class MessageSearchTest {
     }
 
     private static String idOf(MessageSearchHit message) {
-        try {
-            return Message.parseFrom(message.bytes()).getSystemProperties().getMessageId();
-        } catch (IOException e) {
-            throw new AssertionError(e);
-        }
+        return parse(Message.parser(), message.bytes()).getSystemProperties().getMessageId();
     }
 
     private List<String> searchAllPages(String topic, String key, boolean newestFirst, int limit) {
@@ -252,9 +239,7 @@ class MessageSearchTest {
                 .toList();
 
         assertThat(searchAllPages("orders", "k", false, limit)).isEqualTo(expected);
-        List<String> newestFirst = searchAllPages("orders", "k", true, limit);
-        Collections.reverse(newestFirst);
-        assertThat(newestFirst).isEqualTo(expected);
+        assertThat(searchAllPages("orders", "k", true, limit)).isEqualTo(reversed(expected));
         assertThat(searchAllPages("orders", "", false, limit)).hasSize(9);
         MessageSearchQuery byId =
                 new MessageSearchQuery(id(7), Set.of(), "", MessageFilter.ALL, 0, Long.MAX_VALUE, false, limit, "");
@@ -291,7 +276,7 @@ class MessageSearchTest {
             } else {
                 send(topic, number, keys.get(0));
                 if (random.nextInt(5) == 0) {
-                    send(topic, number, keys.get(0)); // Its client did not hear the answer.
+                    send(topic, number, keys.get(0)); // A retry after a lost response.
                 }
             }
             for (String key : keys) {
@@ -421,7 +406,7 @@ class MessageSearchTest {
         assertThat(search().find(queryById(id)).messages())
                 .extracting(MessageSearchTest::idOf)
                 .containsExactly(id);
-        assertThat(history(id).events()).extracting(MessageHistory.Event::type).containsExactly(EventType.STORED);
+        assertThat(eventTypes(id)).containsExactly(EventType.STORED);
     }
 
     private static MessageSearchQuery queryById(String id) {
@@ -436,39 +421,23 @@ class MessageSearchTest {
         send("orders", 0x11, "b");
         leader.nowMillis.addAndGet(60_000);
         send("orders", 0x12, "c");
-        int topicId = leader.topics.topic("orders").orElseThrow().topicId();
-
-        assertThat(search().find(new MessageSearchQuery(
-                                "", Set.of(topicId), "", MessageFilter.ALL, from, from + 1, true, 9, ""))
-                        .messages())
-                .extracting(MessageSearchTest::idOf)
-                .containsExactly(id(0x11));
-        assertThat(search().find(new MessageSearchQuery(
-                                "",
-                                Set.of(topicId),
-                                "",
-                                MessageFilter.ofSql("number = '0012'"),
-                                0,
-                                Long.MAX_VALUE,
-                                false,
-                                9,
-                                ""))
-                        .messages())
-                .extracting(MessageSearchTest::idOf)
+        assertThat(findOrders("", MessageFilter.ALL, from, from + 1, true)).containsExactly(id(0x11));
+        assertThat(findOrders("", MessageFilter.ofSql("number = '0012'"), 0, Long.MAX_VALUE, false))
                 .containsExactly(id(0x12));
+    }
+
+    private Stream<String> findOrders(String key, MessageFilter filter, long from, long to, boolean newestFirst) {
+        var query = new MessageSearchQuery("", Set.of(topicId("orders")), key, filter, from, to, newestFirst, 9, "");
+        return search().find(query).messages().stream().map(MessageSearchTest::idOf);
     }
 
     @Test
     void keySearchAcceptsAnEndTimeInTheFuture() {
         send("orders", 0x10, "4711");
-        int topicId = leader.topics.topic("orders").orElseThrow().topicId();
         long later = leader.nowMillis.get() + 1000;
 
         for (boolean newestFirst : List.of(true, false)) {
-            assertThat(search().find(new MessageSearchQuery(
-                                    "", Set.of(topicId), "4711", MessageFilter.ALL, 0, later, newestFirst, 9, ""))
-                            .messages())
-                    .extracting(MessageSearchTest::idOf)
+            assertThat(findOrders("4711", MessageFilter.ALL, 0, later, newestFirst))
                     .containsExactly(id(0x10));
         }
     }
@@ -478,11 +447,8 @@ class MessageSearchTest {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("orders", 1, "4711");
         send("orders", 1, "4711");
-        int topicId = leader.topics.topic("orders").orElseThrow().topicId();
-        int queueId = search().find(queryById(id(1))).messages().get(0).queueId();
-        GroupQueueKey billing = new GroupQueueKey("billing", topicId, queueId);
-        GroupQueueKey audit = new GroupQueueKey("audit", topicId, queueId);
-        consume(billing, new ProgressChange.Opened(0));
+        GroupQueueKey billing = openQueue();
+        GroupQueueKey audit = new GroupQueueKey("audit", topicId("orders"), billing.queueId());
         consume(audit, new ProgressChange.Opened(0));
         long now = leader.nowMillis.get();
         consume(billing, new ProgressChange.Leased(0, 1, new Lease(1, now + 1000, 5, "c1", 0, true)));
@@ -518,7 +484,7 @@ class MessageSearchTest {
         return queue;
     }
 
-    /** Nothing but the hand-out proves it: this replica started later. */
+    /** This replica started later, so only the delivery proves the commit. */
     @ParameterizedTest
     @CsvSource({"30, true", "1500000, false", "-30, false"})
     void lateCommitEvidenceIsNotUsedAsTheCommitTime(long afterMillis, boolean known) {
@@ -574,6 +540,10 @@ class MessageSearchTest {
                 .history(id, "");
     }
 
+    private Stream<EventType> eventTypes(String id) {
+        return history(id).events().stream().map(MessageHistory.Event::type);
+    }
+
     private void consume(GroupQueueKey queue, ProgressChange... changes) {
         leader.commit(new UpdateConsumerProgress(
                 leader.nowMillis.get(),
@@ -604,21 +574,13 @@ class MessageSearchTest {
                         .build()
                         .toByteArray())
                 .toList();
-        PublishBatch.Builder batch = new PublishBatch.Builder(
-                topicId("bills"),
-                0,
-                now,
-                new PublishBatch.ClientHash(1, 2),
-                numbers.length,
-                messages.get(0).length * numbers.length);
+        int bytes = messages.get(0).length * numbers.length;
+        var client = new PublishBatch.ClientHash(1, 2);
+        var batch = new PublishBatch.Builder(topicId("bills"), 0, now, client, numbers.length, bytes);
         messages.forEach(message -> batch.add(ByteBuffer.wrap(message), 0, message.length, 0));
-        PublishOutcome outcome = at.commit(
-                new StorePendingMessages(
-                        now,
-                        Collections.nCopies(numbers.length, new PendingReleaseCondition.Commit()),
-                        batch.build(),
-                        ""),
-                PublishOutcome.class);
+        var command = new StorePendingMessages(
+                now, Collections.nCopies(numbers.length, new PendingReleaseCondition.Commit()), batch.build(), "");
+        PublishOutcome outcome = at.commit(command, PublishOutcome.class);
         return IntStream.range(0, numbers.length).mapToObj(outcome::offset).toList();
     }
 
@@ -632,12 +594,8 @@ class MessageSearchTest {
         leader.commit(new CancelPendingMessage(leader.nowMillis.get(), tickets.get(2), topicId("bills")));
 
         assertThat(searchAllPages("bills", "half", false, 9)).containsExactly(id(1), id(4), id(2), id(5));
-        assertThat(history(id(2)).events())
-                .extracting(MessageHistory.Event::type)
-                .containsExactly(EventType.WAITS_FOR_COMMIT);
-        assertThat(history(id(3)).events())
-                .extracting(MessageHistory.Event::type)
-                .containsExactly(EventType.WAITS_FOR_COMMIT, EventType.WITHDRAWN);
+        assertThat(eventTypes(id(2))).containsExactly(EventType.WAITS_FOR_COMMIT);
+        assertThat(eventTypes(id(3))).containsExactly(EventType.WAITS_FOR_COMMIT, EventType.WITHDRAWN);
         leader.machine.flush();
         assertThat(storePending(new LeaderFixture(leader.store, leader.raft.entries()), 1, 2, 3, 4, 5))
                 .as("after a restart")
@@ -661,9 +619,7 @@ class MessageSearchTest {
         }
         awaitIndex();
 
-        assertThat(history(batch.messageId(1)).events())
-                .extracting(MessageHistory.Event::type)
-                .containsExactly(EventType.WAITS_FOR_COMMIT, EventType.WITHDRAWN);
+        assertThat(eventTypes(batch.messageId(1))).containsExactly(EventType.WAITS_FOR_COMMIT, EventType.WITHDRAWN);
         assertThat(history(batch.messageId(2)).events())
                 .extracting(MessageHistory.Event::type, MessageHistory.Event::millis)
                 .containsExactly(tuple(EventType.WAITS_FOR_COMMIT, now), tuple(EventType.COMMITTED, now + 5));
@@ -704,17 +660,9 @@ class MessageSearchTest {
     }
 
     private void sendDelayed(int number, int days) {
-        Timestamp due = Timestamp.newBuilder()
-                .setSeconds(leader.nowMillis.get() / 1000 + 86_400L * days)
-                .build();
-        assertThat(send(
-                        "orders",
-                        id(number),
-                        "later",
-                        SystemProperties.newBuilder()
-                                .setMessageType(MessageType.DELAY)
-                                .setDeliveryTimestamp(due)))
-                .isEqualTo(Code.OK);
+        var delayed = SystemProperties.newBuilder().setMessageType(MessageType.DELAY);
+        delayed.getDeliveryTimestampBuilder().setSeconds(leader.nowMillis.get() / 1000 + 86_400L * days);
+        assertThat(send("orders", id(number), "later", delayed)).isEqualTo(Code.OK);
     }
 
     /** The log ends with the entry that moves all that waits into the state. */
@@ -771,9 +719,7 @@ class MessageSearchTest {
             assertThat(searchAllPages("orders", "later", false, limit)).containsExactly(id(0), id(1), id(2), id(3));
             assertThat(searchAllPages("orders", "later", true, limit)).containsExactly(id(3), id(2), id(1), id(0));
         }
-        assertThat(history(id(2)).events())
-                .extracting(MessageHistory.Event::type)
-                .containsExactly(EventType.WAITS_FOR_TIME);
+        assertThat(eventTypes(id(2))).containsExactly(EventType.WAITS_FOR_TIME);
         assertThat(search().find(queryById(id(9))).messages()).isEmpty();
     }
 
@@ -877,18 +823,14 @@ class MessageSearchTest {
         assertThat(index.commitTimeOf(before)).isEmpty();
     }
 
-    /**
-     * What was refused when it was applied, and what the group did before it went back, did not happen for the group.
-     */
+    /** Commands that the applier rejected, and outcomes from before a backward seek, do not count. */
     @Test
     void messageHistoryHasOnlyEffectiveEvents() {
         leader.commit(new RaiseFeatureLevel(1, Feature.LEVEL_SUPPORTED));
         send("letters", 9, "k");
         send("orders", 1, "4711");
-        int topicId = leader.topics.topic("orders").orElseThrow().topicId();
-        int queueId = search().find(queryById(id(1))).messages().get(0).queueId();
-        GroupQueueKey billing = new GroupQueueKey("billing", topicId, queueId);
-        consume(billing, new ProgressChange.Opened(0));
+        int topicId = topicId("orders");
+        GroupQueueKey billing = openQueue();
         long now = leader.nowMillis.get();
         Lease lease = new Lease(1, now + 1000, 5, "c1", 0, true);
 
@@ -899,14 +841,10 @@ class MessageSearchTest {
 
         consume(billing, new ProgressChange.Leased(0, 1, lease));
         assertThat(moveToDlq(billing, 6)).isEqualTo(ConditionalEnqueueApplier.Outcome.NO_CAUSE);
-        assertThat(history(id(1)).events())
-                .extracting(MessageHistory.Event::type)
-                .containsExactly(EventType.STORED, EventType.TAKEN);
+        assertThat(eventTypes(id(1))).containsExactly(EventType.STORED, EventType.TAKEN);
 
         assertThat(moveToDlq(billing, 5)).isEqualTo(ConditionalEnqueueApplier.Outcome.DONE);
-        assertThat(history(id(1)).events())
-                .extracting(MessageHistory.Event::type)
-                .endsWith(EventType.DEAD_LETTER);
+        assertThat(eventTypes(id(1))).endsWith(EventType.DEAD_LETTER);
         assertThat(stateIn(topicId)).isEqualTo(MessageHistory.DeliveryState.DEAD_LETTER);
 
         consume(billing, new ProgressChange.OffsetReset(0, 6));
@@ -934,9 +872,7 @@ class MessageSearchTest {
         // As where messages come in order.
         consume(billing, new ProgressChange.OffsetReset(0, 7), new ProgressChange.Acked(0, 1));
 
-        assertThat(history(id(1)).events())
-                .extracting(MessageHistory.Event::type)
-                .containsExactly(EventType.STORED, EventType.TAKEN, EventType.ACKNOWLEDGED);
+        assertThat(eventTypes(id(1))).containsExactly(EventType.STORED, EventType.TAKEN, EventType.ACKNOWLEDGED);
         assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::state)
                 .containsExactly(MessageHistory.DeliveryState.UNREAD, MessageHistory.DeliveryState.DONE);
@@ -946,8 +882,7 @@ class MessageSearchTest {
         consume(billing, new ProgressChange.Skipped(0), new ProgressChange.Acked(0, 1));
         consume(billing, new ProgressChange.OffsetReset(1, 9));
 
-        assertThat(history(id(1)).events())
-                .extracting(MessageHistory.Event::type)
+        assertThat(eventTypes(id(1)))
                 .endsWith(EventType.ACKNOWLEDGED, EventType.WENT_BACK, EventType.TAKEN, EventType.PASSED_OVER);
         assertThat(history(id(1)).groupStatuses())
                 .extracting(MessageHistory.GroupStatus::state)
@@ -975,12 +910,8 @@ class MessageSearchTest {
         }
         leader.raft.trim(last);
 
-        assertThat(history(id(1)).events())
-                .extracting(MessageHistory.Event::type)
-                .containsExactly(EventType.COMMITTED);
-        assertThat(history(id(2)).events())
-                .extracting(MessageHistory.Event::type)
-                .containsExactly(EventType.CAME_DUE);
+        assertThat(eventTypes(id(1))).containsExactly(EventType.COMMITTED);
+        assertThat(eventTypes(id(2))).containsExactly(EventType.CAME_DUE);
     }
 
     private PublishBatch batch(int topicId, ByteBuffer message) {
@@ -1001,14 +932,9 @@ class MessageSearchTest {
     /** Moves the group's first message to the topic "letters". */
     private ConditionalEnqueueApplier.Outcome moveToDlq(GroupQueueKey queue, long nonce) {
         ByteBuffer message = search().find(queryById(id(1))).messages().get(0).bytes();
-        PublishBatch deadLetter =
-                batch(leader.topics.topic("letters").orElseThrow().topicId(), message);
-        return leader.commit(
-                new ConditionalEnqueue(
-                        leader.nowMillis.get(),
-                        new ConditionalEnqueue.LeasedMessage(queue.group(), queue.topicId(), queue.queueId(), 0, nonce),
-                        deadLetter),
-                ConditionalEnqueueApplier.Outcome.class);
+        var leased = new ConditionalEnqueue.LeasedMessage(queue.group(), queue.topicId(), queue.queueId(), 0, nonce);
+        var move = new ConditionalEnqueue(leader.nowMillis.get(), leased, batch(topicId("letters"), message));
+        return leader.commit(move, ConditionalEnqueueApplier.Outcome.class);
     }
 
     /** Older programs named files so where the language of the system has Persian digits. */

@@ -28,10 +28,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/**
- * What operators' calls look at, of a broker without topics and groups: notes the threads on which parts of it are
- * called.
- */
+/** The dependencies of admin RPCs for an empty broker. Records the threads that call them. */
 final class AdminDependencyStubs implements AutoCloseable {
 
     static final ClusterSecret SECRET = ClusterSecret.of("a secret for these tests".getBytes(StandardCharsets.UTF_8));
@@ -50,6 +47,8 @@ final class AdminDependencyStubs implements AutoCloseable {
         leader = new SingleNodeLeader(ALLOW_ALL, directory);
         var authorizer = new ClientAuthorizer(SECRET, CLOCK, () -> 0);
         var quotas = new UserQuotaRegistry((user, quota) -> new QuotaMeter.Counts(() -> {}, () -> {}), () -> 0);
+        var creationQuotas = new CreationQuotas(
+                authorizer, quotas, leader.state().topics(), leader.state().progress(), () -> 0);
         dependencies = new AdminDependencies(
                 "g1",
                 recordingProxy(RaftNode.class, Optional.of(leader.raft())),
@@ -60,12 +59,7 @@ final class AdminDependencyStubs implements AutoCloseable {
                 recordingProxy(TransactionCheckProgress.class, Optional.empty()),
                 recordingProxy(AdminDependencies.MessageLookup.class, Optional.empty()),
                 authorizer,
-                new CreationQuotas(
-                        authorizer,
-                        quotas,
-                        leader.state().topics(),
-                        leader.state().progress(),
-                        () -> 0),
+                creationQuotas,
                 SECRET,
                 awaitingRegistration::add,
                 new AdminDependencies.ProcessControls(

@@ -106,14 +106,13 @@ class AuditEventFormatterTest {
 
     @Test
     void auditEventDescribesTheChange() {
-        AuditEventFormatter.AuditText altered = format(
-                        AdminGrpc.getAlterTopicMethod(),
-                        AlterTopicRequest.newBuilder()
-                                .setName("orders")
-                                .setRetentionMillis(7)
-                                .setChangedMillis(9)
-                                .build())
-                .orElseThrow();
+        var alterTopic = AlterTopicRequest.newBuilder()
+                .setName("orders")
+                .setRetentionMillis(7)
+                .setChangedMillis(9)
+                .build();
+        AuditEventFormatter.AuditText altered =
+                format(AdminGrpc.getAlterTopicMethod(), alterTopic).orElseThrow();
 
         assertThat(altered)
                 .isEqualTo(new AuditEventFormatter.AuditText(
@@ -141,12 +140,11 @@ class AuditEventFormatterTest {
                 .addGrants(grant("shop", GrantedAction.GRANTED_ACTION_PUBLISH, "topic:orders"))
                 .build();
 
-        AuditEventFormatter.AuditText changed = format(
-                        AdminGrpc.getReplaceSettingsMethod(),
-                        ReplaceSettingsRequest.newBuilder()
-                                .setTable(SettingsTable.newBuilder().setContent(settings.toByteString()))
-                                .build())
-                .orElseThrow();
+        var request = ReplaceSettingsRequest.newBuilder()
+                .setTable(SettingsTable.newBuilder().setContent(settings.toByteString()))
+                .build();
+        AuditEventFormatter.AuditText changed =
+                format(AdminGrpc.getReplaceSettingsMethod(), request).orElseThrow();
 
         assertThat(changed.details())
                 .containsExactly("access on, create user root, user root is a superuser, user root messages-in 100,"

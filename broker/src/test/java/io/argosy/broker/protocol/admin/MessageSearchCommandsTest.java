@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,7 +10,6 @@ import io.argosy.broker.log.search.MessageHistory;
 import io.argosy.broker.log.search.MessageSearch;
 import io.argosy.broker.log.search.MessageSearchQuery;
 import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.proto.v1.AdminCode;
 import io.argosy.proto.v1.ClusterSettings;
 import io.argosy.proto.v1.FindMessagesRequest;
 import io.argosy.proto.v1.FindMessagesResponse;
@@ -103,7 +103,7 @@ class MessageSearchCommandsTest {
         end.countDown();
 
         first.forEach(response -> assertThat(response.join().getEnd()).isEqualTo("1:0"));
-        assertThat(find(commands).join().getStatus().getCode()).isEqualTo(AdminCode.ADMIN_CODE_OK);
+        assertOk(find(commands).join().getStatus());
     }
 
     private static void await(CountDownLatch latch) {

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.admin;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.sendRequest;
 import static io.argosy.broker.TestProtos.textMessage;
@@ -12,7 +13,6 @@ import io.argosy.broker.protocol.admin.PendingMessageCounter.DelayedCount;
 import io.argosy.broker.state.command.RaiseFeatureLevel;
 import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SendMessageRequest;
 import io.argosy.proto.v2.SystemProperties;
@@ -75,7 +75,7 @@ final class PendingMessageCounterTest {
                         Timestamp.newBuilder().setSeconds((leader.nowMillis.get() + HOUR_MILLIS) / 1000));
             }
             SendMessageRequest request = sendRequest(textMessage("orders", system, "body"));
-            assertThat(leader.send(request).getStatus().getCode()).isEqualTo(Code.OK);
+            assertOk(leader.send(request).getStatus());
         }
     }
 }

@@ -27,7 +27,7 @@ final class ReplicaStopReasonExchangeTest {
 
         exchange.receive(report);
         nowMillis.set(1_000);
-        // The connection of a process that is ending may still stand.
+        // The connection of an exiting process may still be open.
         assertThat(exchange.stopReasons(id -> true))
                 .containsExactly(report.toBuilder().setAgeMillis(1_000).build());
         nowMillis.set(60_000);

@@ -28,13 +28,8 @@ class UserSecretEncryptorTest {
     private final UserSecretEncryptor secrets = new UserSecretEncryptor(CLUSTER);
 
     private static AdminCaller operator(boolean isPrivate) {
-        return new AdminCaller(
-                "root",
-                "",
-                "10.0.0.1:5000",
-                isPrivate,
-                false,
-                AccessTable.ofPermissions(ClusterSettings.getDefaultInstance()));
+        var permissions = AccessTable.ofPermissions(ClusterSettings.getDefaultInstance());
+        return new AdminCaller("root", "", "10.0.0.1:5000", isPrivate, false, permissions);
     }
 
     @Test

@@ -264,7 +264,7 @@ final class NameServerRegistrarTest {
         await().until(() -> group(server).topicCount() == 1000);
     }
 
-    /** The stranger is connected first and asks at once. */
+    /** The other claimant connects first, and registers immediately. */
     @Test
     void restartedNameServerAssignsAGroupNameToItsPreviousOwner() throws Exception {
         NameServer before = nameServer(0);

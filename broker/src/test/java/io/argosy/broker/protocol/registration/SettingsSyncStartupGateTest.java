@@ -27,13 +27,8 @@ class SettingsSyncStartupGateTest {
             () -> groupSettingsTaken);
 
     private static BrokerGroup group(boolean connected) {
-        return new BrokerGroup(
-                "g1",
-                Optional.empty(),
-                1,
-                Optional.of(1),
-                List.of(new Replica(1, "127.0.0.1", 4711, "127.0.0.1:4713", connected, 1)),
-                Optional.empty());
+        var replica = new Replica(1, "127.0.0.1", 4711, "127.0.0.1:4713", connected, 1);
+        return new BrokerGroup("g1", Optional.empty(), 1, Optional.of(1), List.of(replica), Optional.empty());
     }
 
     @Test

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What {@code mqadmin} and the dashboard are told by the leader, which is replica 1. */
+/** The responses of the leader, replica 1, to {@code mqadmin} and the dashboard. */
 class AdminQueryHandlerTest {
 
     private static final String OFFSET_ID = new OffsetMessageIds.Id(HostAddress.NONE, 7).text();
@@ -295,7 +295,7 @@ class AdminQueryHandlerTest {
         return consumer;
     }
 
-    /** What the consumer was asked; it answers {@code done}. */
+    /** Returns the next request to the consumer, after responding with {@code done}. */
     private static RemotingFrame answerNextRequest(TestRemotingServer.Client consumer, int code) throws Exception {
         RemotingFrame asked = consumer.readFrame();
         while (asked.code() != code) {

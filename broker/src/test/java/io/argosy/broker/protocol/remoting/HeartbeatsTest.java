@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What clients say of their groups, at a broker whose leader refuses the group {@code foreign}. */
+/** Heartbeats at a broker whose leader rejects the consumer group {@code foreign}. */
 class HeartbeatsTest {
 
     private static final int HEARTBEAT = 34;
@@ -226,14 +226,8 @@ class HeartbeatsTest {
             String to = RemotingMessageCodec.properties(
                             sessions.sentMessage, RemotingMessageProperties.of(sessions.sentMessage), "")
                     .getOrDefault(RemotingProperties.REPLY_TO, "");
-            other.send(
-                    RequestCode.REPLY.number(),
-                    Map.of(
-                            "AccessKey",
-                            "other",
-                            "properties",
-                            RemotingProperties.text(Map.of(RemotingProperties.REPLY_TO, to))),
-                    "because");
+            String properties = RemotingProperties.text(Map.of(RemotingProperties.REPLY_TO, to));
+            other.send(RequestCode.REPLY.number(), Map.of("AccessKey", "other", "properties", properties), "because");
 
             RemotingFrame pushed = shop.readFrame();
             assertThat(pushed.body().toStringUtf8()).isEqualTo("because");

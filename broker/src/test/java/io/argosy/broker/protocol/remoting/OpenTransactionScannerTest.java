@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.propertiesWithId;
 import static io.argosy.broker.TestProtos.textMessage;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,7 +13,6 @@ import io.argosy.broker.state.feature.Feature;
 import io.argosy.broker.state.store.InMemoryStateStore;
 import io.argosy.proto.v1.ClassicPart;
 import io.argosy.proto.v1.ClassicProperty;
-import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.Message;
 import io.argosy.proto.v2.MessageType;
 import io.argosy.proto.v2.SendMessageRequest;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which producers of classic clients can be asked: what a replica knows that has just started. */
+/** How a newly started replica finds the remoting producers that can receive transaction checks. */
 final class OpenTransactionScannerTest {
 
     private static final long DAY_MILLIS = 86_400_000;
@@ -62,20 +62,13 @@ final class OpenTransactionScannerTest {
         ClassicPart part = ClassicPart.newBuilder()
                 .addProperties(ClassicProperty.newBuilder().setName("PGROUP").setValue(group))
                 .build();
-        Message half = textMessage(
-                        topic, propertiesWithId(topic + group).setMessageType(MessageType.TRANSACTION), "body")
-                .setUnknownFields(UnknownFieldSet.newBuilder()
-                        .addField(
-                                1000,
-                                UnknownFieldSet.Field.newBuilder()
-                                        .addLengthDelimited(part.toByteString())
-                                        .build())
-                        .build())
-                .build();
-        assertThat(leader.send(SendMessageRequest.newBuilder().addMessages(half).build())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        var field = UnknownFieldSet.Field.newBuilder().addLengthDelimited(part.toByteString());
+        var unknown = UnknownFieldSet.newBuilder().addField(1000, field.build()).build();
+        var properties = propertiesWithId(topic + group).setMessageType(MessageType.TRANSACTION);
+        Message half =
+                textMessage(topic, properties, "body").setUnknownFields(unknown).build();
+        assertOk(leader.send(SendMessageRequest.newBuilder().addMessages(half).build())
+                .getStatus());
     }
 
     @Test

@@ -87,13 +87,9 @@ class RemotingMessageCodecTest {
     void ipv6StoreHostIsFlaggedAndMovesTheFollowingFields() throws IOException {
         HostAddress host = HostAddress.of(InetAddress.getAllByName("::1")[0], 8081);
 
+        var offsetId = new OffsetMessageIds.Id(host, 99);
         ByteBuffer in = RemotingMessageCodec.encode(
-                        store(),
-                        "t",
-                        Map.of(),
-                        0,
-                        RemotingMessageProperties.of(store()),
-                        new OffsetMessageIds.Id(host, 99))
+                        store(), "t", Map.of(), 0, RemotingMessageProperties.of(store()), offsetId)
                 .asReadOnlyByteBuffer();
 
         assertThat(in.getInt(0)).as("total size").isEqualTo(in.capacity());
@@ -107,13 +103,9 @@ class RemotingMessageCodecTest {
     void encodedMessageHasTheExpectedByteLayout() throws IOException {
         Message message = store("TAGS", "a");
 
+        var offsetId = new OffsetMessageIds.Id(HostAddress.NONE, 99);
         ByteBuffer in = RemotingMessageCodec.encode(
-                        message,
-                        "t",
-                        Map.of("TAGS", "a"),
-                        0,
-                        RemotingMessageProperties.of(message),
-                        new OffsetMessageIds.Id(HostAddress.NONE, 99))
+                        message, "t", Map.of("TAGS", "a"), 0, RemotingMessageProperties.of(message), offsetId)
                 .asReadOnlyByteBuffer();
 
         assertThat(in.getInt()).isEqualTo(in.capacity());

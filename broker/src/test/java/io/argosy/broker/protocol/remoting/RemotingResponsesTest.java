@@ -31,10 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * What a broker answers to classic clients: which replicas they ask next, and small messages of official clients that
- * become large.
- */
+/** Responses to remoting clients: the replica to ask next, and small gRPC messages that grow when converted. */
 class RemotingResponsesTest {
 
     private static final int MIB = 1 << 20;

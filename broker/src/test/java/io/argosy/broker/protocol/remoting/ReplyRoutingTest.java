@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.remoting;
 
+import static io.argosy.server.remoting.RemotingProperties.REPLY_TO;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -24,8 +25,7 @@ class ReplyRoutingTest {
 
     private static final byte[] OLD_KEY = "old".getBytes(UTF_8);
     private static final byte[] NEW_KEY = "new".getBytes(UTF_8);
-    private static final Map<String, String> REQUEST =
-            Map.of(RemotingProperties.REPLY_TO, "host@7", "CORRELATION_ID", "c1");
+    private static final Map<String, String> REQUEST = Map.of(REPLY_TO, "host@7", "CORRELATION_ID", "c1");
 
     private static Map<String, String> sign(String user, Map<String, String> sent, byte[]... keys) {
         Map<String, String> properties = new HashMap<>(sent);
@@ -50,18 +50,14 @@ class ReplyRoutingTest {
 
     @Test
     void replyAddressCannotBeForgedOrReusedForAnotherRequest() {
-        String address = Objects.requireNonNull(sign("bank", REQUEST, OLD_KEY).get(RemotingProperties.REPLY_TO));
-        String own = Objects.requireNonNull(sign("thief", REQUEST, OLD_KEY).get(RemotingProperties.REPLY_TO));
+        String address = Objects.requireNonNull(sign("bank", REQUEST, OLD_KEY).get(REPLY_TO));
+        String own = Objects.requireNonNull(sign("thief", REQUEST, OLD_KEY).get(REPLY_TO));
 
         assertThat(List.of(
-                        Map.of(RemotingProperties.REPLY_TO, "argosy-user=bank;host@7", "CORRELATION_ID", "c1"),
-                        Map.of(RemotingProperties.REPLY_TO, own.replace("thief", "bank"), "CORRELATION_ID", "c1"),
-                        Map.of(
-                                RemotingProperties.REPLY_TO,
-                                address.replace("host@7", "host@8"),
-                                "CORRELATION_ID",
-                                "c1"),
-                        Map.of(RemotingProperties.REPLY_TO, address, "CORRELATION_ID", "c2")))
+                        Map.of(REPLY_TO, "argosy-user=bank;host@7", "CORRELATION_ID", "c1"),
+                        Map.of(REPLY_TO, own.replace("thief", "bank"), "CORRELATION_ID", "c1"),
+                        Map.of(REPLY_TO, address.replace("host@7", "host@8"), "CORRELATION_ID", "c1"),
+                        Map.of(REPLY_TO, address, "CORRELATION_ID", "c2")))
                 .allSatisfy(reply -> assertThatThrownBy(() -> verify(reply, OLD_KEY))
                         .hasMessageContaining("reply address is not valid"));
     }

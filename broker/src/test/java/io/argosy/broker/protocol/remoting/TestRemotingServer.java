@@ -37,10 +37,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** A port for classic clients before services of a test. */
+/** A remoting port that is backed by the services of a test. */
 final class TestRemotingServer implements AutoCloseable {
 
-    /** The leader does not take classic clients. */
+    /** The leader does not accept remoting clients. */
     private static final RouteSource.BrokerGroup GROUP = new RouteSource.BrokerGroup(
             "g1",
             Optional.empty(),

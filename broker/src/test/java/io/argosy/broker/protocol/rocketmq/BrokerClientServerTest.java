@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.TestProtos.resource;
 import static io.argosy.broker.protocol.rocketmq.SingleReplicaClient.sendStatus;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -52,11 +53,14 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients without any logic of their own against three replicas whose leader the test moves. */
+/** Plain gRPC stubs against three replicas whose leader the test chooses. */
 final class BrokerClientServerTest {
 
     private static final RelayLimits SHORT_LEADER_WAIT =
             FakeBrokerGroup.limits(java.time.Duration.ofMillis(300), java.time.Duration.ofMillis(500), 1 << 20);
+
+    private static final HeartbeatRequest PRODUCER_HEARTBEAT =
+            HeartbeatRequest.newBuilder().setClientType(ClientType.PRODUCER).build();
 
     private FakeBrokerGroup group;
     private final List<SingleReplicaClient> clients = new ArrayList<>();
@@ -97,7 +101,7 @@ final class BrokerClientServerTest {
         for (int replica = 1; replica <= 3; replica++) {
             SendMessageResponse response =
                     clientOf(replica).blocking().sendMessage(SingleReplicaClient.send("m" + replica));
-            assertThat(response.getStatus().getCode()).isEqualTo(Code.OK);
+            assertOk(response.getStatus());
             assertThat(response.getEntries(0).getMessageId()).isEqualTo("m" + replica);
         }
 
@@ -124,16 +128,14 @@ final class BrokerClientServerTest {
         SingleReplicaClient client = clientOf(3);
         byte[] large = new byte[1 << 20];
         for (int i = 0; i < 20; i++) {
-            assertThat(client.blocking()
-                            .sendMessage(SingleReplicaClient.send("m" + i, ByteString.copyFrom(large)))
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(Code.OK);
+            assertOk(client.blocking()
+                    .sendMessage(SingleReplicaClient.send("m" + i, ByteString.copyFrom(large)))
+                    .getStatus());
         }
 
         List<ReceiveMessageResponse> response = receive(client, 32);
 
-        assertThat(response.get(0).getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(response.get(0).getStatus());
         assertThat(response.stream().filter(ReceiveMessageResponse::hasMessage)).hasSize(20);
         assertThat(response.get(21).hasDeliveryTimestamp()).isTrue();
     }
@@ -236,7 +238,7 @@ final class BrokerClientServerTest {
         group.elect(3);
 
         await().until(sent::isDone);
-        assertThat(sent.get().getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(sent.get().getStatus());
         assertThat(group.store.messageIds()).containsExactly("m1");
     }
 
@@ -252,8 +254,8 @@ final class BrokerClientServerTest {
         group.elect(3);
 
         await().until(() -> relayed.isDone() && local.isDone());
-        assertThat(relayed.get().getStatus().getCode()).isEqualTo(Code.OK);
-        assertThat(local.get().getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(relayed.get().getStatus());
+        assertOk(local.get().getStatus());
         // The old leader may notice the closed relay stream after the new one has responded.
         await().untilAsserted(() -> assertThat(group.store.stalledCalls).allMatch(ResponseSink::cancelled));
         assertThat(group.store.messageIds()).containsExactlyInAnyOrder("m1", "m2");
@@ -371,11 +373,7 @@ final class BrokerClientServerTest {
         group.elect(2);
         SingleReplicaClient client = clientOf(1);
         // The first connection to the leader may take longer than a call is held.
-        await().until(() -> client.blocking()
-                        .sendMessage(SingleReplicaClient.send("m0"))
-                        .getStatus()
-                        .getCode()
-                == Code.OK);
+        await().until(() -> sendStatus(client.blocking(), "m0") == Code.OK);
         group.replica(2).mood(FakeReplica.Behavior.STALL);
         ListenableFuture<SendMessageResponse> sent = client.future().sendMessage(SingleReplicaClient.send("m1"));
         await().until(() -> group.store.stalledCalls.size() == 1);
@@ -398,7 +396,7 @@ final class BrokerClientServerTest {
         group.replica(2).reopenPeerPort();
 
         await().until(sent::isDone);
-        assertThat(sent.get().getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(sent.get().getStatus());
     }
 
     @Test
@@ -411,7 +409,7 @@ final class BrokerClientServerTest {
         group.elect(1);
 
         await().until(sent::isDone);
-        assertThat(sent.get().getStatus().getCode()).isEqualTo(Code.OK);
+        assertOk(sent.get().getStatus());
     }
 
     @ParameterizedTest
@@ -428,12 +426,7 @@ final class BrokerClientServerTest {
 
         await().until(sent::isDone);
         assertThat(sent.get().getStatus().getCode()).isEqualTo(Code.PROXY_TIMEOUT);
-        assertThat(clientOf(connected)
-                        .blocking()
-                        .sendMessage(SingleReplicaClient.send("m2"))
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.TOO_MANY_REQUESTS);
+        assertThat(sendStatus(clientOf(connected).blocking(), "m2")).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
     @Test
@@ -459,12 +452,7 @@ final class BrokerClientServerTest {
         group.replica(2).mood(FakeReplica.Behavior.THROW);
 
         for (int replica = 1; replica <= 2; replica++) {
-            assertThat(clientOf(replica)
-                            .blocking()
-                            .sendMessage(SingleReplicaClient.send("m1"))
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(Code.INTERNAL_ERROR);
+            assertThat(sendStatus(clientOf(replica).blocking(), "m1")).isEqualTo(Code.INTERNAL_ERROR);
         }
     }
 
@@ -472,26 +460,15 @@ final class BrokerClientServerTest {
     void callsOfLaterVersionsAreUnsupportedWithOrWithoutALeader() {
         var stub = clientOf(1).blocking();
 
-        assertThat(stub.recallMessage(RecallMessageRequest.getDefaultInstance())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.UNSUPPORTED);
-        assertThat(stub.endTransaction(EndTransactionRequest.getDefaultInstance())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.UNSUPPORTED);
-        assertThat(stub.forwardMessageToDeadLetterQueue(ForwardMessageToDeadLetterQueueRequest.getDefaultInstance())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.UNSUPPORTED);
-        assertThat(stub.syncLiteSubscription(SyncLiteSubscriptionRequest.getDefaultInstance())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.UNSUPPORTED);
-        assertThat(stub.getOffset(GetOffsetRequest.getDefaultInstance())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.UNSUPPORTED);
+        List<Status> statuses = List.of(
+                stub.recallMessage(RecallMessageRequest.getDefaultInstance()).getStatus(),
+                stub.endTransaction(EndTransactionRequest.getDefaultInstance()).getStatus(),
+                stub.forwardMessageToDeadLetterQueue(ForwardMessageToDeadLetterQueueRequest.getDefaultInstance())
+                        .getStatus(),
+                stub.syncLiteSubscription(SyncLiteSubscriptionRequest.getDefaultInstance())
+                        .getStatus(),
+                stub.getOffset(GetOffsetRequest.getDefaultInstance()).getStatus());
+        assertThat(statuses).extracting(Status::getCode).containsOnly(Code.UNSUPPORTED);
     }
 
     @Test
@@ -509,12 +486,7 @@ final class BrokerClientServerTest {
                         .getStatus()
                         .getCode())
                 .isEqualTo(Code.CLIENT_ID_REQUIRED);
-        assertThat(stub.heartbeat(HeartbeatRequest.newBuilder()
-                                .setClientType(ClientType.PRODUCER)
-                                .build())
-                        .getStatus()
-                        .getCode())
-                .isEqualTo(Code.OK);
+        assertOk(stub.heartbeat(PRODUCER_HEARTBEAT).getStatus());
         assertThat(group.store.messageIds()).isEmpty();
     }
 
@@ -536,17 +508,13 @@ final class BrokerClientServerTest {
     void closedClientsDoNotCountTowardsTheLimitOfAConnection() {
         group.elect(1);
         SingleReplicaClient client = clientOf(1);
-        HeartbeatRequest heartbeat =
-                HeartbeatRequest.newBuilder().setClientType(ClientType.PRODUCER).build();
         for (int i = 0; i < ClientIdCountLimiter.PER_CONNECTION_MAX; i++) {
-            assertThat(client.stubAs("c" + i).heartbeat(heartbeat).getStatus().getCode())
-                    .isEqualTo(Code.OK);
+            assertOk(client.stubAs("c" + i).heartbeat(PRODUCER_HEARTBEAT).getStatus());
         }
 
         client.stubAs("c0").notifyClientTermination(NotifyClientTerminationRequest.getDefaultInstance());
 
-        assertThat(client.stubAs("another").heartbeat(heartbeat).getStatus().getCode())
-                .isEqualTo(Code.OK);
+        assertOk(client.stubAs("another").heartbeat(PRODUCER_HEARTBEAT).getStatus());
         assertThat(sendStatus(client.stubAs("c0"), "m")).isEqualTo(Code.TOO_MANY_REQUESTS);
     }
 
@@ -555,11 +523,7 @@ final class BrokerClientServerTest {
         group.elect(1);
         SingleReplicaClient client = clientOf(1);
         for (int i = 0; i < ClientIdCountLimiter.PER_CONNECTION_MAX; i++) {
-            assertThat(client.stubAs("c" + i)
-                            .sendMessage(SingleReplicaClient.send("m" + i))
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(Code.OK);
+            assertThat(sendStatus(client.stubAs("c" + i), "m" + i)).isEqualTo(Code.OK);
         }
 
         Status rejected = client.stubAs("another")
@@ -568,19 +532,11 @@ final class BrokerClientServerTest {
 
         assertThat(rejected.getCode()).isEqualTo(Code.TOO_MANY_REQUESTS);
         assertThat(rejected.getMessage()).contains("1000 client ids");
-        assertThat(client.stubAs("another")
-                        .heartbeat(HeartbeatRequest.newBuilder()
-                                .setClientType(ClientType.PRODUCER)
-                                .build())
-                        .getStatus())
+        assertThat(client.stubAs("another").heartbeat(PRODUCER_HEARTBEAT).getStatus())
                 .isEqualTo(rejected);
         assertThat(group.replica(1).clients.isKnown("another")).isFalse();
         assertThat(sendStatus(client.stubAs("c0"), "again")).isEqualTo(Code.OK);
-        assertThat(clientOf(1)
-                        .stubAs("another")
-                        .sendMessage(SingleReplicaClient.send("m"))
-                        .getStatus()
-                        .getCode())
+        assertThat(sendStatus(clientOf(1).stubAs("another"), "m"))
                 .as("on a connection of its own")
                 .isEqualTo(Code.OK);
     }
@@ -592,12 +548,7 @@ final class BrokerClientServerTest {
         group.replica(1).authorizer.denyUntil(() -> false);
 
         for (int replica : List.of(1, 2)) {
-            assertThat(client(replica, "stranger")
-                            .blocking()
-                            .sendMessage(SingleReplicaClient.send("m1"))
-                            .getStatus()
-                            .getCode())
-                    .isEqualTo(Code.HA_NOT_AVAILABLE);
+            assertThat(sendStatus(client(replica, "stranger").blocking(), "m1")).isEqualTo(Code.HA_NOT_AVAILABLE);
         }
 
         assertThat(group.replica(1).clients.isKnown("stranger")).isFalse();
@@ -668,11 +619,8 @@ final class BrokerClientServerTest {
 
     private static List<ReceiveMessageResponse> receive(SingleReplicaClient client, int batchSize) {
         List<ReceiveMessageResponse> response = new ArrayList<>();
-        client.blocking()
-                .receiveMessage(ReceiveMessageRequest.newBuilder()
-                        .setBatchSize(batchSize)
-                        .build())
-                .forEachRemaining(response::add);
+        var request = ReceiveMessageRequest.newBuilder().setBatchSize(batchSize);
+        client.blocking().receiveMessage(request.build()).forEachRemaining(response::add);
         return response;
     }
 

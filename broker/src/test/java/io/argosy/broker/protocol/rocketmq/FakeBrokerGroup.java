@@ -69,7 +69,7 @@ final class FakeBrokerGroup {
         replicas.forEach(replica -> replica.leadership.loseLeader(term));
     }
 
-    /** The leader no longer hears the others, which have no leader yet. */
+    /** Isolates the leader. The other replicas have no new leader yet. */
     void partitionLeader(int leader) {
         replica(leader).leadership.loseLeader(term);
     }

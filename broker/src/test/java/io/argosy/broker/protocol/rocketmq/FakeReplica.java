@@ -45,10 +45,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** A broker's client plane in front of a toy store; what stands for the rest of the broker is told by the test. */
+/** A broker's client server on a {@link FakeStore}. The test controls the rest of the broker. */
 final class FakeReplica {
 
-    /** What this replica does with leader calls. */
+    /** How this replica handles leader-only requests. */
     enum Behavior {
         SERVE,
         /** Takes calls, carries them out and never answers: a leader that hangs or dies before it answers. */

@@ -28,7 +28,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** What three toy replicas replicate by sharing it: messages in order of arrival, duplicates recognised by id. */
+/** The store that three fake replicas share: messages in arrival order, deduplicated by ID. */
 final class FakeStore {
 
     private final Map<String, Message> byId = new LinkedHashMap<>();

@@ -1,5 +1,6 @@
 package io.argosy.broker.protocol.rocketmq;
 
+import static io.argosy.broker.TestProtos.assertOk;
 import static io.argosy.broker.protocol.rocketmq.SingleReplicaClient.sendStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -41,7 +42,7 @@ final class RelayedResponsesTest {
         for (int i = 0; i < MESSAGES; i++) {
             SendMessageResponse sent = client.blocking()
                     .sendMessage(SingleReplicaClient.send("m" + i, ByteString.copyFrom(new byte[BODY_BYTES])));
-            assertThat(sent.getStatus().getCode()).isEqualTo(Code.OK);
+            assertOk(sent.getStatus());
         }
     }
 

@@ -53,7 +53,7 @@ final class SingleReplicaClient {
                 .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** On the same connection, as an official client in that language. */
+    /** Uses the same connection, as the RocketMQ gRPC client for that language. */
     MessagingServiceGrpc.MessagingServiceBlockingStub stubForLanguage(String language) {
         Metadata told = new Metadata();
         told.put(Metadata.Key.of("x-mq-language", Metadata.ASCII_STRING_MARSHALLER), language);

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class SystemTimeSchedulerTest {
 
-    /** What repeats itself by way of the timers would else stop without a word. */
+    /** Otherwise a periodic task would stop silently. */
     @Test
     void errorOfAScheduledActionIsReported() throws Exception {
         CompletableFuture<Throwable> heard = new CompletableFuture<>();

@@ -26,13 +26,13 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Questions of a leader on their way to a producer that is connected to a replica. */
+/** The delivery of a leader's transaction checks to a producer that is connected to a replica. */
 class TransactionCheckPollerTest {
 
     private static final int CHECK_COUNT = 20_000;
     private static final int CHECKS_PER_POLL = 1000;
 
-    /** Has many questions, and crosses out those that were asked. */
+    /** Has many checks, and removes those that were delivered. */
     private static final class Source implements TransactionCheckSource {
 
         final Queue<Long> pendingTickets = new ConcurrentLinkedQueue<>();
@@ -106,7 +106,7 @@ class TransactionCheckPollerTest {
         }
     }
 
-    /** Its other calls follow the leader: where its stream ends, nothing else may be heard of it for minutes. */
+    /** Its other requests go to the leader, so the replica with its stream may receive nothing for minutes. */
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void producerReceivesChecksWhileItsStreamIsOpen() throws Exception {

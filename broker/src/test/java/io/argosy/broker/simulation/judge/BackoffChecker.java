@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Whether a group must be waiting in a topic, because everything fails. Consumers do not see when a leader counts a
- * failure, only that a message comes again with a higher attempt: so this knows it later than the leader.
+ * Determines whether a consumer group must be backing off in a topic. Consumers see a counted failure only as a
+ * redelivery with a higher attempt, so this class detects a backoff later than the leader.
  */
 final class BackoffChecker {
 
@@ -16,22 +16,22 @@ final class BackoffChecker {
     private static final long PROBE_MILLIS = 10_000;
     private static final long TRANSIT_MILLIS = 4_500;
 
-    /** Until another one leads for certain. */
+    /** The time by which a new leader is certainly elected. */
     private static final long ELECTION_MILLIS = 20_000;
 
-    /** Within the time of one trial: the answers of those before and after it may be slow. */
+    /** The deliveries allowed per probe interval. The responses of adjacent probes may be delayed into it. */
     private static final int OBSERVATIONS_MAX = 3;
 
     private record Observation(long millis, int attempt) {}
 
-    /** What one leader has seen since the last success. */
+    /** The failures under one leader since the last success. */
     private static final class FailureStreak {
         final Map<String, Observation> observations = new HashMap<>();
         final Set<String> failed = new HashSet<>();
         long firstMillis;
         long backoffStartMillis = Long.MAX_VALUE;
 
-        /** Whether it was handed out while the group waited. */
+        /** Returns whether the message was delivered during the backoff. */
         boolean isProbeDelivery(String id) {
             Observation last = observations.get(id);
             return last != null && last.millis >= backoffStartMillis;
@@ -120,7 +120,7 @@ final class BackoffChecker {
         inFlightAcks.merge(key(group, topic), -1, Integer::sum);
     }
 
-    /** The next one begins to count again. */
+    /** The next leader counts failures from zero. */
     void onLeaderLost(long now) {
         failing.clear();
         leaderReadyMillis = now + ELECTION_MILLIS;
@@ -131,7 +131,7 @@ final class BackoffChecker {
     }
 
     void onDeadLettered(String group, String topic, String id) {
-        // A letter may be made long after its last attempt: the log may take nothing meanwhile.
+        // If the log stalls, a message may be dead-lettered long after its last attempt.
         FailureStreak known = failing.get(key(group, topic));
         if (known != null && known.isProbeDelivery(id) && !givenUp.contains(id)) {
             throw new RuleViolation(Rule.ALL_FAIL, id, id + " is a dead letter, and " + group + " waits");

@@ -54,20 +54,20 @@ public final class DeletionChecker {
         if (last == null) {
             return;
         }
-        for (SendRecord fate : sends.allRecords()) {
-            fate.position
+        for (SendRecord send : sends.allRecords()) {
+            send.position
                     .filter(at -> isInQueue(at, topic, queue) && at.offset() >= from && at.offset() < offset)
-                    .ifPresent(at -> classify(fate, at, last));
+                    .ifPresent(at -> classify(send, at, last));
         }
     }
 
     /** Consumer groups that are missing from the last report start after the deleted message. */
-    private void classify(SendRecord fate, Position place, Report last) {
+    private void classify(SendRecord send, Position position, Report last) {
         for (String group : last.counts.byGroup.keySet()) {
-            if (deliveryChecker.isAwaitedSince(group, fate, last.millis)) {
-                deletedUnread.put(new Delivery(group, fate.sent.id()), place);
-            } else if (deliveryChecker.isReadSince(group, fate, last.millis)) {
-                deletedRead.put(new Delivery(group, fate.sent.id()), place);
+            if (deliveryChecker.isAwaitedSince(group, send, last.millis)) {
+                deletedUnread.put(new Delivery(group, send.sent.id()), position);
+            } else if (deliveryChecker.isReadSince(group, send, last.millis)) {
+                deletedRead.put(new Delivery(group, send.sent.id()), position);
             }
         }
     }
@@ -120,8 +120,8 @@ public final class DeletionChecker {
                 .toList();
     }
 
-    private static boolean isInQueue(Position place, String topic, int queue) {
-        return place.topic().equals(topic) && place.queue() == queue;
+    private static boolean isInQueue(Position position, String topic, int queue) {
+        return position.topic().equals(topic) && position.queue() == queue;
     }
 
     private static boolean hasReader(String topic, Counts counts) {

@@ -14,28 +14,25 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Messages from their place in a queue to the consumers of each group. */
+/** Checks the delivery of stored messages to the consumers of each consumer group. */
 final class DeliveryChecker implements ReserveChecker.Consumption {
 
-    /**
-     * What a consumer got last may not have reached it, as far as the servers can know: it may come again although it
-     * has it.
-     */
+    /** The broker cannot know whether a response this recent has arrived, so it may redeliver its messages. */
     private static final long IN_DOUBT_MILLIS = 4_500;
 
-    /** A leader decides a moment before its client hears of it, longer while the log takes nothing. */
+    /** The maximum time from a leader's decision to its arrival at the client, including log stalls. */
     private static final long TRANSIT_MILLIS = 4_500;
 
     /** The same in a healthy cluster. */
     private static final long HEALTHY_TRANSIT_MILLIS = 50;
 
-    /** A leader may apply a message later than others, and begin to look at a queue in between. */
+    /** A leader may apply a message later than other replicas, and start to read the queue in between. */
     private static final long APPLY_LAG_MILLIS = 1_000;
 
     /** A client without a connection is gone after 12 s. */
     private static final long CLIENT_EXPIRY_MILLIS = 11_000;
 
-    /** Until all replicas know what a new consumer wants. */
+    /** The time until all replicas know the filters of a new consumer. */
     private static final long PROPAGATION_MILLIS = 3_000;
 
     /** A lease is unconfirmed for 90 s. The margin covers the interval at which a leader confirms leases. */
@@ -51,11 +48,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     static final class Reader {
         final String name;
         final String group;
-        /** By topic: the tags that it wants; none for all. */
+        /** An empty set matches all tags. */
         final Map<String, Set<String>> tagsByTopic;
 
         final long sinceMillis;
-        /** From then on each leader knows of it. */
+        /** The time from which every leader knows the consumer. */
         long registeredMillis;
 
         /** Whether the broker must accept its acknowledgements after the lease has expired. */
@@ -63,19 +60,19 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
         boolean gone;
         long goneMillis = Long.MAX_VALUE;
-        /** For the first time since it had an answer. */
+        /** The first disconnect since the consumer's last response. */
         long disconnectedMillis = -1;
 
         long lastDisconnectedMillis = -1;
-        /** Questions may wait at a replica that stands still. */
+        /** The time of the last response. A request proves nothing, because it may wait at a paused replica. */
         long answeredMillis;
 
         long polledMillis;
 
-        /** Answers may take so much longer to it than to others. */
+        /** The additional latency of responses to this consumer. */
         long extraDelayMillis;
 
-        /** Servers may take it for gone: whether they have heard of it since it lost its connection is unknown. */
+        /** Returns whether the broker may consider the consumer gone. */
         boolean mayBeExpired(long now) {
             return gone
                     || (disconnectedMillis >= 0
@@ -83,7 +80,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                             && now - disconnectedMillis > CLIENT_EXPIRY_MILLIS);
         }
 
-        /** It may have talked to a leader that was cut off, and to no other. */
+        /** The consumer may have reached only a partitioned leader. */
         boolean leftUnnoticed() {
             return gone && answeredMillis == 0;
         }
@@ -106,18 +103,18 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         final Reader reader;
         final String handle;
         final long sinceMillis;
-        /** Later than that if its program stood still: only then it can tell the servers that it has the message. */
+        /** Later than {@link #sinceMillis} if the consumer was paused. It cannot confirm the delivery earlier. */
         final long receivedMillis;
 
         long untilMillis;
         boolean finished;
-        /** It is clear whether it was a failure. */
+        /** Whether it is decided if this delivery counts as a failure. */
         boolean outcomeCounted;
 
         boolean inDoubt;
-        /** Its consumer has said what became of the message, and servers may know it. */
+        /** The consumer has reported an outcome, which may have reached the broker. */
         boolean outcomeReported;
-        /** An operator moved the group at about that time. */
+        /** An operator reset the offsets at about the time of the delivery. */
         boolean racesWithSeek;
         /** The consumer has renewed the lease, so the fast path does not shorten it. */
         boolean renewed;
@@ -134,7 +131,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             return !finished && now < untilMillis;
         }
 
-        /** Whatever the servers decided a moment ago, they knew that the consumer has the message. */
+        /** Returns whether the broker must have known of this lease in all its recent decisions. */
         boolean isKnownToBroker(long now) {
             return isActive(now + TRANSIT_MILLIS) && !inDoubt && !reader.mayBeExpired(now);
         }
@@ -157,22 +154,22 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         final List<Hold> holds = new ArrayList<>();
         Done done = Done.NO;
         boolean deadLetter;
-        /** Because it was about to be deleted. */
+        /** The message was dead-lettered because retention was about to delete it. */
         boolean expired;
 
         long deadLetterMillis;
-        /** It lies before the place where an operator let the group go on. */
+        /** The message is below the offset of the last seek. */
         boolean skipped;
 
         long doneMillis;
         int failures;
-        /** Answers that came to a program that stood still, and still does. */
+        /** Responses that have arrived at a consumer that is still paused. */
         int unprocessedResponses;
 
-        /** Its consumer ended with several messages, and which of them ended it is unknown. */
+        /** A consumer exited while it held this message, which may have caused the exit. */
         boolean crashSuspect;
 
-        /** So many consumers ended with this message alone. */
+        /** The number of consumers that crashed while they held only this message. */
         int consumerExitCount;
 
         /** The time of the negative acknowledgement that ended the last delivery; -1 if none did. */
@@ -191,25 +188,23 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         final int attempts;
         final boolean startsAtLatest;
         final Map<String, DeliveryState> deliveriesById = new HashMap<>();
-        /** By topic: when its first consumer asked, and when one had its first answer. */
+        /** By topic: the time of the first poll, and of the first response. */
         final Map<String, Long> polledMillis = new LinkedHashMap<>();
 
         final Map<String, Long> answeredMillis = new HashMap<>();
-        /** Topics where an operator said where it goes on. */
         final Set<String> seekedTopics = new HashSet<>();
 
-        /** A seek is under way, or its outcome is unknown: anything may come, and nothing must. */
+        /** Topics with a seek in flight or of unknown outcome: every delivery is allowed, and none is required. */
         final Set<String> seekingTopics = new HashSet<>();
 
         /** By topic: when the last seek began. */
         final Map<String, Long> seekStartMillis = new HashMap<>();
 
-        /** From before the last seek, in topics whose messages come in order. */
+        /** Only for FIFO topics. */
         final List<HeldDuringSeek> heldDuringSeek = new ArrayList<>();
 
         final LostResponses lost = new LostResponses();
 
-        /** An operator has asked for that. */
         boolean redriveRequested;
 
         boolean paused;
@@ -231,7 +226,6 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                     heldDuringSeek.stream().map(HeldDuringSeek::hold));
         }
 
-        /** The consumer has said what became of the message. */
         void onOutcomeReported(String reader, String id) {
             Stream.concat(
                             deliveryState(id).holds.stream(),
@@ -247,13 +241,13 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private final Set<String> fifoTopics = new HashSet<>();
     private final Map<String, Group> groups = new LinkedHashMap<>();
     private final Map<String, Reader> readers = new LinkedHashMap<>();
-    /** By queue: what is below was deleted. */
+    /** By queue: the first offset that is not deleted. */
     private final Map<String, Long> minOffsets = new HashMap<>();
 
-    /** When a replica was lost last, perhaps the leader. */
+    /** The time of the last failure of a replica, which may have been the leader. */
     private long replicaLostMillis = Long.MIN_VALUE / 2;
 
-    /** The last time without a break in which the leader's log took nothing, and a moment before and after. */
+    /** The last interval in which the leader's log accepted no entries, with a margin at both ends. */
     private long fullSinceMillis;
 
     private long fullUntilMillis;
@@ -305,37 +299,38 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         reader(name).mayAcknowledgeLate = true;
     }
 
-    void onEnqueued(SendRecord send, Position place) {
-        if (fifoTopics.contains(place.topic()) && !send.sent.messageGroup().isEmpty()) {
-            String queue =
-                    queueOf.computeIfAbsent(place.topic() + "/" + send.sent.messageGroup(), first -> place.queueName());
-            if (!queue.equals(place.queueName())) {
+    void onEnqueued(SendRecord send, Position position) {
+        if (fifoTopics.contains(position.topic()) && !send.sent.messageGroup().isEmpty()) {
+            String queue = queueOf.computeIfAbsent(
+                    position.topic() + "/" + send.sent.messageGroup(), first -> position.queueName());
+            if (!queue.equals(position.queueName())) {
                 throw new RuleViolation(
                         Rule.GROUP_WAITS,
                         send.sent.id(),
-                        send.sent.id() + " stands in " + place.queueName() + ", and its message group in " + queue);
+                        send.sent.id() + " is stored in " + position.queueName() + ", but its message group in "
+                                + queue);
             }
             messageGroups
-                    .computeIfAbsent(place.queueName() + "/" + send.sent.messageGroup(), name -> new ArrayList<>())
+                    .computeIfAbsent(position.queueName() + "/" + send.sent.messageGroup(), name -> new ArrayList<>())
                     .add(send);
         }
     }
 
-    void sendsBack(String groupName) {
+    void onRedriveRequested(String groupName) {
         group(groupName).redriveRequested = true;
     }
 
-    /** Whether it was a dead letter; if so, it begins as if it had never been delivered. */
+    /** Returns whether the message is redriven from a dead-letter queue. If so, resets its delivery state. */
     boolean onRedriven(String id) {
-        boolean comes = groups.values().stream()
+        boolean redriven = groups.values().stream()
                 .anyMatch(group -> group.redriveRequested && group.deliveryState(id).deadLetter);
-        if (comes) {
+        if (redriven) {
             groups.values().forEach(group -> group.deliveriesById.remove(id));
             messageGroups
                     .values()
-                    .forEach(fates -> fates.removeIf(send -> send.sent.id().equals(id)));
+                    .forEach(members -> members.removeIf(send -> send.sent.id().equals(id)));
         }
-        return comes;
+        return redriven;
     }
 
     void onPollStarted(long now, String reader, String topic) {
@@ -343,10 +338,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         group(reader(reader).group).polledMillis.putIfAbsent(topic, now);
     }
 
-    /** It is known to servers. */
     private void markAlive(long now, Reader reader) {
         if (reader.mayBeExpired(now)) {
-            // Others may have got what it had.
+            // Its messages may have been redelivered to other consumers.
             holdsOf(reader).forEach(hold -> hold.inDoubt = true);
         }
         reader.answeredMillis = now;
@@ -357,29 +351,25 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         group(reader(reader).group).answeredMillis.putIfAbsent(topic, now);
     }
 
-    /**
-     * A consumer gets messages, in one answer. Until the time no other consumer gets them, unless this one is gone or
-     * gives them back.
-     */
-    void onDelivered(long now, long cameMillis, String name, Map<String, String> handles, long untilMillis) {
+    void onDelivered(long now, long arrivedMillis, String name, Map<String, String> handles, long untilMillis) {
         orderViolations.check(now);
         Reader reader = reader(name);
         Group group = group(reader.group);
         Set<String> ahead = new HashSet<>();
         handles.forEach((id, handle) -> {
             SendRecord send = sends.recordOf(id);
-            Position place = send.position.orElseThrow(
-                    () -> new RuleViolation(Rule.DONE, id, name + " gets " + id + ", which stands nowhere"));
+            Position position = send.position.orElseThrow(
+                    () -> new RuleViolation(Rule.DONE, id, name + " gets " + id + ", which is in no queue"));
             DeliveryState delivery = group.deliveryState(id);
             group.lost.onReceived(id, handle);
             delivery.nackedMillis = -1;
-            // A program that stood still hears what it had lost since.
-            if (now - cameMillis >= TRANSIT_MILLIS) {
+            // A consumer that was paused may process a response whose leases have ended.
+            if (now - arrivedMillis >= TRANSIT_MILLIS) {
                 delivery.failures++;
-            } else if (!group.seekingTopics.contains(place.topic())) {
-                checkDelivery(now, cameMillis, reader, group, send, place, delivery, ahead);
+            } else if (!group.seekingTopics.contains(position.topic())) {
+                checkDelivery(now, arrivedMillis, reader, group, send, position, delivery, ahead);
             }
-            Hold hold = new Hold(reader, handle, cameMillis, now, untilMillis);
+            Hold hold = new Hold(reader, handle, arrivedMillis, now, untilMillis);
             delivery.holds.forEach(earlier -> {
                 if (!earlier.outcomeCounted) {
                     earlier.outcomeCounted = true;
@@ -387,11 +377,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                     delivery.failures++;
                 }
             });
-            // It may have been handed out before.
-            hold.racesWithSeek = group.lastSeekMillis > 0 && cameMillis < group.lastSeekMillis + TRANSIT_MILLIS;
+            // The response may have been sent before the seek.
+            hold.racesWithSeek = group.lastSeekMillis > 0 && arrivedMillis < group.lastSeekMillis + TRANSIT_MILLIS;
             hold.finished = hold.racesWithSeek;
-            hold.inDoubt =
-                    cameMillis <= reader.lastDisconnectedMillis || cameMillis <= replicaLostMillis + TRANSIT_MILLIS;
+            hold.inDoubt = arrivedMillis <= reader.lastDisconnectedMillis
+                    || arrivedMillis <= replicaLostMillis + TRANSIT_MILLIS;
             delivery.holds.add(hold);
             delivery.unprocessedResponses--;
             ahead.add(id);
@@ -410,10 +400,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     /** Checks that a poll did not wait while the broker had to deliver a message to its consumer. */
-    void onPolled(String name, String topic, long polledMillis, long cameMillis) {
+    void onPolled(String name, String topic, long polledMillis, long arrivedMillis) {
         Reader reader = reader(name);
         Group group = group(reader.group);
-        long waitingMillis = cameMillis - reader.extraDelayMillis - TRANSIT_MILLIS;
+        long waitingMillis = arrivedMillis - reader.extraDelayMillis - TRANSIT_MILLIS;
         if (waitingMillis <= Math.max(polledMillis, servingMillis)) {
             return;
         }
@@ -432,7 +422,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                                 + lost.get().sentMillis() + " ms");
             }
             if (lost.isEmpty()
-                    && backoffChecker.isAtFullSpeed(reader.group, topic, waitingMillis, cameMillis)
+                    && backoffChecker.isAtFullSpeed(reader.group, topic, waitingMillis, arrivedMillis)
                     && isNextFor(reader, topic, send)
                     && isVisibleSince(group.deliveryState(id), send, waitingMillis)) {
                 throw new RuleViolation(
@@ -466,7 +456,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         return messageGroup(send, send.position.get()).stream()
                 .filter(other -> other != send)
                 .noneMatch(other -> isInFlight(group, other)
-                        || isLeasedLonger(group, other, send)
+                        || lostUntilMillis(group, other) > lostUntilMillis(group, send)
                         || (other.position.orElseThrow().offset() < offset
                                 && group.deliveryState(other.sent.id()).done != Done.YES
                                 && !group.deliveryState(other.sent.id()).deadLetter));
@@ -475,10 +465,6 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     private static boolean isInFlight(Group group, SendRecord send) {
         return group.deliveryState(send.sent.id()).holds.stream().anyMatch(hold -> !hold.finished)
                 || group.heldDuringSeek.stream().anyMatch(left -> left.send == send && !left.hold.outcomeReported);
-    }
-
-    private static boolean isLeasedLonger(Group group, SendRecord other, SendRecord send) {
-        return lostUntilMillis(group, other) > lostUntilMillis(group, send);
     }
 
     private static long lostUntilMillis(Group group, SendRecord send) {
@@ -500,19 +486,12 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** Returns when the last lease of a lost response ends that a history waits for. */
     long lastAwaitedLeaseMillis() {
-        long last = 0;
-        for (Group group : groups.values()) {
-            for (SendRecord send : sends.allRecords()) {
-                last = Math.max(
-                        last,
-                        group.lost
-                                .responseOf(send.sent.id())
-                                .filter(lost -> lost.dueMillis() - lost.sentMillis() <= AWAITED_MILLIS_MAX)
-                                .map(LostResponses.Response::dueMillis)
-                                .orElse(0L));
-            }
-        }
-        return last;
+        return groups.values().stream()
+                .flatMap(group ->
+                        sends.allRecords().stream().flatMap(send -> group.lost.responseOf(send.sent.id()).stream()))
+                .filter(lost -> lost.dueMillis() - lost.sentMillis() <= AWAITED_MILLIS_MAX)
+                .mapToLong(LostResponses.Response::dueMillis)
+                .reduce(0, Math::max);
     }
 
     /** The output of an atomic send that acknowledges the message is stored. */
@@ -533,14 +512,14 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         holdOf(name, id, handle).ifPresent(hold -> hold.inDoubt = true);
     }
 
-    /** @param came when the answer reached the program, which may have stood still since */
+    /** @param came when the response reached the consumer, which may have been paused since */
     private void checkDelivery(
             long now,
             long came,
             Reader reader,
             Group group,
             SendRecord send,
-            Position place,
+            Position position,
             DeliveryState delivery,
             Set<String> ahead) {
         String id = send.sent.id();
@@ -552,7 +531,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         if (group.paused && came - group.pausedMillis > TRANSIT_MILLIS) {
             throw new RuleViolation(Rule.PAUSED, id, gets + " during a pause");
         }
-        // An answer of an older leader may come through a replica that stood still.
+        // A response of an earlier leader may arrive through a replica that was paused.
         boolean late = came - replicaLostMillis <= TRANSIT_MILLIS;
         boolean maybeBeforeSeek = group.lastSeekMillis > 0 && came - group.lastSeekMillis <= TRANSIT_MILLIS;
         if (delivery.deadLetter
@@ -562,25 +541,23 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             throw new RuleViolation(Rule.LETTER_ONCE, id, gets + ", which is a dead letter");
         }
         if (delivery.skipped && came - group.lastSeekMillis > TRANSIT_MILLIS) {
-            throw new RuleViolation(
-                    Rule.SOUGHT, id, gets + ", which lies before the place where an operator let it go on");
+            throw new RuleViolation(Rule.SOUGHT, id, gets + ", which is below the offset of the last seek");
         }
         boolean maybeBeforeAck = delivery.acknowledgedLate && came - delivery.doneMillis <= TRANSIT_MILLIS;
         if (delivery.done == Done.YES && !delivery.skipped && !maybeBeforeSeek && !late && !maybeBeforeAck) {
             throw new RuleViolation(Rule.AGAIN, id, gets + ", which the group has acknowledged");
         }
-        Long asked = group.polledMillis.get(place.topic());
+        Long asked = group.polledMillis.get(position.topic());
         if (group.startsAtLatest
-                && !group.seekedTopics.contains(place.topic())
+                && !group.seekedTopics.contains(position.topic())
                 && asked != null
-                && place.sinceMillis() + APPLY_LAG_MILLIS < asked) {
-            throw new RuleViolation(
-                    Rule.BEGINS, id, gets + ", which is older than the group, and it begins with the latest");
+                && position.sinceMillis() + APPLY_LAG_MILLIS < asked) {
+            throw new RuleViolation(Rule.BEGINS, id, gets + ", which is before its starting position");
         }
         for (Hold hold : delivery.holds) {
             if (hold.isKnownToBroker(now)) {
                 throw new RuleViolation(
-                        fifoTopics.contains(place.topic()) ? Rule.GROUP_WAITS : Rule.AGAIN,
+                        fifoTopics.contains(position.topic()) ? Rule.GROUP_WAITS : Rule.AGAIN,
                         id,
                         gets + ", but " + hold.reader.name + " lives and has it since " + hold.sinceMillis + " ms");
             }
@@ -594,9 +571,9 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                                 + " of the same message group since before a seek or a late acknowledgement");
             }
         }
-        for (SendRecord before : messageGroup(send, place)) {
+        for (SendRecord before : messageGroup(send, position)) {
             if (!maybeBeforeSeek
-                    && before.position.orElseThrow().offset() < place.offset()
+                    && before.position.orElseThrow().offset() < position.offset()
                     && !ahead.contains(before.sent.id())
                     && hasOnlineSubscriber(group, before)
                     && mustComeFirst(group, before)) {
@@ -611,20 +588,20 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         }
     }
 
-    /** All that stand in the queue, in order. */
-    private List<SendRecord> messageGroup(SendRecord send, Position place) {
-        return messageGroups.getOrDefault(place.queueName() + "/" + send.sent.messageGroup(), List.of());
+    /** Returns the stored messages of the same message group, in offset order. */
+    private List<SendRecord> messageGroup(SendRecord send, Position position) {
+        return messageGroups.getOrDefault(position.queueName() + "/" + send.sent.messageGroup(), List.of());
     }
 
     private boolean blocksDelivery(HeldDuringSeek left, SendRecord send) {
-        Position place = left.send.position.orElseThrow();
-        return place.offset() >= trimmed(place.queueName())
+        Position position = left.send.position.orElseThrow();
+        return position.offset() >= trimmed(position.queueName())
                 && messageGroup(send, send.position.orElseThrow()).contains(left.send);
     }
 
     private boolean isDeleted(Group group, SendRecord send) {
-        Position place = send.position.orElseThrow();
-        return place.offset() < trimmed(place.queueName()) || group.deliveryState(send.sent.id()).expired;
+        Position position = send.position.orElseThrow();
+        return position.offset() < trimmed(position.queueName()) || group.deliveryState(send.sent.id()).expired;
     }
 
     private boolean mustComeFirst(Group group, SendRecord send) {
@@ -635,42 +612,39 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 && hasSubscriber(group, send);
     }
 
-    /** It lies where the group begins or later, and was not deleted. */
+    /** Returns whether the message is retained, and at or after the consumer group's starting position. */
     private boolean isInGroupRange(Group group, SendRecord send) {
-        Position place = send.position.orElseThrow();
-        Long asked = group.polledMillis.get(place.topic());
-        Long answered = group.answeredMillis.get(place.topic());
+        Position position = send.position.orElseThrow();
+        Long asked = group.polledMillis.get(position.topic());
+        Long answered = group.answeredMillis.get(position.topic());
         return asked != null
-                && place.offset() >= minOffsets.getOrDefault(place.queueName(), 0L)
-                && !group.seekingTopics.contains(place.topic())
+                && position.offset() >= minOffsets.getOrDefault(position.queueName(), 0L)
+                && !group.seekingTopics.contains(position.topic())
                 && (!group.startsAtLatest
-                        || group.seekedTopics.contains(place.topic())
-                        || (answered != null && place.sinceMillis() > answered));
+                        || group.seekedTopics.contains(position.topic())
+                        || (answered != null && position.sinceMillis() > answered));
     }
 
-    /** What only consumers want that are away holds up nothing. */
+    /** A message that only offline consumers subscribe to blocks no other message. */
     private boolean hasOnlineSubscriber(Group group, SendRecord send) {
         return readers.values().stream()
                 .anyMatch(reader -> !reader.gone && group(reader.group) == group && reader.subscribesTo(send.sent));
     }
 
-    /** By a consumer that was there before it could be passed over, and for which it waits if it is away since. */
+    /** Returns whether a consumer subscribed before the message could be skipped, even if it is offline now. */
     private boolean hasSubscriber(Group group, SendRecord send) {
-        Position place = send.position.orElseThrow();
+        Position position = send.position.orElseThrow();
         long decidedMillis =
-                Math.max(place.sinceMillis(), group.polledMillis.getOrDefault(place.topic(), Long.MAX_VALUE));
+                Math.max(position.sinceMillis(), group.polledMillis.getOrDefault(position.topic(), Long.MAX_VALUE));
         List<Reader> all = readers.values().stream()
-                .filter(reader -> group(reader.group) == group && reader.tagsByTopic.containsKey(place.topic()))
+                .filter(reader -> group(reader.group) == group && reader.tagsByTopic.containsKey(position.topic()))
                 .toList();
-        // A consumer that has just begun is not known yet. That matters only beside others that do not want the
-        // message.
+        // The broker does not know a new consumer yet. That matters only if another filter excludes the message.
+        Predicate<Reader> subscribes = reader -> reader.subscribesTo(send.sent);
+        Predicate<Reader> known = reader ->
+                reader.registeredMillis <= Math.min(decidedMillis, reader.goneMillis) && !reader.leftUnnoticed();
         return !all.isEmpty()
-                && (all.stream().allMatch(reader -> reader.subscribesTo(send.sent))
-                        || all.stream()
-                                .anyMatch(
-                                        reader -> reader.registeredMillis <= Math.min(decidedMillis, reader.goneMillis)
-                                                && !reader.leftUnnoticed()
-                                                && reader.subscribesTo(send.sent)));
+                && (all.stream().allMatch(subscribes) || all.stream().anyMatch(known.and(subscribes)));
     }
 
     private Stream<Hold> holdsOf(Reader reader) {
@@ -719,12 +693,11 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         group(reader(name).group).onOutcomeReported(name, id);
     }
 
-    /** Another consumer may succeed before the refusal reaches the leader. */
+    /** Another consumer may succeed, and end the backoff, before the nack reaches the leader. */
     private boolean mayEndSoon(String groupName) {
         return group(groupName).holds().anyMatch(hold -> !hold.finished);
     }
 
-    /** It has tried for long enough, and wants the message to be a dead letter. */
     void onDeadLetterRequested(String name, String id) {
         backoffChecker.onDeadLetterRequested(id);
         group(reader(name).group).onOutcomeReported(name, id);
@@ -752,7 +725,6 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 .forEach(hold -> hold.outcomeReported = true);
     }
 
-    /** @param counts false if the message is told to be somebody else's by now */
     void onAcked(long now, String name, String id, String handle, boolean counts) {
         backoffChecker.onAcked(reader(name).group, topicOf(id));
         Group group = group(reader(name).group);
@@ -770,7 +742,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                         .filter(other -> other.isKnownToBroker(now) && !other.outcomeReported)
                         .forEach(other -> group.heldDuringSeek.add(new HeldDuringSeek(sends.recordOf(id), other)));
             }
-            // Without a question since the last seek it was an answer to one from before.
+            // If no acknowledgement was sent since the last seek, this response belongs to an earlier one.
             delivery.done = delivery.done == Done.NO ? Done.MAYBE : Done.YES;
             delivery.doneMillis = now;
             delivery.holds.stream()
@@ -796,22 +768,18 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         Group group = group(reader(name).group);
         DeliveryState delivery = group.deliveryState(id);
         Optional<Hold> hold = holdOf(name, id, handle);
-        Position place = sends.recordOf(id).position.orElseThrow();
+        Position position = sends.recordOf(id).position.orElseThrow();
         // Dead-lettering and retention end a lease, including one whose response is still in flight.
         if (hold.filter(mine -> mine.isKnownToBroker(now)).isPresent()
                 && !delivery.deadLetter
-                && place.offset() >= trimmed(place.queueName())
+                && position.offset() >= trimmed(position.queueName())
                 && delivery.holds.get(delivery.holds.size() - 1) == hold.get()
                 && !group.seekingTopics.contains(sends.recordOf(id).sent.topic())) {
-            throw new RuleViolation(
-                    Rule.ACKNOWLEDGED,
-                    id,
-                    name + " acknowledges " + id + " in its time, and is told that it does not have it");
+            throw new RuleViolation(Rule.ACKNOWLEDGED, id, name + " acknowledges " + id + " in time, but is rejected");
         }
     }
 
-    /** A consumer has ended, in whatever way: what it had comes again. */
-    void onConsumerEnded(long now, String name, boolean inGoodOrder) {
+    void onConsumerEnded(long now, String name, boolean graceful) {
         Reader reader = reader(name);
         reader.gone = true;
         reader.goneMillis = now;
@@ -826,26 +794,23 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             }
         }
         had.forEach((delivery, hold) -> {
-            // Whose time is over before is no other one, when the time of this one ends.
+            // Messages whose leases expire earlier are no longer held when this lease expires.
             boolean alone = had.entrySet().stream()
                     .noneMatch(other -> other.getKey() != delivery
                             && other.getKey().done == Done.NO
                             && other.getValue().untilMillis >= hold.untilMillis);
-            if (alone && !inGoodOrder) {
+            if (alone && !graceful) {
                 delivery.consumerExitCount++;
             }
-            // It may count for one that was suspected before: then it is tried apart from others like it.
-            if (alone || delivery.crashSuspect || inGoodOrder || hold.untilMillis < now + TRANSIT_MILLIS) {
+            // The attempt may count for a message that was already a suspect, because suspects are isolated.
+            if (alone || delivery.crashSuspect || graceful || hold.untilMillis < now + TRANSIT_MILLIS) {
                 delivery.failures++;
             }
         });
         had.keySet().forEach(delivery -> delivery.crashSuspect = true);
     }
 
-    /**
-     * The next leader does not know with how many messages a consumer ended, nor which answers were lost with the old
-     * leader: one attempt more may count.
-     */
+    /** One more attempt may count: the next leader knows neither of lost responses nor of consumer crashes. */
     void onLeaderLost(long now) {
         backoffChecker.onLeaderLost(now);
         for (SendRecord send : sends.allRecords()) {
@@ -873,12 +838,12 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                         hold.untilMillis = Math.min(hold.untilMillis, now + LostResponses.SHORTENED_LEASE_MILLIS));
     }
 
-    /** What push consumers hold comes again soon after the return of its topic, also if they still work on it. */
+    /** After an undelete, the messages of push consumers are redelivered even if they are being processed. */
     void revokeLeases() {
         groups.values().stream().flatMap(Group::holds).forEach(hold -> hold.inDoubt = true);
     }
 
-    /** What an older leader had under way may come now, and who began since it stood still. */
+    /** Responses of an earlier leader may arrive now. That leader does not know the newer consumers yet. */
     void onReplicaResumed(long now) {
         readers.values().stream()
                 .filter(reader -> reader.registeredMillis > replicaLostMillis)
@@ -896,7 +861,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         allowDelayUntil(fullUntilMillis);
     }
 
-    /** The leader is lost, or the way between it and the consumers: their last answers may be, too. */
+    /** The leader or a connection has failed, so the most recent responses may be lost. */
     void answersMayBeLost(long now) {
         long sinceMillis = Math.min(now - IN_DOUBT_MILLIS, now <= fullUntilMillis ? fullSinceMillis : now);
         groups.values().stream()
@@ -905,7 +870,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 .forEach(hold -> hold.inDoubt = true);
     }
 
-    /** What came since its last question is unknown to the servers. */
+    /** The broker cannot know which responses have arrived since the consumer's last request. */
     void onDisconnected(long now, String name) {
         Reader reader = reader(name);
         if (reader.disconnectedMillis < 0 || reader.answeredMillis > reader.disconnectedMillis) {
@@ -915,7 +880,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         shortenLeases(now, hold -> hold.reader == reader);
         group(reader.group).lost.onDisconnected(now, name);
         answersMayBeLost(now);
-        // A lost answer with what has ended consumers looks like another one that it ended.
+        // If a message has crashed consumers before, a lost response looks like another crash.
         group(reader.group).deliveriesById.values().stream()
                 .filter(delivery -> delivery.consumerExitCount >= 2 && delivery.done != Done.YES)
                 .forEach(delivery -> delivery.failures++);
@@ -929,16 +894,14 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
             throw new RuleViolation(
                     Rule.LETTER,
                     id,
-                    name + " gets " + id + " for the " + attempt + ". time, and " + groupName + " has " + attempts
-                            + " attempts");
+                    name + " of " + groupName + " gets " + id + " in attempt " + attempt + " of " + attempts);
         }
     }
 
     void onDeadLettered(long now, String groupName, String id, boolean expired) {
         Group group = group(groupName);
         DeliveryState delivery = group.deliveryState(id);
-        if (delivery.deadLetter
-                && !group.seekingTopics.contains(sends.recordOf(id).sent.topic())) {
+        if (delivery.deadLetter && !group.seekingTopics.contains(topicOf(id))) {
             throw new RuleViolation(Rule.LETTER_ONCE, id, id + " is a dead letter of " + groupName + " twice");
         }
         if (!expired) {
@@ -970,8 +933,8 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     /**
-     * From the new place on the group begins again, dead letters included. The answer may have been late: what happened
-     * since the question may have come after the move.
+     * Resets the delivery states, including those of dead-lettered messages. The response may be late, so events since
+     * the request may have followed the seek.
      */
     void onSeekApplied(long now, String groupName, String topic, Map<Integer, Long> offsets) {
         Group group = group(groupName);
@@ -979,15 +942,15 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
         group.seekedTopics.add(topic);
         group.lastSeekMillis = now;
         for (SendRecord send : sends.allRecords()) {
-            Position place =
+            Position position =
                     send.position.filter(at -> at.topic().equals(topic)).orElse(null);
-            if (place != null) {
-                if (!messageGroup(send, place).isEmpty()) {
+            if (position != null) {
+                if (!messageGroup(send, position).isEmpty()) {
                     group.deliveryState(send.sent.id()).holds.stream()
                             .filter(hold -> hold.isActive(now) && !hold.outcomeReported)
                             .forEach(hold -> group.heldDuringSeek.add(new HeldDuringSeek(send, hold)));
                 }
-                boolean again = place.offset() >= offsets.getOrDefault(place.queue(), 0L);
+                boolean again = position.offset() >= offsets.getOrDefault(position.queue(), 0L);
                 long since = group.seekStartMillis.getOrDefault(topic, now);
                 DeliveryState before = group.deliveryState(send.sent.id());
                 DeliveryState delivery = new DeliveryState();
@@ -1009,13 +972,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     void trimmed(String queueName, long offset, long sinceMillis, Rule promise) {
         for (SendRecord send : sends.allRecords()) {
-            if (send.position
-                    .filter(at -> at.queueName().equals(queueName)
-                            && at.offset() == offset - 1
-                            && at.sinceMillis() >= sinceMillis)
-                    .isPresent()) {
+            if (send.isAt(at ->
+                    at.queueName().equals(queueName) && at.offset() == offset - 1 && at.sinceMillis() >= sinceMillis)) {
                 throw new RuleViolation(
-                        promise, send.sent.id(), send.sent.id() + " is deleted, and there is room for it");
+                        promise, send.sent.id(), send.sent.id() + " is deleted although there is space");
             }
         }
         minOffsets.merge(queueName, offset, Math::max);
@@ -1105,12 +1065,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
 
     /** Returns false if a redrive has stored the message again. */
     private static boolean isCurrentCopy(SendRecord send, ReserveChecker.Stored message) {
-        return send.position
-                .filter(at -> at.queue() == message.queue() && at.offset() == message.offset())
-                .isPresent();
+        return send.isAt(at -> at.queue() == message.queue() && at.offset() == message.offset());
     }
 
-    /** Where the queue begins. */
+    /** Returns the first retained offset. */
     long trimmed(String queueName) {
         return minOffsets.getOrDefault(queueName, 0L);
     }
@@ -1129,10 +1087,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                 .toList();
     }
 
-    /**
-     * What a group still must get; a message in the hands of a living consumer may stay there, with those that wait for
-     * it.
-     */
+    /** Finds a message that must still be delivered, and that no live consumer holds or blocks. */
     Optional<RuleViolation> findUndelivered(long now) {
         orderViolations.check(now);
         for (Map.Entry<String, Group> named : groups.entrySet()) {
@@ -1161,7 +1116,7 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
     }
 
     private boolean isBlocked(Group group, SendRecord send, long now) {
-        Position place = send.position.orElseThrow();
+        Position position = send.position.orElseThrow();
         if (group.heldDuringSeek.stream()
                 .anyMatch(left -> blocksDelivery(left, send)
                         && !left.hold.outcomeReported
@@ -1169,10 +1124,10 @@ final class DeliveryChecker implements ReserveChecker.Consumption {
                         && !left.hold.reader.gone)) {
             return true;
         }
-        if (messageGroup(send, place).stream().anyMatch(other -> isLostForLong(group, other, now))) {
+        if (messageGroup(send, position).stream().anyMatch(other -> isLostForLong(group, other, now))) {
             return true;
         }
-        for (SendRecord other : messageGroup(send, place)) {
+        for (SendRecord other : messageGroup(send, position)) {
             if (other == send) {
                 return false;
             }

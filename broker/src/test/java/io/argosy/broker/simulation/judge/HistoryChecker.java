@@ -1,6 +1,5 @@
 package io.argosy.broker.simulation.judge;
 
-import io.argosy.broker.simulation.judge.SendChecker.Position;
 import io.argosy.broker.simulation.judge.SendChecker.SendRecord;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -10,13 +9,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Hears what clients do and see, and where messages stand; throws {@link RuleViolation} as soon as that breaks a {@link Rule}.
- * All times are the true ones, in milliseconds since the run began. It also keeps the story, to be told if a rule is
- * broken.
+ * Records the events of clients and queues, and throws {@link RuleViolation} as soon as they violate a {@link Rule}.
+ * Times are milliseconds since the start of the run, without clock skew.
  */
 public final class HistoryChecker {
 
-    /** A line of the story. */
     private record Line(long millis, String text, Set<String> subjects) {}
 
     private final SendChecker sends = new SendChecker();
@@ -29,7 +26,7 @@ public final class HistoryChecker {
     private long now;
     private long lastDeadLetterMillis;
 
-    /** The time of all that follows. */
+    /** Sets the time of the following events. */
     public HistoryChecker atTime(long millis) {
         now = millis;
         return this;
@@ -39,7 +36,7 @@ public final class HistoryChecker {
         trace.add(new Line(now, text, Set.of(subjects)));
     }
 
-    /** Something that happened to the group or its network: part of every story. */
+    /** Records an event of the broker group or its network, which appears in every trace. */
     public void recordEvent(String text) {
         record(text);
     }
@@ -53,7 +50,7 @@ public final class HistoryChecker {
         record("topic " + name + (messagesInOrder ? " (fifo)" : ""));
     }
 
-    /** @param latest it begins with what comes after its first consumer */
+    /** @param latest whether the consumer group starts at the latest offset */
     public void group(String name, int attempts, boolean latest) {
         deliveries.group(name, attempts, latest);
         record("group " + name + ", " + attempts + " attempts" + (latest ? ", from latest" : ""));
@@ -61,12 +58,12 @@ public final class HistoryChecker {
 
     public void waitsIfAllFail(String group) {
         deliveries.waitsIfAllFail(group);
-        record("group " + group + " waits if everything fails");
+        record("group " + group + " backs off if all messages fail");
     }
 
     // ---- producers
 
-    /** In one request. */
+    /** Records the messages of one request. */
     public void sends(List<SentMessage> together) {
         for (int i = 0; i < together.size(); i++) {
             sends(together.get(i));
@@ -94,7 +91,7 @@ public final class HistoryChecker {
     }
 
     public void onRejected(String id) {
-        record(id + " is refused", id);
+        record(id + " is rejected", id);
         sends.rejected(id);
     }
 
@@ -106,18 +103,18 @@ public final class HistoryChecker {
     }
 
     public void onSendOutcomeUnknown(String id) {
-        record("its producer does not know what became of " + id, id);
+        record("the outcome of sending " + id + " is unknown", id);
     }
 
-    /** The first replica that applies it says where it stands. */
+    /** Called when the first replica applies the message. */
     public void onEnqueued(String id, String topic, int queue, long offset) {
         if (deliveries.onRedriven(id)) {
             sends.onRedriven(id);
         }
-        record(id + " stands in " + topic + "/" + queue + " at " + offset, id);
+        record(id + " is stored in " + topic + "/" + queue + " at " + offset, id);
         sends.onEnqueued(now, id, topic, queue, offset);
-        SendRecord fate = sends.recordOf(id);
-        deliveries.onEnqueued(fate, fate.position.orElseThrow());
+        SendRecord send = sends.recordOf(id);
+        deliveries.onEnqueued(send, send.position.orElseThrow());
     }
 
     public void onEndRequested(String id, boolean commit) {
@@ -126,7 +123,7 @@ public final class HistoryChecker {
     }
 
     public void onTransactionEnded(String id, boolean commit, boolean granted) {
-        record("the " + (commit ? "commit" : "rollback") + " of " + id + " is " + (granted ? "done" : "refused"), id);
+        record("the " + (commit ? "commit" : "rollback") + " of " + id + " is " + (granted ? "done" : "rejected"), id);
         sends.onTransactionEnded(now, id, commit, granted);
     }
 
@@ -140,17 +137,17 @@ public final class HistoryChecker {
         sends.onRecalled(now, id, granted);
     }
 
-    /** No end of its transaction was asked for yet. */
+    /** Returns whether neither a commit nor a rollback was requested. */
     public boolean isTransactionOpen(String id) {
         return sends.recordOf(id).isTransactionOpen();
     }
 
     // ---- consumers
 
-    /** @param wants by topic, the tags; none for all */
-    public void onConsumerStarted(String reader, String group, Map<String, Set<String>> wants, String habits) {
-        deliveries.onConsumerStarted(now, reader, group, wants);
-        record(reader + " begins in group " + group + ", " + habits + ", wants " + wants, reader);
+    /** @param tags the subscribed tags by topic; an empty set matches all */
+    public void onConsumerStarted(String reader, String group, Map<String, Set<String>> tags, String behavior) {
+        deliveries.onConsumerStarted(now, reader, group, tags);
+        record(reader + " starts in group " + group + ", " + behavior + ", subscribes to " + tags, reader);
     }
 
     /** The consumer is a push consumer, and the feature level accepts its late acknowledgements. */
@@ -174,8 +171,8 @@ public final class HistoryChecker {
     }
 
     /** A poll has ended without an error. Call it before {@link #onDelivered}. */
-    public void onPolled(String reader, String topic, long askedMillis, long cameMillis) {
-        deliveries.onPolled(reader, topic, askedMillis, cameMillis);
+    public void onPolled(String reader, String topic, long askedMillis, long arrivedMillis) {
+        deliveries.onPolled(reader, topic, askedMillis, arrivedMillis);
     }
 
     /** A fault or an operator may keep the leader from serving consumers for this long. */
@@ -187,38 +184,35 @@ public final class HistoryChecker {
         deliveries.onPollStarted(now, reader, topic);
     }
 
-    /** Its first answer that is none: from now on nothing is missed. */
+    /** After its first response, even an empty one, a consumer must miss no message. */
     public void onFirstResponse(String reader, String topic) {
         deliveries.onFirstResponse(now, reader, topic);
     }
 
-    /** An answer with the message is there; the program hears it now, or when it goes on. */
+    /** A response with the message has arrived. A paused consumer processes it when it resumes. */
     public void onArrived(String reader, String id) {
         deliveries.onArrived(reader, id);
     }
 
     /**
-     * One answer.
+     * A consumer processes one response.
      *
-     * @param cameMillis when it came: the program may have stood still
+     * @param arrivedMillis when the response arrived; earlier than now if the consumer was paused
      * @param handles of the messages, by their ids, in their order
-     * @param untilMillis no other consumer gets them before that, unless the consumer ends or gives them back
+     * @param untilMillis the end of the leases, unless the consumer exits or nacks the messages
      */
-    public void onDelivered(String reader, long cameMillis, Map<String, String> handles, long untilMillis) {
+    public void onDelivered(String reader, long arrivedMillis, Map<String, String> handles, long untilMillis) {
         List<String> subjects = new ArrayList<>(handles.keySet());
         subjects.add(reader);
         trace.add(new Line(now, reader + " gets " + String.join(" ", handles.keySet()), Set.copyOf(subjects)));
-        deliveries.onDelivered(now, cameMillis, reader, handles, untilMillis);
+        deliveries.onDelivered(now, arrivedMillis, reader, handles, untilMillis);
     }
 
-    /** A message says which attempt this is. */
     public void checkDeliveryAttempt(String reader, String id, int attempt) {
         deliveries.onDeliveryAttempt(now, reader, id, attempt);
     }
 
-    /**
-     * The answer came so shortly before the consumer would have stopped to wait that no server knows whether it did.
-     */
+    /** The response arrived so close to the consumer's deadline that the broker cannot know whether it did. */
     public void onLateResponse(String reader, String id, String handle) {
         deliveries.onLateResponse(reader, id, handle);
     }
@@ -248,17 +242,16 @@ public final class HistoryChecker {
     }
 
     public void onNack(String reader, String id, String handle) {
-        record(reader + " refuses " + id, reader, id);
+        record(reader + " nacks " + id, reader, id);
         deliveries.onNack(now, reader, id, handle);
     }
 
-    /** It keeps the message and tries again by itself. */
+    /** The consumer keeps the message and retries locally. */
     public void onFailure(String reader, String id) {
         record(reader + " fails with " + id, reader, id);
         deliveries.onFailure(reader, id);
     }
 
-    /** It asks that the message becomes a dead letter. */
     public void onDeadLetterRequested(String reader, String id) {
         record(reader + " gives up " + id, reader, id);
         deliveries.onDeadLetterRequested(reader, id);
@@ -270,33 +263,30 @@ public final class HistoryChecker {
         deliveries.onAckSent(now, reader, id, handle);
     }
 
-    /** @param counts false if the message is told to be somebody else's by now */
+    /** @param counts false if the broker responds that the consumer has lost the lease */
     public void onAcked(String reader, String id, String handle, boolean counts) {
-        record(
-                reader + " is told that its acknowledgement of " + id + (counts ? " is done" : " is too late"),
-                reader,
-                id);
+        record("the acknowledgement of " + id + " by " + reader + (counts ? " is done" : " is too late"), reader, id);
         deliveries.onAcked(now, reader, id, handle, counts);
     }
 
-    /** @param inGoodOrder it said goodbye: none of its messages ended it */
-    public void onConsumerEnded(String reader, boolean inGoodOrder) {
-        record(reader + (inGoodOrder ? " leaves" : " dies"), reader);
-        deliveries.onConsumerEnded(now, reader, inGoodOrder);
+    /** @param graceful whether the consumer shut down cleanly, so that no message can have crashed it */
+    public void onConsumerEnded(String reader, boolean graceful) {
+        record(reader + (graceful ? " leaves" : " dies"), reader);
+        deliveries.onConsumerEnded(now, reader, graceful);
     }
 
-    /** A replica is lost, perhaps the leader, and with it the last answers and what it alone knew. */
+    /** A replica has failed. If it was the leader, its last responses and its unreplicated state are lost. */
     public void leaderMayBeLost() {
         deliveries.onLeaderLost(now);
     }
 
-    /** What the leader decides meanwhile stays unknown to the next one. */
+    /** The next leader will not know the decisions that are made during the stall. */
     public void onLogStalled(long millis) {
-        record("the leader's log takes nothing for " + millis + " ms");
+        record("the leader's log accepts no entries for " + millis + " ms");
         deliveries.onLogStalled(now, millis);
     }
 
-    /** A replica that stood still goes on, with answers that it had under way. */
+    /** A paused replica resumes, and sends the responses that were in flight. */
     public void onReplicaResumed() {
         deliveries.onReplicaResumed(now);
     }
@@ -306,7 +296,7 @@ public final class HistoryChecker {
         deliveries.onDisconnected(now, reader);
     }
 
-    /** Answers take so much longer to the client, perhaps as long as it runs. */
+    /** Responses to the client have this additional latency, possibly until it exits. */
     public void onResponsesDelayed(String client, long millis) {
         deliveries.onResponsesDelayed(client, millis);
     }
@@ -329,19 +319,19 @@ public final class HistoryChecker {
 
     // ---- operators
 
-    /** Its dead letters, to the only topic that it reads; no other group does. */
+    /** The consumer group must read only one topic, and be its only reader. */
     public void onRedrive(String group) {
-        record("an operator sends the dead letters of " + group + " back");
-        deliveries.sendsBack(group);
+        record("an operator redrives the dead-letter queue of " + group);
+        deliveries.onRedriveRequested(group);
     }
 
     public void onSeekStarted(String group, String topic) {
-        record("an operator lets " + group + " go on elsewhere in " + topic);
+        record("an operator resets the offsets of " + group + " in " + topic);
         deliveries.onSeekStarted(now, group, topic);
     }
 
     public void onSeekApplied(String group, String topic, Map<Integer, Long> offsets) {
-        record(group + " goes on in " + topic + " at " + offsets);
+        record(group + " continues in " + topic + " at " + offsets);
         deliveries.onSeekApplied(now, group, topic, offsets);
     }
 
@@ -351,7 +341,7 @@ public final class HistoryChecker {
         deliveries.onPullStarted(topic);
     }
 
-    /** A consumer that knows its place read the queue from one offset to another, and got these. */
+    /** A pull consumer has received these messages between two offsets. */
     public void onPulled(String reader, String topic, int queue, long from, List<String> ids, long next) {
         if (!ids.isEmpty()) {
             record(reader + " pulls " + String.join(" ", ids) + " from " + topic + "/" + queue);
@@ -364,48 +354,39 @@ public final class HistoryChecker {
         deliveries.onPaused(now, group, paused);
     }
 
-    /** For a day. What the leader alone knew of the topic is lost. */
+    /** The topic can be undeleted for a day. The leader's unreplicated state of the topic is lost. */
     public void onTopicDeleted(String topic) {
         record("an operator deletes " + topic);
         reserves.exemptTopic(topic);
         deliveries.onLeaderLost(now);
     }
 
-    /** @param ends of its queues */
+    /** @param ends the end offsets by queue ID */
     public void onUndeleted(String topic, Map<Integer, Long> ends) {
         record(topic + " is back, and ends at " + ends);
         deliveries.onLeaderLost(now);
         deliveries.revokeLeases();
-        for (SendRecord fate : sends.allRecords()) {
-            if (fate.position
-                    .filter(at -> at.topic().equals(topic) && at.offset() >= ends.getOrDefault(at.queue(), 0L))
-                    .isPresent()) {
+        for (SendRecord send : sends.allRecords()) {
+            if (send.isAt(at -> at.topic().equals(topic) && at.offset() >= ends.getOrDefault(at.queue(), 0L))) {
                 throw new RuleViolation(
-                        Rule.UNDELETED, fate.sent.id(), fate.sent.id() + " has not come back with its topic");
+                        Rule.UNDELETED, send.sent.id(), send.sent.id() + " has not come back with its topic");
             }
         }
     }
 
-    /** Less than an hour before the history ends. */
+    /** The history must end within an hour. */
     public void onRetentionShortened(String topic) {
         record("an operator shortens the retention of " + topic);
         shortenedRetentionTopics.add(topic);
         reserves.exemptTopic(topic);
     }
 
-    /**
-     * What is below the offset is deleted.
-     *
-     * @param keptSinceMillis what came later must still be there
-     */
+    /** Messages below the offset are deleted. Those stored since {@code keptSinceMillis} must be retained. */
     public void onTrimmed(String topic, int queue, long offset, long keptSinceMillis) {
         record(topic + "/" + queue + " begins at " + offset);
         deletions.deleted(topic, queue, offset);
-        deliveries.trimmed(
-                new Position(topic, queue, offset, now).queueName(),
-                offset,
-                keptSinceMillis,
-                shortenedRetentionTopics.contains(topic) ? Rule.SHORTENED : Rule.KEPT);
+        Rule rule = shortenedRetentionTopics.contains(topic) ? Rule.SHORTENED : Rule.KEPT;
+        deliveries.trimmed(topic + "/" + queue, offset, keptSinceMillis, rule);
         reserves.deleted(now, topic, queue, offset);
     }
 
@@ -416,7 +397,7 @@ public final class HistoryChecker {
 
     // ---- the end
 
-    /** What must still happen, if faults are over and everybody is there; empty if that is all. */
+    /** Returns an event that is still missing, assuming that all faults are over and all clients are running. */
     public Optional<RuleViolation> livenessViolation() {
         try {
             sends.checkFinalState();
@@ -426,7 +407,7 @@ public final class HistoryChecker {
         return deliveries.findUndelivered(now);
     }
 
-    /** What happened to the message and to those that had it, with all that happened to the group. */
+    /** Returns the events of the affected message, of its consumers and of the broker group. */
     public String formatHistory(RuleViolation broken) {
         Set<String> subjects = new HashSet<>(Set.of(broken.messageId()));
         subjects.addAll(deliveries.affectedConsumers(broken.messageId(), String.valueOf(broken.getMessage())));

@@ -44,14 +44,11 @@ final class LostResponses {
 
     /** Applies the fast path: the brokers see that a connection of the consumer has ended. */
     void onDisconnected(long now, String reader) {
+        long shortenedMillis = now + SHORTENED_LEASE_MILLIS;
         responsesById.replaceAll(
-                (id, response) -> response.reader.equals(reader) && now - response.sentMillis < SHORTENED_AGE_MILLIS
-                        ? new Response(
-                                reader,
-                                response.handle,
-                                response.sentMillis,
-                                Math.min(response.dueMillis, now + SHORTENED_LEASE_MILLIS))
-                        : response);
+                (id, lost) -> lost.reader.equals(reader) && now - lost.sentMillis < SHORTENED_AGE_MILLIS
+                        ? new Response(reader, lost.handle, lost.sentMillis, Math.min(lost.dueMillis, shortenedMillis))
+                        : lost);
     }
 
     Optional<Response> responseOf(String id) {

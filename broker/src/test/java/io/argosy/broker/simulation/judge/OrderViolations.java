@@ -5,22 +5,19 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Messages that were handed out before an earlier one of their message group. That is right only if the earlier one was
- * just being deleted: consumers may see it a moment before the judge hears of it.
+ * Messages that were delivered before an earlier one of their message group. That is allowed only if the earlier one
+ * was being deleted, which consumers may observe shortly before the checker does.
  */
 final class OrderViolations {
 
-    /**
-     * The judge looks every 100 ms where queues begin, at a leader that may apply the deletion later than another
-     * replica.
-     */
+    /** Deletions are polled every 100 ms, at a leader that may apply them later than another replica. */
     private static final long DELETED_BY_MILLIS = 1_000;
 
     private record Reordering(long untilMillis, BooleanSupplier deleted, RuleViolation violation) {}
 
     private final List<Reordering> unresolvedReorderings = new ArrayList<>();
 
-    /** @param deleted whether the earlier message is gone by now, or became a dead letter because it was about to go */
+    /** @param deleted whether the earlier message is deleted by now, or was dead-lettered ahead of its deletion */
     void add(long now, BooleanSupplier deleted, RuleViolation broken) {
         unresolvedReorderings.add(new Reordering(now + DELETED_BY_MILLIS, deleted, broken));
     }

@@ -1,25 +1,23 @@
 package io.argosy.broker.simulation.judge;
 
-/** A promise was broken. */
+/** A history violates a {@link Rule}. */
 public final class RuleViolation extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final Rule rule;
-    private final String message;
+    private final String messageId;
 
-    /** @param message id of the message that it befell */
-    RuleViolation(Rule rule, String message, String what) {
-        super(what, null, false, false);
+    RuleViolation(Rule rule, String messageId, String description) {
+        super(description, null, false, false);
         this.rule = rule;
-        this.message = message;
+        this.messageId = messageId;
     }
 
     public Rule rule() {
         return rule;
     }
 
-    /** Id of the message that it befell. */
     public String messageId() {
-        return message;
+        return messageId;
     }
 }

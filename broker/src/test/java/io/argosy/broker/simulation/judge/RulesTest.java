@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Each rule stands in the documents, and a history that breaks it is found to do so. */
+/** Each rule cites the documentation, and the checker detects a history that violates it. */
 class RulesTest {
 
     private static final Map<Rule, Consumer<HistoryChecker>> BAD_HISTORIES = new EnumMap<>(Map.ofEntries(
@@ -120,9 +120,7 @@ class RulesTest {
             Map.entry(Rule.ASKED, checker -> {
                 checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
                 checker.onStored("m1", 0);
-                checker.livenessViolation().ifPresent(broken -> {
-                    throw broken;
-                });
+                checker.livenessViolation().ifPresent(RulesTest::raise);
             }),
             Map.entry(Rule.ALL_FAIL, checker -> {
                 checker.waitsIfAllFail("g");
@@ -145,9 +143,7 @@ class RulesTest {
             Map.entry(Rule.DONE, checker -> {
                 consumer(checker, "C1");
                 sendAndStore(checker, "m1", "", 0);
-                checker.atTime(90_000).livenessViolation().ifPresent(broken -> {
-                    throw broken;
-                });
+                checker.atTime(90_000).livenessViolation().ifPresent(RulesTest::raise);
             }),
             Map.entry(Rule.ACKNOWLEDGED, checker -> {
                 sendAndStore(checker, "m1", "", 0);
@@ -170,9 +166,7 @@ class RulesTest {
                 sendAndStore(checker, "m1", "k", 0);
                 sendAndStore(checker, "m2", "l", 1);
                 checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 600_000);
-                checker.atTime(90_000).livenessViolation().ifPresent(broken -> {
-                    throw broken;
-                });
+                checker.atTime(90_000).livenessViolation().ifPresent(RulesTest::raise);
             }),
             Map.entry(Rule.LETTER, checker -> {
                 sendAndStore(checker, "m1", "", 0);
@@ -262,6 +256,10 @@ class RulesTest {
         checker.onFirstResponse(name, "t");
     }
 
+    private static void raise(RuleViolation violation) {
+        throw violation;
+    }
+
     private static HistoryChecker checker() {
         HistoryChecker checker = new HistoryChecker().atTime(1_000);
         checker.topic("t", false);
@@ -296,7 +294,6 @@ class RulesTest {
         assertThat(broken.rule()).isEqualTo(rule);
     }
 
-    /** The other half of J15. */
     @Test
     void deliveriesMayNotExceedTheGroupsAttemptLimit() {
         HistoryChecker checker = checker();
@@ -356,22 +353,19 @@ class RulesTest {
 
     @Test
     void validHistoryViolatesNoRule() {
-        assertThatCode(() -> {
-                    HistoryChecker checker = checker();
-                    checker.topic("t", true);
-                    consumer(checker, "C1");
-                    sendAndStore(checker, "m1", "k", 0);
-                    sendAndStore(checker, "m2", "k", 1);
-                    checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
-                    checker.onNack("C1", "m1", "h1");
-                    checker.atTime(3_000).onDelivered("C1", 3_000, Map.of("m1", "h2"), 60_000);
-                    checker.onAckSent("C1", "m1", "h2");
-                    checker.onDelivered("C1", 1_000, Map.of("m2", "h3"), 60_000);
-                    checker.onAckSent("C1", "m2", "h3");
-                    checker.onAcked("C1", "m1", "h2", true);
-                    checker.onAcked("C1", "m2", "h3", true);
-                    assertThat(checker.livenessViolation()).isEmpty();
-                })
-                .doesNotThrowAnyException();
+        HistoryChecker checker = checker();
+        checker.topic("t", true);
+        consumer(checker, "C1");
+        sendAndStore(checker, "m1", "k", 0);
+        sendAndStore(checker, "m2", "k", 1);
+        checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+        checker.onNack("C1", "m1", "h1");
+        checker.atTime(3_000).onDelivered("C1", 3_000, Map.of("m1", "h2"), 60_000);
+        checker.onAckSent("C1", "m1", "h2");
+        checker.onDelivered("C1", 1_000, Map.of("m2", "h3"), 60_000);
+        checker.onAckSent("C1", "m2", "h3");
+        checker.onAcked("C1", "m1", "h2", true);
+        checker.onAcked("C1", "m2", "h3", true);
+        assertThat(checker.livenessViolation()).isEmpty();
     }
 }

@@ -1,29 +1,31 @@
 package io.argosy.broker.simulation.judge;
 
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
-/** Messages from their producers to their place in a queue. Times are the true ones, in milliseconds. */
+/** Checks messages from their send until they are in a queue. Times are milliseconds without clock skew. */
 final class SendChecker {
 
     /** A commit can be repeated for 10 minutes. The margin covers the time until its first response. */
     private static final long COMMIT_REMEMBERED_MILLIS = 590_000;
 
-    /** Clocks may be wrong by so much, and no promise is broken: docs/operate/troubleshooting.md#a-clock-is-wrong. */
+    /** The tolerated clock skew: docs/operate/troubleshooting.md#a-clock-is-wrong. */
     private static final long CLOCK_SKEW_MILLIS = 5_000;
 
-    /** Where a message stands; the first replica that applied it said so. */
+    /** The position of a message, as reported by the first replica that applied it. */
     record Position(String topic, int queue, long offset, long sinceMillis) {
         String queueName() {
             return topic + "/" + queue;
         }
     }
 
-    /** What a producer knows of an end or a recall that it asked for. */
+    /** The producer's view of a commit, rollback or recall. */
     enum RequestState {
         NONE,
         ASKED,
@@ -35,13 +37,13 @@ final class SendChecker {
         final SentMessage sent;
         /** By queue: messages of the same producer that were stored there before this one was sent. */
         final Map<String, Long> earlierOffsetsByQueue;
-        /** In the same request, in front of this one. */
+
         Optional<SendRecord> previousInRequest = Optional.empty();
 
         boolean stored;
         boolean rejected;
         Optional<Position> position = Optional.empty();
-        /** The place that the producer's response names. A redrive changes only {@link #position}. */
+        /** The position in the producer's response. A redrive changes only {@link #position}. */
         Optional<Position> firstPosition = Optional.empty();
 
         RequestState commit = RequestState.NONE;
@@ -54,6 +56,10 @@ final class SendChecker {
         SendRecord(SentMessage sent, Map<String, Long> earlierOffsetsByQueue) {
             this.sent = sent;
             this.earlierOffsetsByQueue = earlierOffsetsByQueue;
+        }
+
+        boolean isAt(Predicate<Position> condition) {
+            return position.filter(condition).isPresent();
         }
 
         boolean isTransactionOpen() {
@@ -80,7 +86,7 @@ final class SendChecker {
         return records.containsKey(id);
     }
 
-    Iterable<SendRecord> allRecords() {
+    Collection<SendRecord> allRecords() {
         return records.values();
     }
 
@@ -96,12 +102,11 @@ final class SendChecker {
                 sent.id(), new SendRecord(sent, Map.copyOf(offsetsByProducer.getOrDefault(sent.producer(), Map.of()))));
     }
 
-    /** Both are in one request. */
     void recordRequestOrder(String id, String before) {
         recordOf(id).previousInRequest = Optional.of(recordOf(before));
     }
 
-    /** The producer hears that it is stored. */
+    /** The producer receives the acknowledgement. */
     void stored(String id, long offset) {
         SendRecord send = recordOf(id);
         send.stored = true;
@@ -109,13 +114,8 @@ final class SendChecker {
             return;
         }
         if (send.firstPosition.isEmpty() || send.firstPosition.get().offset() != offset) {
-            throw new RuleViolation(
-                    Rule.PLACE,
-                    id,
-                    id + " is acknowledged at offset " + offset + ", and "
-                            + send.firstPosition
-                                    .map(at -> "stands at " + at.offset())
-                                    .orElse("stands nowhere"));
+            String actual = send.firstPosition.map(at -> "at " + at.offset()).orElse("in no queue");
+            throw new RuleViolation(Rule.PLACE, id, id + " is acknowledged at offset " + offset + ", but is " + actual);
         }
         Position at = send.firstPosition.get();
         offsetsByProducer
@@ -123,7 +123,7 @@ final class SendChecker {
                 .merge(at.queueName(), at.offset(), Math::max);
     }
 
-    /** The producer hears that nothing happened, and none of its tries may have had an effect. */
+    /** The producer is told that the message was not stored, so none of its attempts may have an effect. */
     void rejected(String id) {
         SendRecord send = recordOf(id);
         send.rejected = true;
@@ -132,12 +132,10 @@ final class SendChecker {
 
     private static void requireNotRejected(SendRecord send) {
         if (send.rejected && send.position.isPresent()) {
-            throw new RuleViolation(
-                    Rule.REFUSED, send.sent.id(), send.sent.id() + " was refused and stands in the queue");
+            throw new RuleViolation(Rule.REFUSED, send.sent.id(), send.sent.id() + " was rejected but is stored");
         }
     }
 
-    /** It was a dead letter, and gets another place. */
     void onRedriven(String id) {
         recordOf(id).position = Optional.empty();
     }
@@ -149,7 +147,7 @@ final class SendChecker {
             throw new RuleViolation(
                     send.isPending() ? Rule.NOT_EARLY : Rule.ONCE,
                     id,
-                    id + " stands twice: at " + send.position.get().offset() + " and at " + offset + " of "
+                    id + " is stored twice: at " + send.position.get().offset() + " and at " + offset + " of "
                             + at.queueName());
         }
         send.position = Optional.of(at);
@@ -174,10 +172,10 @@ final class SendChecker {
             throw new RuleViolation(
                     Rule.SENT_IN_ORDER,
                     id,
-                    id + " stands at " + offset + " of " + at.queueName() + ", before what " + send.sent.producer()
-                            + " had sent earlier, at " + before);
+                    id + " is at " + offset + " of " + at.queueName() + ", but an earlier message of "
+                            + send.sent.producer() + " is at " + before);
         }
-        // Messages of a request and a queue are one entry: what was in front stands already.
+        // The messages of one request for one queue share an entry, so the earlier ones must be stored already.
         for (Optional<SendRecord> first = send.previousInRequest;
                 first.isPresent();
                 first = first.get().previousInRequest) {
@@ -186,19 +184,16 @@ final class SendChecker {
                     && missing.sent.messageGroup().equals(send.sent.messageGroup())
                     && !send.sent.messageGroup().isEmpty()) {
                 throw new RuleViolation(
-                        Rule.SENT_IN_ORDER,
-                        id,
-                        id + " stands before " + missing.sent.id() + ", in front of it in its request");
+                        Rule.SENT_IN_ORDER, id, id + " overtakes " + missing.sent.id() + " of the same request");
             }
         }
     }
 
-    /** @param begin of the queue: what is older may be gone */
+    /** @param begin the first retained offset of the queue */
     void onPulled(String reader, String queueName, long from, List<String> ids, long next, long begin) {
         List<String> there = records.values().stream()
-                .filter(send -> send.position
-                        .filter(at -> at.queueName().equals(queueName) && at.offset() >= from && at.offset() < next)
-                        .isPresent())
+                .filter(send ->
+                        send.isAt(at -> at.queueName().equals(queueName) && at.offset() >= from && at.offset() < next))
                 .sorted(Comparator.comparingLong(
                         send -> send.position.orElseThrow().offset()))
                 .filter(send -> ids.contains(send.sent.id())
@@ -209,8 +204,8 @@ final class SendChecker {
             throw new RuleViolation(
                     Rule.PULLED,
                     ids.isEmpty() ? there.stream().findFirst().orElse("") : ids.get(0),
-                    reader + " pulls " + ids + " from " + queueName + " and goes on from " + from + " at " + next
-                            + ", where " + there + " stand");
+                    reader + " pulls " + ids + " from " + queueName + ", but offsets " + from + " to " + next
+                            + " contain " + there);
         }
     }
 
@@ -223,7 +218,7 @@ final class SendChecker {
         }
     }
 
-    /** @param granted it was, or it is told that the other end holds */
+    /** @param granted false if the broker responds that the transaction has the opposite outcome */
     void onTransactionEnded(long now, String id, boolean commit, boolean granted) {
         SendRecord send = recordOf(id);
         if (commit && send.commit != RequestState.GRANTED) {
@@ -233,13 +228,11 @@ final class SendChecker {
         }
         RequestState other = commit ? send.rollback : send.commit;
         if (granted && other == RequestState.GRANTED) {
-            throw new RuleViolation(Rule.ENDED, id, id + " is told to be both committed and rolled back");
+            throw new RuleViolation(Rule.ENDED, id, id + " is reported as both committed and rolled back");
         }
         if (!granted && other == RequestState.NONE) {
             throw new RuleViolation(
-                    Rule.ENDED,
-                    id,
-                    "the " + (commit ? "commit" : "rollback") + " of " + id + " is refused for no reason");
+                    Rule.ENDED, id, "the " + (commit ? "commit" : "rollback") + " of " + id + " is wrongly rejected");
         }
         if (commit) {
             send.commit = granted ? RequestState.GRANTED : RequestState.DENIED;
@@ -247,7 +240,7 @@ final class SendChecker {
             send.rollback = granted ? RequestState.GRANTED : RequestState.DENIED;
         }
         if (!commit && granted && send.position.isPresent()) {
-            throw new RuleViolation(Rule.COMMITTED, id, id + " was rolled back and stands in its queue");
+            throw new RuleViolation(Rule.COMMITTED, id, id + " was rolled back but is in its queue");
         }
     }
 
@@ -262,12 +255,12 @@ final class SendChecker {
             throw new RuleViolation(
                     Rule.DELIVERED_LATER,
                     id,
-                    id + (granted ? " is delivered and recalled" : " is told to be delivered, long before its time"));
+                    id + (granted ? " is delivered and recalled" : " is reported as delivered before it is due"));
         }
         send.recall = granted ? RequestState.GRANTED : RequestState.DENIED;
     }
 
-    /** Faults are over, and there was time enough for everything. */
+    /** Call it when all faults are over and all pending work has had time to finish. */
     void checkFinalState() {
         for (SendRecord send : records.values()) {
             if (send.stored && send.isTransactionOpen()) {
@@ -283,7 +276,7 @@ final class SendChecker {
                 throw new RuleViolation(
                         send.sent.half() ? Rule.ENDED : send.isPending() ? Rule.DELIVERED_LATER : Rule.PLACE,
                         send.sent.id(),
-                        send.sent.id() + " was acknowledged and stands nowhere");
+                        send.sent.id() + " was acknowledged but is in no queue");
             }
         }
     }

@@ -1,11 +1,10 @@
 /**
- * What the documents promise to clients, as a model that a reader can hold beside them: for each message and consumer
- * group, what may happen and what must have happened in the end. It knows only what clients saw and where messages
- * stand in their queues, and nothing of leases, terms or handles: so it cannot make the mistakes of the code that it
- * judges. It uses {@code java.*} alone.
+ * A model of the documented guarantees: for each message and consumer group, which events are allowed and which are
+ * eventually required. It sees only the observations of clients and the offsets of messages, not the broker's internal
+ * state, so it cannot share the broker's mistakes.
  *
- * <p>What is unknown is a third value. A call without an answer may have had its effect or not: a rule about what may
- * happen is broken only if neither case permits it, and one about what must happen only if both demand it.
+ * <p>A request without a response may or may not have taken effect. A safety rule is violated only if neither case
+ * allows an event, and a liveness rule only if both cases require it.
  */
 @NullMarked
 package io.argosy.broker.simulation.judge;

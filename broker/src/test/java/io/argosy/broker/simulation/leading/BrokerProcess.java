@@ -45,9 +45,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/**
- * The process of one broker from its start to its death: production's state machine and leading floor, on virtual time.
- */
+/** One broker process until it exits: the production state and leader layers, in virtual time. */
 final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
 
     private static final long REACTION_NANOS = 100_000;
@@ -70,7 +68,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
     private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
     private boolean alive = true;
     private TransactionCheckSource checkSource = (report, callback) -> callback.accept(List.of());
-    /** Questions that producers got here since the last report. */
+    /** The transaction checks that this replica has delivered since its last report. */
     private List<Long> checkedTickets = List.of();
 
     private LeadershipView.View lastReportView = LeadershipView.View.NONE;
@@ -242,7 +240,7 @@ final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
         run(simulation.pauseNanos(REPORT_NANOS), this::report);
     }
 
-    /** Gets questions for the producers that are connected here, as production does. */
+    /** Fetches the transaction checks for the producers that are connected here, as production does. */
     private void sendTransactionChecks() {
         run(simulation.pauseNanos(REPORT_NANOS), this::sendTransactionChecks);
         LeadershipView.View view = view();

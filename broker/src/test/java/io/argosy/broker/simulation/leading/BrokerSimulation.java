@@ -54,7 +54,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/** One run of a script: a broker group of three replicas, its clients and operators, and the judge of what they see. */
+/** One run of a script: three replicas, their clients and operators, and the history checker. */
 final class BrokerSimulation {
 
     /** At the end of a message's id: each consumer fails with it, or dies of it. */
@@ -69,10 +69,7 @@ final class BrokerSimulation {
 
     private static final long RETRY_NANOS = 200 * VirtualTime.MILLI;
 
-    /**
-     * Between two steps that lie further apart, what runs all the time runs seldom, for the sake of histories that last
-     * for days.
-     */
+    /** Periodic tasks run less often in a longer gap between steps, so that histories can span days. */
     private static final long IDLE_GAP_NANOS = 1_000 * VirtualTime.SECOND;
 
     private static final long AT_NIGHT_NANOS = 30 * VirtualTime.SECOND;
@@ -249,7 +246,7 @@ final class BrokerSimulation {
         time.schedule(pauseNanos(100 * VirtualTime.MILLI), this::checkOffsets);
     }
 
-    /** What runs again and again rests for so long in between. */
+    /** Returns the current interval of a periodic task. */
     long pauseNanos(long usualNanos) {
         if (script.lengthMillis() * VirtualTime.MILLI < IDLE_GAP_NANOS) {
             return usualNanos;
@@ -317,7 +314,7 @@ final class BrokerSimulation {
         return script;
     }
 
-    /** Right time of day. */
+    /** Returns the wall-clock time without skew. */
     long timeOfDayMillis() {
         return timeOfDayMillis(time.millis());
     }
@@ -368,7 +365,7 @@ final class BrokerSimulation {
                 .flatMap(slot -> slot.runningClient.filter(ClientProcess::isAlive));
     }
 
-    /** It ends, and comes again after a while. */
+    /** Stops the client, and starts it again after a delay. */
     void restartClient(String name, boolean saysGoodbye, SplittableRandom random) {
         client(name).ifPresent(client -> {
             if (saysGoodbye) {
@@ -400,7 +397,7 @@ final class BrokerSimulation {
         time.schedule(nanos, () -> Optional.ofNullable(clients.get(name)).ifPresent(ConsumerSlot::start));
     }
 
-    /** A message ends the program that begins it; somebody starts it again. */
+    /** The message crashes the consumer that processes it. The consumer is then restarted. */
     void crashOnMessage(ReadingClient client, String id) {
         checker().recordEvent(id + " kills " + client.name);
         client.crash();
@@ -444,7 +441,7 @@ final class BrokerSimulation {
                 .isPresent();
     }
 
-    /** What a client is told that connects now. */
+    /** Returns whether a client that connects now sees the topic as FIFO. */
     boolean knownToBeInOrder(String topic) {
         return leader().flatMap(process -> process.state().topics().topic(topic))
                 .filter(TopicView::isFifo)
@@ -706,7 +703,7 @@ final class BrokerSimulation {
         commitWithRetry(
                 now -> new ConfigureConsumerGroup(now, groupName, TestSettings.pausedUntil(until, "why not")),
                 index -> {
-                    // What was on its way when it began may still arrive.
+                    // Responses that were already in flight may still arrive.
                     time.schedule(2 * VirtualTime.SECOND, () -> {
                         if (timeOfDayMillis() < until - 1_000) {
                             checker().onPaused(groupName, true);

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
-/** A client's program: it connects to any replica that lives, may stand still, and dies with all that it holds. */
+/** A client process. It connects to any live replica, can be paused, and loses its state when it exits. */
 abstract class ClientProcess {
 
     private static final long CONNECT_NANOS = 200 * VirtualTime.MILLI;
@@ -34,7 +34,7 @@ abstract class ClientProcess {
     private long dropsUntilNanos;
     private Transit dropMode = Transit.DROPPED;
     private boolean alive = true;
-    /** When the answer came that is being looked at: the program may have stood still. */
+    /** The arrival time of the current response. The process may have been paused since. */
     long arrivedMillis;
 
     ClientProcess(BrokerSimulation simulation, String name, SplittableRandom random) {
@@ -49,7 +49,7 @@ abstract class ClientProcess {
         return language().equals("NODE") ? "grpc-node-js/1.9" : "grpc-java-netty/1.50";
     }
 
-    /** The replica hears of a client that has connected to it. */
+    /** Registers the client at the replica to which it has connected. */
     abstract void register(BrokerProcess replica);
 
     void start() {
@@ -118,7 +118,7 @@ abstract class ClientProcess {
         return pausedUntilNanos > simulation.time().nanos();
     }
 
-    /** Runs the action as this program would: later if it stands still, never if it has died. */
+    /** Schedules an action. It is deferred while the process is paused, and dropped if the process exits. */
     void schedule(long nanos, Runnable action) {
         simulation.time().schedule(nanos, () -> runOrDefer(action));
     }
@@ -174,7 +174,7 @@ abstract class ClientProcess {
     /** The replica that it talked to is gone. */
     void onDisconnected() {}
 
-    /** An answer is there, and the program may stand still. */
+    /** Called when a response arrives, even if the process is paused. */
     void onArrived(Object response) {}
 
     /** A leader has sent a response to the request. */
@@ -183,7 +183,7 @@ abstract class ClientProcess {
     /** A response is dropped, and the connection stays open. */
     void onResponseDropped(List<?> responses) {}
 
-    /** @param failed also if there is no replica to connect to */
+    /** @param failed is also called if no replica is reachable */
     <T> void call(
             String method,
             MessageLite request,

@@ -15,9 +15,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One connection of a client to one replica, and the way of its calls to the leader: in order of arrival, held while
- * there is none, repeated at the next one if their outcome is unknown. It stands for the door of production, whose
- * classes hang on gRPC.
+ * A client's connection to one replica, which replaces the gRPC protocol handler. Requests go to the leader in arrival
+ * order, wait while there is none, and are retried at the next leader if their outcome is unknown.
  */
 final class Connection {
 
@@ -25,7 +24,6 @@ final class Connection {
     private static final long RESPONSE_MARGIN_NANOS = 500 * VirtualTime.MILLI;
     private static final long PAUSE_NANOS = 50 * VirtualTime.MILLI;
 
-    /** What a client hears of its call. */
     interface ResponseListener {
         /** A leader has sent the response. It may never arrive. */
         void onSent(List<ByteString> responses, boolean connectionIsOpen);
@@ -93,7 +91,7 @@ final class Connection {
     private final String language;
     private final String userAgent;
     private final Runnable onBroken;
-    /** What another replica knows the connection by. */
+    /** Identifies the connection at other replicas. */
     private final Object relayKey = new Object();
 
     private final List<Call> calls = new ArrayList<>();

@@ -10,10 +10,9 @@ import java.util.SplittableRandom;
 import java.util.function.LongUnaryOperator;
 
 /**
- * What Raft promises to the floors above it, without how it does that: one log of committed entries, one leader in a
- * term, and of what a leader had not committed when it was lost, any first part may survive. An old leader does not
- * know at once that there is a new one; it commits nothing and confirms nothing any more. How Raft keeps these promises
- * has a simulator of its own, in {@code raft/}.
+ * A model of Raft's guarantees: one log of committed entries, and one leader per term. Any prefix of a failed leader's
+ * uncommitted entries may survive. A deposed leader does not notice its successor immediately, but commits and confirms
+ * nothing. The Raft implementation has its own simulator, in {@code raft/}.
  */
 final class GroupLog {
 
@@ -44,7 +43,7 @@ final class GroupLog {
         machines.add(machine);
     }
 
-    /** From now on somebody leads whenever a majority can. */
+    /** From now on, a leader is elected whenever a majority is available. */
     void start() {
         tick();
     }
@@ -129,7 +128,7 @@ final class GroupLog {
         next.advanceCommit(lastIndex());
     }
 
-    /** What a replica hears from the leader, if it can hear it. */
+    /** Updates a replica if the leader can reach it. */
     private void replicateTo(ReplicaLog log) {
         if (log.machine().isPaused() || !log.isAlive()) {
             return;

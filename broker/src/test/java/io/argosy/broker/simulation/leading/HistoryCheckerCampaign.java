@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
 /**
- * What {@code scripts/simulate.sh --judge} starts: runs seeds, and tells the shortest story of the first one that
- * breaks each promise. Exit code 1 if there is any.
+ * The main class of {@code scripts/simulate.sh --judge}. Runs seeds, and prints the shortest trace of the first seed
+ * that violates each rule. Exits with code 1 if there is a violation.
  */
 public final class HistoryCheckerCampaign {
 

@@ -9,11 +9,11 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Consumers, producers and operators on the leading floor, judged by what the documents promise. */
+/** Simulates consumers, producers and operators on the leader layer, and checks the documented guarantees. */
 @ExtendWith(ReplicaLogSilencer.class)
 class HistoryCheckerSeedsTest {
 
-    /** Others with each commit. More of them: {@code scripts/simulate.sh --judge --minutes 10 --jobs 2}. */
+    /** To run more seeds, use {@code scripts/simulate.sh --judge --minutes 10 --jobs 2}. */
     private static final int SEEDS = LongRun.ENABLED ? 200 : 50;
 
     /** Seeds that have exposed a bug in the broker or in the history checker. */

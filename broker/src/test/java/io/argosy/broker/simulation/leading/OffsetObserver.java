@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Tells the judge where messages stand, as soon as the first replica knows. */
+/** Reports the offset of each message to the history checker as soon as the first replica applies it. */
 final class OffsetObserver {
 
     /** From here on the oldest messages go (docs/concepts/retention.md), by whole files of the log. */
@@ -123,7 +123,7 @@ final class OffsetObserver {
         logFullAtMillis = simulation.time().millis();
     }
 
-    /** What was deleted since the last look: only what is old, unless the log was nearly full. */
+    /** Checks that only old messages were deleted since the last call, unless the log was nearly full. */
     void checkDeletions() {
         simulation.leader().ifPresent(process -> {
             if (process.log().usedFraction() >= TRIM_THRESHOLD) {

@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Messages that wait, sent as our own client does. Their ids say so: each request has a producer's number of its own,
- * from which the ids follow. A call stands for the stream of production, which hangs on gRPC.
+ * Sends pending messages as the Argosy Java client does. Each request has its own producer ID, from which the message
+ * IDs are derived. A single request replaces the gRPC stream.
  */
 final class PendingBatchSend {
 

@@ -193,7 +193,7 @@ class PlantedBugDetectionTest {
                         13),
                 new Fault(
                         Rule.REFUSED,
-                        "what is stored is refused",
+                        "a stored message is reported as rejected",
                         "leader/publish/MessagePublisher.java",
                         "onCommitted(part, topic, done.result(), first);",
                         "reject(part.messages, BrokerError.retryLater(\"busy\"));",
@@ -256,14 +256,14 @@ class PlantedBugDetectionTest {
                         2),
                 new Fault(
                         Rule.ENDED,
-                        "a rollback is told to be a commit",
+                        "a rollback is reported as a commit",
                         "leader/timer/TransactionResolver.java",
                         "return committed == commit ? EndResult.DONE",
                         "return committed && commit ? EndResult.DONE",
                         2),
                 new Fault(
                         Rule.ENDED,
-                        "a rollback that is told again the next day is refused",
+                        "a rollback that is retried the next day is rejected",
                         "state/pending/PendingMessage.java",
                         "TimeUnit.DAYS.toMillis(1)",
                         "TimeUnit.HOURS.toMillis(1)",
@@ -298,7 +298,7 @@ class PlantedBugDetectionTest {
                         27_955_201),
                 new Fault(
                         Rule.DONE,
-                        "some messages do not come again when their time is over",
+                        "some messages are not redelivered when their lease expires",
                         "leader/leases/LeaseTable.java",
                         "delivery.queue.redeliverable.put(delivery.offset, delivery);",
                         "if (delivery.offset % 5 != 3) delivery.queue.redeliverable.put(delivery.offset, delivery);",
@@ -312,21 +312,21 @@ class PlantedBugDetectionTest {
                         6_988_804),
                 new Fault(
                         Rule.GROUP_WAITS,
-                        "a message group goes on while one of its messages is in work",
+                        "a message group continues while one of its messages is in flight",
                         "leader/leases/FifoDeliveryScheduler.java",
                         "return group.inFlightCount == 0 && ",
                         "return ",
                         1),
                 new Fault(
                         Rule.GROUP_WAITS,
-                        "a message group that is moved does not wait for the consumer that is at work on it",
+                        "after a seek, a message group does not wait for its in-flight message",
                         "leader/consume/ConsumeService.java",
                         "} else if (known != null && inOrder) {",
                         "} else if (known != null && inOrder && false) {",
                         89_601),
                 new Fault(
                         Rule.OTHERS_GO_ON,
-                        "a message group stands still after a dead letter",
+                        "a message group stays blocked after a message is dead-lettered",
                         "leader/leases/LeaseTable.java",
                         "apply(queue, new ProgressChange.Acked(offset, 1));",
                         "new ProgressChange.Acked(offset, 1).applyTo(queue.progress);",
@@ -347,7 +347,7 @@ class PlantedBugDetectionTest {
                         2),
                 new Fault(
                         Rule.LETTER_ONCE,
-                        "the message of a dead letter comes again",
+                        "a dead-lettered message is redelivered",
                         "state/group/ConsumerGroupTable.java",
                         "queue.get().apply(new ProgressChange.Acked(settled.offset(), 1));",
                         "",
@@ -361,14 +361,14 @@ class PlantedBugDetectionTest {
                         2),
                 new Fault(
                         Rule.GROUP_WAITS,
-                        "dead letters go back to the first queue",
+                        "a redrive always uses the first queue",
                         "leader/deadletter/DeadLetterMover.java",
                         "Math.min(queueId, origin.queueCount() - 1)",
                         "0",
                         448_011),
                 new Fault(
                         Rule.ENDED,
-                        "a commit that is told again is refused if the transaction was open for long",
+                        "a retried commit is rejected if the transaction was open for long",
                         "state/pending/PendingMessageTable.java",
                         "found.withOutcome(State.COMMITTED, entryTimeMillis)",
                         "found.withOutcome(State.COMMITTED, found.dueMillis())",
@@ -382,7 +382,7 @@ class PlantedBugDetectionTest {
                         4),
                 new Fault(
                         Rule.SOUGHT,
-                        "a group that goes back goes back too far",
+                        "a backward seek goes too far",
                         "state/group/QueueProgress.java",
                         "acked = new AckedOffsets(base);\n        leases.clear();\n        nextOffset = base;",
                         "acked = new AckedOffsets(base / 2);\n        leases.clear();\n        nextOffset = base / 2;",
@@ -403,7 +403,7 @@ class PlantedBugDetectionTest {
                         22),
                 new Fault(
                         Rule.ALL_FAIL,
-                        "what is refused counts although the group waits",
+                        "a nack counts as an attempt during a backoff",
                         "leader/leases/LeaseTable.java",
                         "rejected && backoff.isActive() ? handle.attempt() - 1 : handle.attempt();",
                         "handle.attempt();",
@@ -487,7 +487,7 @@ class PlantedBugDetectionTest {
                         16),
                 new Fault(
                         Rule.SHORTENED,
-                        "a shorter retention counts at once",
+                        "a shorter retention takes effect immediately",
                         "state/topic/TopicView.java",
                         "return millis < oldRetention.untilMillis() ?",
                         "return millis > oldRetention.untilMillis() && oldRetention.untilMillis() > 0 ?",

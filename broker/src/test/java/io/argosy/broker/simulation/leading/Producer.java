@@ -1,5 +1,7 @@
 package io.argosy.broker.simulation.leading;
 
+import static io.argosy.broker.TestProtos.resource;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import io.argosy.broker.simulation.judge.SentMessage;
@@ -43,7 +45,7 @@ final class Producer extends ClientProcess {
     private static final long RACE_NANOS = 10 * VirtualTime.MILLI;
     private static final int ATTEMPTS_MAX = 3;
 
-    /** What it does with a message after it is stored. */
+    /** The producer's action after a message is stored. */
     enum FollowUp {
         NOTHING,
         COMMIT,
@@ -116,7 +118,7 @@ final class Producer extends ClientProcess {
         }
     }
 
-    /** The same bytes each time. The connection repeats them too, so a refusal says nothing of earlier tries. */
+    /** Resends the same bytes. The connection also retries, so an error says nothing about earlier attempts. */
     private void attempt(Task task, ProduceRequest batch, int tries) {
         Runnable again = () -> {
             if (tries < ATTEMPTS_MAX) {

@@ -1,5 +1,7 @@
 package io.argosy.broker.simulation.leading;
 
+import static io.argosy.broker.TestProtos.resource;
+
 import io.argosy.proto.v2.Code;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
 import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
@@ -20,7 +22,7 @@ import java.util.SplittableRandom;
  */
 final class PushConsumer extends ReadingClient {
 
-    /** Stands in place of a language for the Argosy Java client. */
+    /** The language value that identifies the Argosy Java client. */
     static final String ARGOSY_LANGUAGE = "ARGOSY";
 
     private static final int BATCH_SIZE = 32;

@@ -1,6 +1,7 @@
 package io.argosy.broker.simulation.leading;
 
 import static io.argosy.broker.TestProtos.ackEntry;
+import static io.argosy.broker.TestProtos.resource;
 
 import com.google.protobuf.MessageLite;
 import io.argosy.proto.v1.SendTogetherRequest;
@@ -28,7 +29,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** What push and simple consumers have in common. */
+/** The base class of push and simple consumers. */
 abstract class ReadingClient extends ClientProcess {
 
     private static final long RPC_TIMEOUT_NANOS = 3 * VirtualTime.SECOND;
@@ -42,13 +43,13 @@ abstract class ReadingClient extends ClientProcess {
     private static final long SHORTENED_LEASE_MILLIS = 30_000;
 
     final String group;
-    /** By topic, as official clients write them. */
+    /** In the syntax of the RocketMQ gRPC clients. */
     final Map<String, String> filtersByTopic;
 
-    /** The last question of one that asks one after the other. */
+    /** The time of the last poll, for a consumer that polls sequentially. */
     long lastPollMillis;
 
-    /** The answer that is being looked at came, or is heard, too late for a server to know that it was. */
+    /** The current response arrived, or is processed, too late for the broker to know that it was received. */
     private boolean responseIsLate;
 
     /** Whether it acknowledges each message atomically with an output message. */
@@ -313,7 +314,7 @@ abstract class ReadingClient extends ClientProcess {
                 () -> schedule(RETRY_NANOS, () -> changeInvisibleDuration(topic, message, millis, then)));
     }
 
-    /** Who hears that there is no such topic yet has read nothing of it. */
+    /** A response that the topic does not exist yet does not count as a read. */
     void recordResponse(String topic, List<ReceiveMessageResponse> responses) {
         if (isServed(responses)) {
             simulation.checker().onFirstResponse(name, topic);

@@ -117,7 +117,7 @@ final class ReplicaLog implements RaftNode {
         role = RaftRole.LEADER;
         leader = Optional.of(machine().id());
         silentSinceNanos = -1;
-        // What is left of an earlier term of its own is in the log now.
+        // The surviving entries of this replica's earlier term are in the log now.
         uncommitted.forEach(proposal -> proposal.listener.accept(new ProposeResult.Indeterminate(newTerm - 1)));
         uncommitted = new ArrayList<>();
         stateMachine.roleChanged(new RoleChange(role, term, leader));

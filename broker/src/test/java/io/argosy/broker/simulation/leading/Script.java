@@ -43,7 +43,7 @@ record Script(
     private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
     private static final int DAYS = 3;
 
-    /** What a seed draws much of. Most draw evenly; what needs three things at once would then hardly ever happen. */
+    /** The focus of a seed. With uniform draws alone, bugs that need three coinciding events would rarely occur. */
     enum Theme {
         NONE(40),
         /** Consumers of a group want different messages, and fail with some. */
@@ -186,7 +186,7 @@ record Script(
                 .toMillis();
     }
 
-    /** Whether a message creates its topic. The judge knows topics by name, and cannot tell two of one name apart. */
+    /** Whether a send creates its topic. The checker cannot distinguish two topics with the same name. */
     boolean autoCreatesTopics() {
         return Theme.of(seed) != Theme.MISTAKES;
     }
@@ -293,7 +293,7 @@ record Script(
                         "a clock is wrong",
                         (simulation, random) -> simulation.skewClock(simulation.anyMachine(random), random));
             }
-            // A pull consumer would get a letter that goes back once more.
+            // A pull consumer would receive a redriven message again.
             if (theme != Theme.LETTERS_GO_BACK && theme != Theme.BACKUP && random.nextInt(3) == 0) {
                 String topic = topics.get(random.nextInt(topics.size())).name;
                 add(
@@ -475,7 +475,7 @@ record Script(
         }
 
         private void addClientFaults(String name, long atMillis) {
-            // What a consumer hears late would look like too many trials.
+            // Delayed responses would look like too many backoff probes.
             switch (random.nextInt(theme == Theme.OUTAGE ? 2 : 5)) {
                 case 0 ->
                     add(
@@ -707,7 +707,7 @@ record Script(
                             "an operator sends dead letters back",
                             (simulation, random) -> simulation.redrive("g1"));
                 }
-                return; // A group that goes back as well has each letter twice.
+                return; // A consumer group that also seeks backward would get each redriven message twice.
             }
             if (random.nextInt(3) == 0) {
                 TopicPlan topic = topics.get(random.nextInt(topics.size()));

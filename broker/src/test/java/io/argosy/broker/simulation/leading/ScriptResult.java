@@ -5,13 +5,7 @@ import io.argosy.broker.simulation.judge.RuleViolation;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/**
- * What became of a script.
- *
- * @param violatedRule the promise, if one was
- * @param trace what led to it
- * @param checksum of the group's log
- */
+/** The outcome of a script: the violated rule if any, the events that led to it, and a checksum of the log. */
 record ScriptResult(Script script, Optional<Rule> violatedRule, String trace, long events, long checksum) {
 
     static ScriptResult of(Script script) {
@@ -30,7 +24,7 @@ record ScriptResult(Script script, Optional<Rule> violatedRule, String trace, lo
                 simulation.group().checksum());
     }
 
-    /** The story, and the command that tells it again. */
+    /** Returns the trace, and the command that reproduces it. */
     String describe() {
         int all = script.steps().size();
         int left = script.selectedSteps().size();

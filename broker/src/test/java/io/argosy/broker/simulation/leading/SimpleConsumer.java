@@ -78,7 +78,7 @@ final class SimpleConsumer extends ReadingClient {
             schedule(code == Code.MESSAGE_NOT_FOUND ? 0 : VirtualTime.SECOND, this::receiveNext);
             return;
         }
-        // They may have been handed out as soon as it asked, and the answer long on its way.
+        // The leases may have started at the time of the poll, if the response was delayed.
         recordDelivery(messages, lastPollMillis + INVISIBLE_MILLIS);
         process(topic, messages, 0);
     }

@@ -20,9 +20,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random conditions mean the same here and in the official server's own parser, but for two things. It compares numbers
- * by type: where a text is no number of the other side's type it gives up the whole condition, and here the rest of it
- * still counts. And the sides of its {@code =} cannot always change places.
+ * Random conditions evaluate as in RocketMQ's parser, with two exceptions. If a text is not a number of the other
+ * operand's type, RocketMQ abandons the whole condition, whereas Argosy evaluates the rest. And RocketMQ's {@code =} is
+ * not always commutative.
  */
 class SqlOracleTest {
 
@@ -66,8 +66,8 @@ class SqlOracleTest {
     }
 
     /**
-     * Whether the official server goes by the left side of one of its equations: a value there and none on the right,
-     * or a truth and another constant.
+     * Returns whether RocketMQ's result for an equation depends on which operand is on the left: a value and a missing
+     * one, or a boolean and another constant.
      */
     private static boolean dependsOnOperandOrder(SqlNode node, MessagePropertyLookup message)
             throws ReflectiveOperationException {

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -96,13 +97,7 @@ class ConsumerGroupTableTest {
         apply(
                 groupTable,
                 store,
-                new UpdateConsumerProgress(
-                        1,
-                        List.of("group"),
-                        List.of(
-                                new QueueChange(QUEUE, new Opened(10)),
-                                new QueueChange(QUEUE, new Leased(10, 5, new Lease(1, 5, 6, "me", 0, false))),
-                                new QueueChange(QUEUE, new Acked(11, 2)))));
+                update(1, new Opened(10), new Leased(10, 5, new Lease(1, 5, 6, "me", 0, false)), new Acked(11, 2)));
 
         ConsumerGroupViews.GroupView view = groupTable.group("group").orElseThrow();
 
@@ -115,16 +110,8 @@ class ConsumerGroupTableTest {
     void deletedMessagesCountNeitherAsReadNorAsLag() {
         MapStore store = new MapStore();
         Lease inHand = new Lease(1, 1000, 6, "me", 0, false);
-        apply(
-                progressOf(store, topicId -> true, readableRanges(0, 100)),
-                store,
-                new UpdateConsumerProgress(
-                        1,
-                        List.of("group"),
-                        List.of(
-                                new QueueChange(QUEUE, new Opened(10)),
-                                new QueueChange(QUEUE, new Leased(10, 5, inHand)),
-                                new QueueChange(QUEUE, new Acked(45, 10)))));
+        var command = update(1, new Opened(10), new Leased(10, 5, inHand), new Acked(45, 10));
+        apply(progressOf(store, topicId -> true, readableRanges(0, 100)), store, command);
         ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(50, 100));
 
         assertThat(singleQueue(groupTable.group("group"))).satisfies(queue -> {
@@ -178,16 +165,9 @@ class ConsumerGroupTableTest {
     void unfinishedMessagesCountAsUnreadOnceTheGroupSkipsThem() {
         MapStore store = new MapStore();
         ConsumerGroupTable groupTable = progressOf(store, topicId -> true, readableRanges(20, 20));
-        apply(
-                groupTable,
-                store,
-                new UpdateConsumerProgress(
-                        2000,
-                        List.of("group"),
-                        List.of(
-                                new QueueChange(QUEUE, new Leased(0, 4, new Lease(1, 1999, 6, "me", 0, false))),
-                                new QueueChange(QUEUE, new Leased(4, 3, new Lease(1, 2001, 7, "me", 0, false))),
-                                new QueueChange(QUEUE, new Advanced(20)))));
+        Leased expired = new Leased(0, 4, new Lease(1, 1999, 6, "me", 0, false));
+        Leased active = new Leased(4, 3, new Lease(1, 2001, 7, "me", 0, false));
+        apply(groupTable, store, update(2000, expired, active, new Advanced(20)));
 
         assertThat(singleQueue(groupTable.group("group")).deletedUnread()).isEqualTo(20);
     }
@@ -319,12 +299,13 @@ class ConsumerGroupTableTest {
 
     private static ConsumerGroupTable progressOf(
             StateStore store, IntPredicate topicExists, QueueOffsetRanges offsetRanges) {
-        return new ConsumerGroupTable(
-                store,
-                topicExists,
-                topicId -> true,
-                offsetRanges,
-                new DeletionCounts(new TopicTable(store), offsetRanges, () -> true),
-                () -> true);
+        DeletionCounts deletions = new DeletionCounts(new TopicTable(store), offsetRanges, () -> true);
+        return new ConsumerGroupTable(store, topicExists, topicId -> true, offsetRanges, deletions, () -> true);
+    }
+
+    private static UpdateConsumerProgress update(long millis, ProgressChange... changes) {
+        List<QueueChange> ofQueue =
+                Stream.of(changes).map(change -> new QueueChange(QUEUE, change)).toList();
+        return new UpdateConsumerProgress(millis, List.of("group"), ofQueue);
     }
 }

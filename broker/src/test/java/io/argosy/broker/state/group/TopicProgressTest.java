@@ -46,7 +46,7 @@ final class TopicProgressTest {
         assertThat(progress).containsExactly(new TopicProgress(ORDERS_ID, 0, OptionalLong.empty(), 1, 100, 2));
     }
 
-    /** So that two looks tell how many messages arrived between them. */
+    /** The difference between two samples is therefore the number of new messages. */
     @Test
     void consumedPlusLagEqualsWritten() {
         // The first 30 were deleted, 10 of them unread.

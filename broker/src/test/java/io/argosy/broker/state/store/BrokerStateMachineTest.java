@@ -265,13 +265,9 @@ class BrokerStateMachineTest {
                     .build()
                     .toByteString());
         }
-        PublishBatch.Builder batch = new PublishBatch.Builder(
-                topicId,
-                queueId,
-                timeMillis,
-                client,
-                messages.size(),
-                messages.stream().mapToInt(ByteString::size).sum());
+        var totalBytes = messages.stream().mapToInt(ByteString::size).sum();
+        PublishBatch.Builder batch =
+                new PublishBatch.Builder(topicId, queueId, timeMillis, client, messages.size(), totalBytes);
         for (ByteString message : messages) {
             batch.add(message.asReadOnlyByteBuffer(), 0, message.size(), message.size() % 3);
         }
@@ -329,7 +325,7 @@ class BrokerStateMachineTest {
         return lines;
     }
 
-    /** What readers can see: independent of which dead keys were swept already. */
+    /** Excludes obsolete keys, which replicas remove at different times. */
     private static List<String> visibleState(Replica replica) {
         List<String> lines = new ArrayList<>();
         for (TopicView topic : replica.topics.all()) {

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A damaged state is set aside and made anew, or refused; what it holds is never served. */
+/** Corrupt state is quarantined and rebuilt, or rejected. It is never served. */
 final class StateCorruptionPolicyTest {
 
     private static final long MEMORY_BYTES = 8 << 20;
@@ -248,7 +248,7 @@ final class StateCorruptionPolicyTest {
             try (RocksStateStore store = RocksStateStore.open(state, MEMORY_BYTES, rebuildingPolicy())) {
                 assertThat(store.appliedIndex()).isZero();
             }
-            // What somebody may want to look at is still there.
+            // The corrupt files are kept for diagnosis.
             List<String> aside = quarantinedDirectories(state);
             assertThat(aside).hasSize(1);
             assertThat(TestFiles.list(state.resolveSibling(aside.get(0)))).isNotEmpty();

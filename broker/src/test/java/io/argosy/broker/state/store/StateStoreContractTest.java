@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the state machine relies on, the same for both stores. */
+/** The contract on which the state machine relies, for both stores. */
 class StateStoreContractTest {
 
     abstract static class Contract {
