@@ -84,7 +84,7 @@ esac
 
 if [ -n "$judge" ]; then
   [ "$state" = ledger ] || reject "--state cannot be combined with --judge"
-  module=broker main=io.argosy.broker.simulation.leading.HistoryCheckerCampaign
+  module=broker main=io.argosy.broker.simulation.leader.HistoryCheckerCampaign
 else
   [[ " ${options[*]-} " != *" --steps "* ]] || reject "--steps needs --judge"
   [[ " ${options[*]-} " != *" --sums "* ]] || reject "--sums needs --judge"

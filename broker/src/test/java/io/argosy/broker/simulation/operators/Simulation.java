@@ -1,6 +1,6 @@
 package io.argosy.broker.simulation.operators;
 
-import io.argosy.broker.simulation.leading.VirtualTime;
+import io.argosy.broker.simulation.leader.VirtualTime;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,0 +1,140 @@
+package io.argosy.broker.simulation.checker;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Determines whether a consumer group must be backing off in a topic. Consumers see a counted failure only as a
+ * redelivery with a higher attempt, so this class detects a backoff later than the leader.
+ */
+final class BackoffChecker {
+
+    private static final int MESSAGES = 5;
+    private static final long FAILING_MILLIS = 30_000;
+    private static final long PROBE_MILLIS = 10_000;
+    private static final long TRANSIT_MILLIS = 4_500;
+
+    /** The time by which a new leader is certainly elected. */
+    private static final long ELECTION_MILLIS = 20_000;
+
+    /** The deliveries allowed per probe interval. The responses of adjacent probes may be delayed into it. */
+    private static final int OBSERVATIONS_MAX = 3;
+
+    private record Observation(long millis, int attempt) {}
+
+    /** The failures under one leader since the last success. */
+    private static final class FailureStreak {
+        final Map<String, Observation> observations = new HashMap<>();
+        final Set<String> failed = new HashSet<>();
+        long firstMillis;
+        long backoffStartMillis = Long.MAX_VALUE;
+
+        /** Returns whether the message was delivered during the backoff. */
+        boolean isProbeDelivery(String id) {
+            Observation last = observations.get(id);
+            return last != null && last.millis >= backoffStartMillis;
+        }
+    }
+
+    /** By group and topic. */
+    private final Map<String, FailureStreak> failing = new HashMap<>();
+
+    /** By group and topic: acknowledgements without an answer, which may count at any time. */
+    private final Map<String, Integer> inFlightAcks = new HashMap<>();
+
+    /** An acknowledgement that a leader accepted at some time between the two. */
+    private record Success(long sentMillis, long confirmedMillis) {}
+
+    /** By group and topic: the latest success. */
+    private final Map<String, Success> successes = new HashMap<>();
+
+    /** By group and message: when its first acknowledgement was sent. */
+    private final Map<String, Long> acknowledgedMillis = new HashMap<>();
+
+    private final Set<String> backoffGroups = new HashSet<>();
+    private final Set<String> givenUp = new HashSet<>();
+    private long leaderReadyMillis;
+
+    void mayWait(String group) {
+        backoffGroups.add(group);
+    }
+
+    private static String key(String group, String topic) {
+        return group + "/" + topic;
+    }
+
+    boolean isBackingOff(long now, String group, String topic) {
+        FailureStreak known = failing.get(key(group, topic));
+        return known != null && now >= known.backoffStartMillis;
+    }
+
+    void onDelivered(long now, String group, String topic, String id, int attempt) {
+        if (!backoffGroups.contains(group)
+                || now < leaderReadyMillis
+                || inFlightAcks.getOrDefault(key(group, topic), 0) > 0) {
+            return;
+        }
+        FailureStreak known = failing.computeIfAbsent(key(group, topic), first -> new FailureStreak());
+        Observation before = known.observations.put(id, new Observation(now, attempt));
+        if (before != null && attempt > before.attempt) {
+            if (before.millis >= known.backoffStartMillis) {
+                throw new RuleViolation(Rule.BACKOFF, id, "an attempt of " + id + " counts, and " + group + " waits");
+            }
+            if (known.failed.isEmpty()) {
+                known.firstMillis = now;
+            }
+            if (known.failed.add(id) && known.failed.size() == MESSAGES) {
+                known.backoffStartMillis = Math.max(now, known.firstMillis + FAILING_MILLIS) + TRANSIT_MILLIS;
+            }
+        }
+        long lately = known.observations.values().stream()
+                .filter(observation -> observation.millis >= Math.max(known.backoffStartMillis, now - PROBE_MILLIS))
+                .count();
+        if (lately > OBSERVATIONS_MAX) {
+            throw new RuleViolation(
+                    Rule.BACKOFF, id, group + " gets " + lately + " messages within 10 s, and all fail");
+        }
+    }
+
+    void onSuccess(long now, String group, String topic, String id) {
+        if (backoffGroups.contains(group)) {
+            successes.put(key(group, topic), new Success(acknowledgedMillis.getOrDefault(key(group, id), 0L), now));
+        }
+    }
+
+    /** Returns whether the group cannot have backed off during the interval, because a message succeeded just before. */
+    boolean isAtFullSpeed(String group, String topic, long fromMillis, long toMillis) {
+        Success last = successes.get(key(group, topic));
+        return last != null && last.confirmedMillis < fromMillis && toMillis < last.sentMillis + FAILING_MILLIS;
+    }
+
+    void onAckSent(long now, String group, String topic, String id) {
+        acknowledgedMillis.putIfAbsent(key(group, id), now);
+        inFlightAcks.merge(key(group, topic), 1, Integer::sum);
+        failing.remove(key(group, topic));
+    }
+
+    void onAcked(String group, String topic) {
+        inFlightAcks.merge(key(group, topic), -1, Integer::sum);
+    }
+
+    /** The next leader counts failures from zero. */
+    void onLeaderLost(long now) {
+        failing.clear();
+        leaderReadyMillis = now + ELECTION_MILLIS;
+    }
+
+    void onDeadLetterRequested(String id) {
+        givenUp.add(id);
+    }
+
+    void onDeadLettered(String group, String topic, String id) {
+        // If the log stalls, a message may be dead-lettered long after its last attempt.
+        FailureStreak known = failing.get(key(group, topic));
+        if (known != null && known.isProbeDelivery(id) && !givenUp.contains(id)) {
+            throw new RuleViolation(Rule.BACKOFF, id, id + " is a dead letter, and " + group + " waits");
+        }
+    }
+}

@@ -1,0 +1,1142 @@
+package io.argosy.broker.simulation.checker;
+
+import io.argosy.broker.simulation.checker.SendChecker.Position;
+import io.argosy.broker.simulation.checker.SendChecker.SendRecord;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Checks the delivery of stored messages to the consumers of each consumer group. */
+final class DeliveryChecker implements ReserveChecker.Consumption {
+
+    /** The broker cannot know whether a response this recent has arrived, so it may redeliver its messages. */
+    private static final long IN_DOUBT_MILLIS = 4_500;
+
+    /** The maximum time from a leader's decision to its arrival at the client, including log stalls. */
+    private static final long TRANSIT_MILLIS = 4_500;
+
+    /** The same in a healthy cluster. */
+    private static final long HEALTHY_TRANSIT_MILLIS = 50;
+
+    /** A leader may apply a message later than other replicas, and start to read the queue in between. */
+    private static final long APPLY_LAG_MILLIS = 1_000;
+
+    /** A client without a connection is gone after 12 s. */
+    private static final long CLIENT_EXPIRY_MILLIS = 11_000;
+
+    /** The time until all replicas know the filters of a new consumer. */
+    private static final long PROPAGATION_MILLIS = 3_000;
+
+    /** A lease is unconfirmed for 90 s. The margin covers the interval at which a leader confirms leases. */
+    private static final long UNCONFIRMED_MILLIS = 105_000;
+
+    /** The time after a replica's failure by which a leader serves all consumers again. */
+    private static final long ELECTION_MILLIS = 20_000;
+
+    /** A history does not wait for a lost response whose lease is longer than the default of 15 minutes. */
+    private static final long AWAITED_MILLIS_MAX = 15 * 60_000;
+
+    /** One consumer from its start to its end. */
+    static final class Reader {
+        final String name;
+        final String group;
+        /** An empty set matches all tags. */
+        final Map<String, Set<String>> tagsByTopic;
+
+        final long sinceMillis;
+        /** The time from which every leader knows the consumer. */
+        long registeredMillis;
+
+        /** Whether the broker must accept its acknowledgements after the lease has expired. */
+        boolean mayAcknowledgeLate;
+
+        boolean gone;
+        long goneMillis = Long.MAX_VALUE;
+        /** The first disconnect since the consumer's last response. */
+        long disconnectedMillis = -1;
+
+        long lastDisconnectedMillis = -1;
+        /** The time of the last response. A request proves nothing, because it may wait at a paused replica. */
+        long answeredMillis;
+
+        long polledMillis;
+
+        /** The additional latency of responses to this consumer. */
+        long extraDelayMillis;
+
+        /** Returns whether the broker may consider the consumer gone. */
+        boolean mayBeExpired(long now) {
+            return gone
+                    || (disconnectedMillis >= 0
+                            && answeredMillis <= disconnectedMillis
+                            && now - disconnectedMillis > CLIENT_EXPIRY_MILLIS);
+        }
+
+        /** The consumer may have reached only a partitioned leader. */
+        boolean leftUnnoticed() {
+            return gone && answeredMillis == 0;
+        }
+
+        Reader(long sinceMillis, String name, String group, Map<String, Set<String>> tagsByTopic) {
+            this.sinceMillis = sinceMillis;
+            this.registeredMillis = sinceMillis + PROPAGATION_MILLIS;
+            this.name = name;
+            this.group = group;
+            this.tagsByTopic = tagsByTopic;
+        }
+
+        boolean subscribesTo(SentMessage sent) {
+            Set<String> tags = tagsByTopic.get(sent.topic());
+            return tags != null && (tags.isEmpty() || tags.contains(sent.tag()));
+        }
+    }
+
+    private static final class Hold {
+        final Reader reader;
+        final String handle;
+        final long sinceMillis;
+        /** Later than {@link #sinceMillis} if the consumer was paused. It cannot confirm the delivery earlier. */
+        final long receivedMillis;
+
+        long untilMillis;
+        boolean finished;
+        /** Whether it is decided if this delivery counts as a failure. */
+        boolean outcomeCounted;
+
+        boolean inDoubt;
+        /** The consumer has reported an outcome, which may have reached the broker. */
+        boolean outcomeReported;
+        /** An operator reset the offsets at about the time of the delivery. */
+        boolean racesWithSeek;
+        /** The consumer has renewed the lease, so the fast path does not shorten it. */
+        boolean renewed;
+
+        Hold(Reader reader, String handle, long sinceMillis, long receivedMillis, long untilMillis) {
+            this.reader = reader;
+            this.handle = handle;
+            this.sinceMillis = sinceMillis;
+            this.receivedMillis = receivedMillis;
+            this.untilMillis = untilMillis;
+        }
+
+        boolean isActive(long now) {
+            return !finished && now < untilMillis;
+        }
+
+        /** Returns whether the broker must have known of this lease in all its recent decisions. */
+        boolean isKnownToBroker(long now) {
+            return isActive(now + TRANSIT_MILLIS) && !inDoubt && !reader.mayBeExpired(now);
+        }
+    }
+
+    /**
+     * A message that a consumer held when an operator moved its consumer group, or when another consumer acknowledged it
+     * late. The message group waits until the consumer has finished.
+     */
+    private record HeldDuringSeek(SendRecord send, Hold hold) {}
+
+    private enum Done {
+        NO,
+        MAYBE,
+        YES
+    }
+
+    /** One message in one group. */
+    private static final class DeliveryState {
+        final List<Hold> holds = new ArrayList<>();
+        Done done = Done.NO;
+        boolean deadLetter;
+        /** The message was dead-lettered because retention was about to delete it. */
+        boolean expired;
+
+        long deadLetterMillis;
+        /** The message is below the offset of the last seek. */
+        boolean skipped;
+
+        long doneMillis;
+        int failures;
+        /** Responses that have arrived at a consumer that is still paused. */
+        int unprocessedResponses;
+
+        /** A consumer exited while it held this message, which may have caused the exit. */
+        boolean crashSuspect;
+
+        /** The number of consumers that crashed while they held only this message. */
+        int consumerExitCount;
+
+        /** The time of the negative acknowledgement that ended the last delivery; -1 if none did. */
+        long nackedMillis = -1;
+
+        /** The accepted acknowledgement may have been late, so a redelivery may be in flight. */
+        boolean acknowledgedLate;
+
+        /** The number of stored outputs of atomic sends that acknowledged this message. */
+        int outputs;
+
+        int acknowledgements;
+    }
+
+    private static final class Group {
+        final int attempts;
+        final boolean startsAtLatest;
+        final Map<String, DeliveryState> deliveriesById = new HashMap<>();
+        /** By topic: the time of the first poll, and of the first response. */
+        final Map<String, Long> polledMillis = new LinkedHashMap<>();
+
+        final Map<String, Long> answeredMillis = new HashMap<>();
+        final Set<String> seekedTopics = new HashSet<>();
+
+        /** Topics with a seek in flight or of unknown outcome: every delivery is allowed, and none is required. */
+        final Set<String> seekingTopics = new HashSet<>();
+
+        /** By topic: when the last seek began. */
+        final Map<String, Long> seekStartMillis = new HashMap<>();
+
+        /** Only for FIFO topics. */
+        final List<HeldDuringSeek> heldDuringSeek = new ArrayList<>();
+
+        final LostResponses lost = new LostResponses();
+
+        boolean redriveRequested;
+
+        boolean paused;
+        long pausedMillis;
+        long lastSeekMillis;
+
+        Group(int attempts, boolean startsAtLatest) {
+            this.attempts = attempts;
+            this.startsAtLatest = startsAtLatest;
+        }
+
+        DeliveryState deliveryState(String id) {
+            return deliveriesById.computeIfAbsent(id, absent -> new DeliveryState());
+        }
+
+        Stream<Hold> holds() {
+            return Stream.concat(
+                    deliveriesById.values().stream().flatMap(delivery -> delivery.holds.stream()),
+                    heldDuringSeek.stream().map(HeldDuringSeek::hold));
+        }
+
+        void onOutcomeReported(String reader, String id) {
+            Stream.concat(
+                            deliveryState(id).holds.stream(),
+                            heldDuringSeek.stream()
+                                    .filter(seek -> seek.send.sent.id().equals(id))
+                                    .map(HeldDuringSeek::hold))
+                    .filter(hold -> hold.reader.name.equals(reader))
+                    .forEach(hold -> hold.outcomeReported = true);
+        }
+    }
+
+    private final SendChecker sends;
+    private final Set<String> fifoTopics = new HashSet<>();
+    private final Map<String, Group> groups = new LinkedHashMap<>();
+    private final Map<String, Reader> readers = new LinkedHashMap<>();
+    /** By queue: the first offset that is not deleted. */
+    private final Map<String, Long> minOffsets = new HashMap<>();
+
+    /** The time of the last failure of a replica, which may have been the leader. */
+    private long replicaLostMillis = Long.MIN_VALUE / 2;
+
+    /** The last interval in which the leader's log accepted no entries, with a margin at both ends. */
+    private long fullSinceMillis;
+
+    private long fullUntilMillis;
+
+    /** The time from which no known fault or pause keeps the leader from serving consumers. */
+    private long servingMillis;
+
+    private final Map<String, List<SendRecord>> messageGroups = new HashMap<>();
+    /** By topic and message group. */
+    private final Map<String, String> queueOf = new HashMap<>();
+
+    private final Set<String> pulledTopics = new HashSet<>();
+    private final OrderViolations orderViolations = new OrderViolations();
+    private final BackoffChecker backoffChecker = new BackoffChecker();
+
+    DeliveryChecker(SendChecker sends) {
+        this.sends = sends;
+    }
+
+    void addFifoTopic(String topic) {
+        fifoTopics.add(topic);
+    }
+
+    void group(String name, int attempts, boolean latest) {
+        groups.put(name, new Group(attempts, latest));
+    }
+
+    void waitsIfAllFail(String group) {
+        backoffChecker.mayWait(group);
+    }
+
+    private String topicOf(String id) {
+        return sends.recordOf(id).sent.topic();
+    }
+
+    private Group group(String name) {
+        return Objects.requireNonNull(groups.get(name), name);
+    }
+
+    private Reader reader(String name) {
+        return Objects.requireNonNull(readers.get(name), name);
+    }
+
+    void onConsumerStarted(long now, String reader, String group, Map<String, Set<String>> tagsByTopic) {
+        readers.put(reader, new Reader(now, reader, group, tagsByTopic));
+    }
+
+    void mayAcknowledgeLate(String name) {
+        reader(name).mayAcknowledgeLate = true;
+    }
+
+    void onEnqueued(SendRecord send, Position position) {
+        if (fifoTopics.contains(position.topic()) && !send.sent.messageGroup().isEmpty()) {
+            String queue = queueOf.computeIfAbsent(
+                    position.topic() + "/" + send.sent.messageGroup(), first -> position.queueName());
+            if (!queue.equals(position.queueName())) {
+                throw new RuleViolation(
+                        Rule.FIFO_ORDER,
+                        send.sent.id(),
+                        send.sent.id() + " is stored in " + position.queueName() + ", but its message group in "
+                                + queue);
+            }
+            messageGroups
+                    .computeIfAbsent(position.queueName() + "/" + send.sent.messageGroup(), name -> new ArrayList<>())
+                    .add(send);
+        }
+    }
+
+    void onRedriveRequested(String groupName) {
+        group(groupName).redriveRequested = true;
+    }
+
+    /** Returns whether the message is redriven from a dead-letter queue. If so, resets its delivery state. */
+    boolean onRedriven(String id) {
+        boolean redriven = groups.values().stream()
+                .anyMatch(group -> group.redriveRequested && group.deliveryState(id).deadLetter);
+        if (redriven) {
+            groups.values().forEach(group -> group.deliveriesById.remove(id));
+            messageGroups
+                    .values()
+                    .forEach(members -> members.removeIf(send -> send.sent.id().equals(id)));
+        }
+        return redriven;
+    }
+
+    void onPollStarted(long now, String reader, String topic) {
+        reader(reader).polledMillis = now;
+        group(reader(reader).group).polledMillis.putIfAbsent(topic, now);
+    }
+
+    private void markAlive(long now, Reader reader) {
+        if (reader.mayBeExpired(now)) {
+            // Its messages may have been redelivered to other consumers.
+            holdsOf(reader).forEach(hold -> hold.inDoubt = true);
+        }
+        reader.answeredMillis = now;
+    }
+
+    void onFirstResponse(long now, String reader, String topic) {
+        markAlive(now, reader(reader));
+        group(reader(reader).group).answeredMillis.putIfAbsent(topic, now);
+    }
+
+    void onDelivered(long now, long arrivedMillis, String name, Map<String, String> handles, long untilMillis) {
+        orderViolations.check(now);
+        Reader reader = reader(name);
+        Group group = group(reader.group);
+        Set<String> ahead = new HashSet<>();
+        handles.forEach((id, handle) -> {
+            SendRecord send = sends.recordOf(id);
+            Position position = send.position.orElseThrow(
+                    () -> new RuleViolation(Rule.AT_LEAST_ONCE, id, name + " gets " + id + ", which is in no queue"));
+            DeliveryState delivery = group.deliveryState(id);
+            group.lost.onReceived(id, handle);
+            delivery.nackedMillis = -1;
+            // A consumer that was paused may process a response whose leases have ended.
+            if (now - arrivedMillis >= TRANSIT_MILLIS) {
+                delivery.failures++;
+            } else if (!group.seekingTopics.contains(position.topic())) {
+                checkDelivery(now, arrivedMillis, reader, group, send, position, delivery, ahead);
+            }
+            Hold hold = new Hold(reader, handle, arrivedMillis, now, untilMillis);
+            delivery.holds.forEach(earlier -> {
+                if (!earlier.outcomeCounted) {
+                    earlier.outcomeCounted = true;
+                    earlier.finished = true;
+                    delivery.failures++;
+                }
+            });
+            // The response may have been sent before the seek.
+            hold.racesWithSeek = group.lastSeekMillis > 0 && arrivedMillis < group.lastSeekMillis + TRANSIT_MILLIS;
+            hold.finished = hold.racesWithSeek;
+            hold.inDoubt = arrivedMillis <= reader.lastDisconnectedMillis
+                    || arrivedMillis <= replicaLostMillis + TRANSIT_MILLIS;
+            delivery.holds.add(hold);
+            delivery.unprocessedResponses--;
+            ahead.add(id);
+        });
+    }
+
+    /** A leader has sent messages, whose leases last for the given time. The response may never arrive. */
+    void onResponseSent(long now, String name, Map<String, String> handles, long leaseMillis) {
+        handles.forEach((id, handle) -> group(reader(name).group)
+                .lost
+                .onSent(id, new LostResponses.Response(name, handle, now, now + leaseMillis)));
+    }
+
+    void allowDelayUntil(long untilMillis) {
+        servingMillis = Math.max(servingMillis, untilMillis);
+    }
+
+    /** Checks that a poll did not wait while the broker had to deliver a message to its consumer. */
+    void onPolled(String name, String topic, long polledMillis, long arrivedMillis) {
+        Reader reader = reader(name);
+        Group group = group(reader.group);
+        long waitingMillis = arrivedMillis - reader.extraDelayMillis - TRANSIT_MILLIS;
+        if (waitingMillis <= Math.max(polledMillis, servingMillis)) {
+            return;
+        }
+        for (SendRecord send : sends.allRecords()) {
+            String id = send.sent.id();
+            Optional<LostResponses.Response> lost = group.lost.responseOf(id);
+            if (lost.isPresent()
+                    && waitingMillis
+                            > Math.max(lost.get().dueMillis(), servingMillis + LostResponses.SHORTENED_LEASE_MILLIS)
+                    && isNextFor(reader, topic, send)) {
+                throw new RuleViolation(
+                        Rule.LOST_RESPONSE,
+                        id,
+                        name + " of " + reader.group + " polls and does not get " + id + ", whose response to "
+                                + lost.get().reader() + " was lost at "
+                                + lost.get().sentMillis() + " ms");
+            }
+            if (lost.isEmpty()
+                    && backoffChecker.isAtFullSpeed(reader.group, topic, waitingMillis, arrivedMillis)
+                    && isNextFor(reader, topic, send)
+                    && isVisibleSince(group.deliveryState(id), send, waitingMillis)) {
+                throw new RuleViolation(
+                        Rule.FULL_SPEED,
+                        id,
+                        name + " of " + reader.group + " waits for " + id + ", although a message has succeeded");
+            }
+        }
+    }
+
+    private static boolean isVisibleSince(DeliveryState delivery, SendRecord send, long millis) {
+        return delivery.holds.isEmpty()
+                ? send.position.orElseThrow().sinceMillis() < millis
+                : delivery.nackedMillis >= 0 && delivery.nackedMillis + TRANSIT_MILLIS < millis;
+    }
+
+    /** Returns whether nothing but a lease of its own can keep the message from the consumer. */
+    private boolean isNextFor(Reader reader, String topic, SendRecord send) {
+        Group group = group(reader.group);
+        String id = send.sent.id();
+        if (send.position.isEmpty()
+                || !send.sent.topic().equals(topic)
+                || !reader.subscribesTo(send.sent)
+                || !mustComeFirst(group, send)
+                || group.seekedTopics.contains(topic)
+                || group.lost.mayBeIsolated(id, other -> group.deliveryState(other).done != Done.YES)
+                || isInFlight(group, send)) {
+            return false;
+        }
+        long offset = send.position.get().offset();
+        return messageGroup(send, send.position.get()).stream()
+                .filter(other -> other != send)
+                .noneMatch(other -> isInFlight(group, other)
+                        || lostUntilMillis(group, other) > lostUntilMillis(group, send)
+                        || (other.position.orElseThrow().offset() < offset
+                                && group.deliveryState(other.sent.id()).done != Done.YES
+                                && !group.deliveryState(other.sent.id()).deadLetter));
+    }
+
+    private static boolean isInFlight(Group group, SendRecord send) {
+        return group.deliveryState(send.sent.id()).holds.stream().anyMatch(hold -> !hold.finished)
+                || group.heldDuringSeek.stream().anyMatch(left -> left.send == send && !left.hold.outcomeReported);
+    }
+
+    private static long lostUntilMillis(Group group, SendRecord send) {
+        return group.lost
+                .responseOf(send.sent.id())
+                .map(LostResponses.Response::dueMillis)
+                .orElse(0L);
+    }
+
+    /** Returns whether the message was lost with a lease that is too long for a history to wait for. */
+    private boolean isLostForLong(Group group, SendRecord send, long now) {
+        return group.lost
+                .responseOf(send.sent.id())
+                .filter(lost -> lost.dueMillis() - lost.sentMillis() > AWAITED_MILLIS_MAX
+                        && now < lost.dueMillis()
+                        && !reader(lost.reader()).gone)
+                .isPresent();
+    }
+
+    /** Returns when the last lease of a lost response ends that a history waits for. */
+    long lastAwaitedLeaseMillis() {
+        return groups.values().stream()
+                .flatMap(group ->
+                        sends.allRecords().stream().flatMap(send -> group.lost.responseOf(send.sent.id()).stream()))
+                .filter(lost -> lost.dueMillis() - lost.sentMillis() <= AWAITED_MILLIS_MAX)
+                .mapToLong(LostResponses.Response::dueMillis)
+                .reduce(0, Math::max);
+    }
+
+    /** The output of an atomic send that acknowledges the message is stored. */
+    void onOutputStored(String groupName, String id) {
+        Group group = group(groupName);
+        boolean replayed = group.seekStartMillis.containsKey(topicOf(id)) || group.redriveRequested;
+        if (++group.deliveryState(id).outputs > 1 && !replayed) {
+            throw new RuleViolation(Rule.ATOMIC, id, groupName + " has stored two outputs of " + id);
+        }
+    }
+
+    void onResponsesDelayed(String name, long millis) {
+        Optional.ofNullable(readers.get(name))
+                .ifPresent(reader -> reader.extraDelayMillis = Math.max(reader.extraDelayMillis, millis));
+    }
+
+    void onLateResponse(String name, String id, String handle) {
+        holdOf(name, id, handle).ifPresent(hold -> hold.inDoubt = true);
+    }
+
+    /** @param came when the response reached the consumer, which may have been paused since */
+    private void checkDelivery(
+            long now,
+            long came,
+            Reader reader,
+            Group group,
+            SendRecord send,
+            Position position,
+            DeliveryState delivery,
+            Set<String> ahead) {
+        String id = send.sent.id();
+        String gets = reader.name + " of " + reader.group + " gets " + id;
+        if (!reader.subscribesTo(send.sent)) {
+            throw new RuleViolation(
+                    Rule.FILTERED, id, gets + " with the tag '" + send.sent.tag() + "', and did not ask for it");
+        }
+        if (group.paused && came - group.pausedMillis > TRANSIT_MILLIS) {
+            throw new RuleViolation(Rule.PAUSED, id, gets + " during a pause");
+        }
+        // A response of an earlier leader may arrive through a replica that was paused.
+        boolean late = came - replicaLostMillis <= TRANSIT_MILLIS;
+        boolean maybeBeforeSeek = group.lastSeekMillis > 0 && came - group.lastSeekMillis <= TRANSIT_MILLIS;
+        if (delivery.deadLetter
+                && came - delivery.deadLetterMillis > HEALTHY_TRANSIT_MILLIS + reader.extraDelayMillis
+                && !late
+                && !maybeBeforeSeek) {
+            throw new RuleViolation(Rule.DLQ_ONCE, id, gets + ", which is a dead letter");
+        }
+        if (delivery.skipped && came - group.lastSeekMillis > TRANSIT_MILLIS) {
+            throw new RuleViolation(Rule.OFFSET_RESET, id, gets + ", which is below the offset of the last seek");
+        }
+        boolean maybeBeforeAck = delivery.acknowledgedLate && came - delivery.doneMillis <= TRANSIT_MILLIS;
+        if (delivery.done == Done.YES && !delivery.skipped && !maybeBeforeSeek && !late && !maybeBeforeAck) {
+            throw new RuleViolation(Rule.NO_REDELIVERY, id, gets + ", which the group has acknowledged");
+        }
+        Long asked = group.polledMillis.get(position.topic());
+        if (group.startsAtLatest
+                && !group.seekedTopics.contains(position.topic())
+                && asked != null
+                && position.sinceMillis() + APPLY_LAG_MILLIS < asked) {
+            throw new RuleViolation(Rule.START_POSITION, id, gets + ", which is before its starting position");
+        }
+        for (Hold hold : delivery.holds) {
+            if (hold.isKnownToBroker(now)) {
+                throw new RuleViolation(
+                        fifoTopics.contains(position.topic()) ? Rule.FIFO_ORDER : Rule.NO_REDELIVERY,
+                        id,
+                        gets + ", but " + hold.reader.name + " lives and has it since " + hold.sinceMillis + " ms");
+            }
+        }
+        for (HeldDuringSeek left : group.heldDuringSeek) {
+            if (blocksDelivery(left, send) && !left.hold.outcomeReported && left.hold.isKnownToBroker(now)) {
+                throw new RuleViolation(
+                        Rule.FIFO_ORDER,
+                        id,
+                        gets + ", but " + left.hold.reader.name + " has " + left.send.sent.id()
+                                + " of the same message group since before a seek or a late acknowledgement");
+            }
+        }
+        for (SendRecord before : messageGroup(send, position)) {
+            if (!maybeBeforeSeek
+                    && before.position.orElseThrow().offset() < position.offset()
+                    && !ahead.contains(before.sent.id())
+                    && hasOnlineSubscriber(group, before)
+                    && mustComeFirst(group, before)) {
+                orderViolations.add(
+                        now,
+                        () -> isDeleted(group, before),
+                        new RuleViolation(
+                                Rule.FIFO_ORDER,
+                                id,
+                                gets + " before " + before.sent.id() + " of the same message group is done"));
+            }
+        }
+    }
+
+    /** Returns the stored messages of the same message group, in offset order. */
+    private List<SendRecord> messageGroup(SendRecord send, Position position) {
+        return messageGroups.getOrDefault(position.queueName() + "/" + send.sent.messageGroup(), List.of());
+    }
+
+    private boolean blocksDelivery(HeldDuringSeek left, SendRecord send) {
+        Position position = left.send.position.orElseThrow();
+        return position.offset() >= trimmed(position.queueName())
+                && messageGroup(send, send.position.orElseThrow()).contains(left.send);
+    }
+
+    private boolean isDeleted(Group group, SendRecord send) {
+        Position position = send.position.orElseThrow();
+        return position.offset() < trimmed(position.queueName()) || group.deliveryState(send.sent.id()).expired;
+    }
+
+    private boolean mustComeFirst(Group group, SendRecord send) {
+        DeliveryState delivery = group.deliveryState(send.sent.id());
+        return delivery.done == Done.NO
+                && !delivery.deadLetter
+                && isInGroupRange(group, send)
+                && hasSubscriber(group, send);
+    }
+
+    /** Returns whether the message is retained, and at or after the consumer group's starting position. */
+    private boolean isInGroupRange(Group group, SendRecord send) {
+        Position position = send.position.orElseThrow();
+        Long asked = group.polledMillis.get(position.topic());
+        Long answered = group.answeredMillis.get(position.topic());
+        return asked != null
+                && position.offset() >= minOffsets.getOrDefault(position.queueName(), 0L)
+                && !group.seekingTopics.contains(position.topic())
+                && (!group.startsAtLatest
+                        || group.seekedTopics.contains(position.topic())
+                        || (answered != null && position.sinceMillis() > answered));
+    }
+
+    /** A message that only offline consumers subscribe to blocks no other message. */
+    private boolean hasOnlineSubscriber(Group group, SendRecord send) {
+        return readers.values().stream()
+                .anyMatch(reader -> !reader.gone && group(reader.group) == group && reader.subscribesTo(send.sent));
+    }
+
+    /** Returns whether a consumer subscribed before the message could be skipped, even if it is offline now. */
+    private boolean hasSubscriber(Group group, SendRecord send) {
+        Position position = send.position.orElseThrow();
+        long decidedMillis =
+                Math.max(position.sinceMillis(), group.polledMillis.getOrDefault(position.topic(), Long.MAX_VALUE));
+        List<Reader> all = readers.values().stream()
+                .filter(reader -> group(reader.group) == group && reader.tagsByTopic.containsKey(position.topic()))
+                .toList();
+        // The broker does not know a new consumer yet. That matters only if another filter excludes the message.
+        Predicate<Reader> subscribes = reader -> reader.subscribesTo(send.sent);
+        Predicate<Reader> known = reader ->
+                reader.registeredMillis <= Math.min(decidedMillis, reader.goneMillis) && !reader.leftUnnoticed();
+        return !all.isEmpty()
+                && (all.stream().allMatch(subscribes) || all.stream().anyMatch(known.and(subscribes)));
+    }
+
+    private Stream<Hold> holdsOf(Reader reader) {
+        return group(reader.group).holds().filter(hold -> hold.reader == reader);
+    }
+
+    private Optional<Hold> holdOf(String name, String id, String handle) {
+        return group(reader(name).group).deliveryState(id).holds.stream()
+                .filter(hold -> hold.reader.name.equals(name) && hold.handle.equals(handle))
+                .findFirst();
+    }
+
+    void renewed(String name, String id, String handle, long untilMillis) {
+        holdOf(name, id, handle).ifPresent(hold -> {
+            hold.untilMillis = Math.max(hold.untilMillis, untilMillis);
+            hold.renewed = true;
+        });
+    }
+
+    /** The broker has rejected a renewal, and the consumer gives the message up. */
+    void onLeaseEnded(long now, String name, String id, String handle) {
+        Group group = group(reader(name).group);
+        DeliveryState delivery = group.deliveryState(id);
+        holdOf(name, id, handle).ifPresent(hold -> {
+            if (hold.isKnownToBroker(now)
+                    && !hold.outcomeReported
+                    && delivery.done == Done.NO
+                    && isInGroupRange(group, sends.recordOf(id))) {
+                throw new RuleViolation(
+                        Rule.NO_REDELIVERY,
+                        id,
+                        name + " renews " + id + " in time, and is told that the lease has ended");
+            }
+            hold.untilMillis = Math.min(hold.untilMillis, now);
+        });
+    }
+
+    void onNack(long now, String name, String id, String handle) {
+        DeliveryState delivery = group(reader(name).group).deliveryState(id);
+        holdOf(name, id, handle).ifPresent(hold -> {
+            delivery.nackedMillis = hold.isKnownToBroker(now) ? now : -1;
+            hold.finished = true;
+            hold.outcomeCounted = true;
+        });
+        if (!backoffChecker.isBackingOff(now, reader(name).group, topicOf(id)) || mayEndSoon(reader(name).group)) {
+            delivery.failures++;
+        }
+        group(reader(name).group).onOutcomeReported(name, id);
+    }
+
+    /** Another consumer may succeed, and end the backoff, before the nack reaches the leader. */
+    private boolean mayEndSoon(String groupName) {
+        return group(groupName).holds().anyMatch(hold -> !hold.finished);
+    }
+
+    void onDeadLetterRequested(String name, String id) {
+        backoffChecker.onDeadLetterRequested(id);
+        group(reader(name).group).onOutcomeReported(name, id);
+    }
+
+    void onArrived(String name, String id) {
+        group(reader(name).group).deliveryState(id).unprocessedResponses++;
+    }
+
+    void onFailure(String name, String id) {
+        group(reader(name).group).deliveryState(id).failures++;
+    }
+
+    void onAckSent(long now, String name, String id, String handle) {
+        backoffChecker.onAckSent(now, reader(name).group, topicOf(id), id);
+        DeliveryState delivery = group(reader(name).group).deliveryState(id);
+        delivery.acknowledgements++;
+        if (delivery.done == Done.NO) {
+            delivery.done = Done.MAYBE;
+        }
+        // The consumer may hold a second delivery of the message, and still work on that.
+        group(reader(name).group)
+                .holds()
+                .filter(hold -> hold.reader.name.equals(name) && hold.handle.equals(handle))
+                .forEach(hold -> hold.outcomeReported = true);
+    }
+
+    void onAcked(long now, String name, String id, String handle, boolean counts) {
+        backoffChecker.onAcked(reader(name).group, topicOf(id));
+        Group group = group(reader(name).group);
+        DeliveryState delivery = group.deliveryState(id);
+        Optional<Hold> hold = holdOf(name, id, handle);
+        if (counts) {
+            boolean inTime = hold.filter(mine -> mine.isKnownToBroker(now)).isPresent();
+            if (inTime && delivery.done == Done.MAYBE) {
+                backoffChecker.onSuccess(now, reader(name).group, topicOf(id), id);
+            }
+            delivery.acknowledgedLate |= !inTime;
+            // An atomic send with an expired lease may still commit while the message is being redelivered.
+            if (fifoTopics.contains(topicOf(id)) && (inTime || delivery.outputs == 0)) {
+                delivery.holds.stream()
+                        .filter(other -> other.isKnownToBroker(now) && !other.outcomeReported)
+                        .forEach(other -> group.heldDuringSeek.add(new HeldDuringSeek(sends.recordOf(id), other)));
+            }
+            // If no acknowledgement was sent since the last seek, this response belongs to an earlier one.
+            delivery.done = delivery.done == Done.NO ? Done.MAYBE : Done.YES;
+            delivery.doneMillis = now;
+            delivery.holds.stream()
+                    .filter(each ->
+                            group.heldDuringSeek.stream().noneMatch(left -> left.hold == each) || each.outcomeReported)
+                    .forEach(each -> each.finished = true);
+        } else if (reader(name).mayAcknowledgeLate && !group.seekStartMillis.containsKey(topicOf(id))) {
+            throw new RuleViolation(Rule.LATE_ACK, id, "the acknowledgement of " + id + " by " + name + " is rejected");
+        } else {
+            requireLeaseLost(now, name, id, handle);
+        }
+    }
+
+    /** An atomic send also fails if the acknowledgement of an earlier delivery came first. */
+    void atomicSendRejected(long now, String name, String id, String handle) {
+        backoffChecker.onAcked(reader(name).group, topicOf(id));
+        if (group(reader(name).group).deliveryState(id).acknowledgements == 1) {
+            requireLeaseLost(now, name, id, handle);
+        }
+    }
+
+    private void requireLeaseLost(long now, String name, String id, String handle) {
+        Group group = group(reader(name).group);
+        DeliveryState delivery = group.deliveryState(id);
+        Optional<Hold> hold = holdOf(name, id, handle);
+        Position position = sends.recordOf(id).position.orElseThrow();
+        // Dead-lettering and retention end a lease, including one whose response is still in flight.
+        if (hold.filter(mine -> mine.isKnownToBroker(now)).isPresent()
+                && !delivery.deadLetter
+                && position.offset() >= trimmed(position.queueName())
+                && delivery.holds.get(delivery.holds.size() - 1) == hold.get()
+                && !group.seekingTopics.contains(sends.recordOf(id).sent.topic())) {
+            throw new RuleViolation(Rule.ACKNOWLEDGED, id, name + " acknowledges " + id + " in time, but is rejected");
+        }
+    }
+
+    void onConsumerEnded(long now, String name, boolean graceful) {
+        Reader reader = reader(name);
+        reader.gone = true;
+        reader.goneMillis = now;
+        Map<DeliveryState, Hold> had = new LinkedHashMap<>();
+        for (DeliveryState delivery : group(reader.group).deliveriesById.values()) {
+            for (Hold hold : delivery.holds) {
+                if (hold.reader == reader && !hold.finished && delivery.done != Done.YES) {
+                    hold.finished = true;
+                    hold.outcomeCounted = true;
+                    had.put(delivery, hold);
+                }
+            }
+        }
+        had.forEach((delivery, hold) -> {
+            // Messages whose leases expire earlier are no longer held when this lease expires.
+            boolean alone = had.entrySet().stream()
+                    .noneMatch(other -> other.getKey() != delivery
+                            && other.getKey().done == Done.NO
+                            && other.getValue().untilMillis >= hold.untilMillis);
+            if (alone && !graceful) {
+                delivery.consumerExitCount++;
+            }
+            // The attempt may count for a message that was already a suspect, because suspects are isolated.
+            if (alone || delivery.crashSuspect || graceful || hold.untilMillis < now + TRANSIT_MILLIS) {
+                delivery.failures++;
+            }
+        });
+        had.keySet().forEach(delivery -> delivery.crashSuspect = true);
+    }
+
+    /** One more attempt may count: the next leader knows neither of lost responses nor of consumer crashes. */
+    void onLeaderLost(long now) {
+        backoffChecker.onLeaderLost(now);
+        for (SendRecord send : sends.allRecords()) {
+            if (send.position.isPresent()) {
+                groups.values().forEach(group -> group.lost.countPossibleDelivery(send.sent.id()));
+                groups.values().stream()
+                        .map(group -> group.deliveryState(send.sent.id()))
+                        .filter(delivery -> delivery.done != Done.YES)
+                        .forEach(delivery -> delivery.failures++);
+            }
+        }
+        replicaLostMillis = now;
+        allowDelayUntil(now + ELECTION_MILLIS);
+        answersMayBeLost(now);
+        shortenLeases(now, hold -> true);
+    }
+
+    /** Applies the fast path: recent leases that were never renewed may end in 30 s. */
+    private void shortenLeases(long now, Predicate<Hold> affected) {
+        groups.values().stream()
+                .flatMap(Group::holds)
+                .filter(affected)
+                .filter(hold -> !hold.renewed && now - hold.sinceMillis < UNCONFIRMED_MILLIS)
+                .forEach(hold ->
+                        hold.untilMillis = Math.min(hold.untilMillis, now + LostResponses.SHORTENED_LEASE_MILLIS));
+    }
+
+    /** After an undelete, the messages of push consumers are redelivered even if they are being processed. */
+    void revokeLeases() {
+        groups.values().stream().flatMap(Group::holds).forEach(hold -> hold.inDoubt = true);
+    }
+
+    /** Responses of an earlier leader may arrive now. That leader does not know the newer consumers yet. */
+    void onReplicaResumed(long now) {
+        readers.values().stream()
+                .filter(reader -> reader.registeredMillis > replicaLostMillis)
+                .forEach(reader -> reader.registeredMillis = now + PROPAGATION_MILLIS);
+        // The replica reports now which connections ended while it was paused.
+        shortenLeases(now, hold -> true);
+        replicaLostMillis = now;
+    }
+
+    void onLogStalled(long now, long millis) {
+        if (now > fullUntilMillis) {
+            fullSinceMillis = now - APPLY_LAG_MILLIS;
+        }
+        fullUntilMillis = Math.max(fullUntilMillis, now + millis + APPLY_LAG_MILLIS);
+        allowDelayUntil(fullUntilMillis);
+    }
+
+    /** The leader or a connection has failed, so the most recent responses may be lost. */
+    void answersMayBeLost(long now) {
+        long sinceMillis = Math.min(now - IN_DOUBT_MILLIS, now <= fullUntilMillis ? fullSinceMillis : now);
+        groups.values().stream()
+                .flatMap(Group::holds)
+                .filter(hold -> hold.receivedMillis > sinceMillis)
+                .forEach(hold -> hold.inDoubt = true);
+    }
+
+    /** The broker cannot know which responses have arrived since the consumer's last request. */
+    void onDisconnected(long now, String name) {
+        Reader reader = reader(name);
+        if (reader.disconnectedMillis < 0 || reader.answeredMillis > reader.disconnectedMillis) {
+            reader.disconnectedMillis = now;
+        }
+        reader.lastDisconnectedMillis = now;
+        shortenLeases(now, hold -> hold.reader == reader);
+        group(reader.group).lost.onDisconnected(now, name);
+        answersMayBeLost(now);
+        // If a message has crashed consumers before, a lost response looks like another crash.
+        group(reader.group).deliveriesById.values().stream()
+                .filter(delivery -> delivery.consumerExitCount >= 2 && delivery.done != Done.YES)
+                .forEach(delivery -> delivery.failures++);
+    }
+
+    void onDeliveryAttempt(long now, String name, String id, int attempt) {
+        String groupName = reader(name).group;
+        backoffChecker.onDelivered(now, groupName, topicOf(id), id, attempt);
+        int attempts = group(groupName).attempts;
+        if (attempt > attempts) {
+            throw new RuleViolation(
+                    Rule.MAX_ATTEMPTS,
+                    id,
+                    name + " of " + groupName + " gets " + id + " in attempt " + attempt + " of " + attempts);
+        }
+    }
+
+    void onDeadLettered(long now, String groupName, String id, boolean expired) {
+        Group group = group(groupName);
+        DeliveryState delivery = group.deliveryState(id);
+        if (delivery.deadLetter && !group.seekingTopics.contains(topicOf(id))) {
+            throw new RuleViolation(Rule.DLQ_ONCE, id, id + " is a dead letter of " + groupName + " twice");
+        }
+        if (!expired) {
+            backoffChecker.onDeadLettered(groupName, topicOf(id), id);
+        }
+        long timedOut = delivery.holds.stream()
+                .filter(hold -> !hold.finished || (hold.racesWithSeek && !hold.outcomeCounted))
+                .filter(hold -> now + TRANSIT_MILLIS >= hold.untilMillis || hold.reader.mayBeExpired(now))
+                .count();
+        if (!expired
+                && delivery.failures + timedOut + delivery.unprocessedResponses < group.attempts
+                && !group.seekingTopics.contains(sends.recordOf(id).sent.topic())) {
+            throw new RuleViolation(
+                    Rule.MAX_ATTEMPTS,
+                    id,
+                    id + " is a dead letter of " + groupName + " after " + (delivery.failures + timedOut) + " of "
+                            + group.attempts + " attempts");
+        }
+        delivery.deadLetter = true;
+        delivery.expired = expired;
+        delivery.deadLetterMillis = now;
+        group.heldDuringSeek.removeIf(left -> left.send.sent.id().equals(id));
+        delivery.holds.forEach(hold -> hold.finished = true);
+    }
+
+    void onSeekStarted(long now, String groupName, String topic) {
+        group(groupName).seekingTopics.add(topic);
+        group(groupName).seekStartMillis.put(topic, now);
+    }
+
+    /**
+     * Resets the delivery states, including those of dead-lettered messages. The response may be late, so events since
+     * the request may have followed the seek.
+     */
+    void onSeekApplied(long now, String groupName, String topic, Map<Integer, Long> offsets) {
+        Group group = group(groupName);
+        group.seekingTopics.remove(topic);
+        group.seekedTopics.add(topic);
+        group.lastSeekMillis = now;
+        for (SendRecord send : sends.allRecords()) {
+            Position position =
+                    send.position.filter(at -> at.topic().equals(topic)).orElse(null);
+            if (position != null) {
+                if (!messageGroup(send, position).isEmpty()) {
+                    group.deliveryState(send.sent.id()).holds.stream()
+                            .filter(hold -> hold.isActive(now) && !hold.outcomeReported)
+                            .forEach(hold -> group.heldDuringSeek.add(new HeldDuringSeek(send, hold)));
+                }
+                boolean again = position.offset() >= offsets.getOrDefault(position.queue(), 0L);
+                long since = group.seekStartMillis.getOrDefault(topic, now);
+                DeliveryState before = group.deliveryState(send.sent.id());
+                DeliveryState delivery = new DeliveryState();
+                delivery.done = !again ? Done.YES : before.doneMillis >= since ? Done.MAYBE : Done.NO;
+                delivery.failures = (int) before.holds.stream()
+                        .filter(hold -> hold.sinceMillis >= since)
+                        .count();
+                delivery.skipped = !again;
+                group.deliveriesById.put(send.sent.id(), delivery);
+            }
+        }
+    }
+
+    void onPaused(long now, String groupName, boolean paused) {
+        Group group = group(groupName);
+        group.paused = paused;
+        group.pausedMillis = now;
+    }
+
+    void trimmed(String queueName, long offset, long sinceMillis, Rule promise) {
+        for (SendRecord send : sends.allRecords()) {
+            if (send.isAt(at ->
+                    at.queueName().equals(queueName) && at.offset() == offset - 1 && at.sinceMillis() >= sinceMillis)) {
+                throw new RuleViolation(
+                        promise, send.sent.id(), send.sent.id() + " is deleted although there is space");
+            }
+        }
+        minOffsets.merge(queueName, offset, Math::max);
+    }
+
+    void onPullStarted(String topic) {
+        pulledTopics.add(topic);
+    }
+
+    /** Returns whether no known fault has an effect any more. */
+    boolean isFaultFree(long now) {
+        return now > servingMillis + TRANSIT_MILLIS;
+    }
+
+    @Override
+    public boolean isSurelyUnread(ReserveChecker.Stored message, long sinceMillis) {
+        List<Group> reading = groupsOf(message.topic());
+        // An offset reset gives a consumer group progress in the topic, even if none of its consumers has read it.
+        boolean wasReset = groups.values().stream()
+                .anyMatch(group ->
+                        group.seekingTopics.contains(message.topic()) || group.seekedTopics.contains(message.topic()));
+        if (reading.isEmpty()) {
+            // The topic may be a dead-letter queue, which a redrive reads.
+            return !wasReset && groups.values().stream().noneMatch(group -> group.redriveRequested);
+        }
+        SendRecord send = sends.recordOf(message.id());
+        // The broker may not know a consumer group yet that has just begun.
+        return isCurrentCopy(send, message)
+                && ((!wasReset && reading.stream().allMatch(group -> hasNotRead(group, send)))
+                        || reading.stream()
+                                .filter(group -> group.answeredMillis.getOrDefault(message.topic(), Long.MAX_VALUE)
+                                        < sinceMillis)
+                                .anyMatch(group -> hasNotRead(group, send)));
+    }
+
+    private boolean hasNotRead(Group group, SendRecord send) {
+        DeliveryState delivery = group.deliveryState(send.sent.id());
+        String topic = send.sent.topic();
+        return delivery.done == Done.NO
+                && !delivery.deadLetter
+                && !group.startsAtLatest
+                && !group.seekStartMillis.containsKey(topic)
+                && readers.values().stream()
+                        .filter(reader -> group(reader.group) == group && reader.tagsByTopic.containsKey(topic))
+                        .allMatch(reader -> reader.subscribesTo(send.sent));
+    }
+
+    @Override
+    public boolean isSurelyRead(ReserveChecker.Stored message, long sinceMillis) {
+        List<Group> reading = groupsOf(message.topic());
+        return !reading.isEmpty()
+                && !pulledTopics.contains(message.topic())
+                && isCurrentCopy(sends.recordOf(message.id()), message)
+                && reading.stream().allMatch(group -> isReadSince(group, sends.recordOf(message.id()), sinceMillis));
+    }
+
+    /** Returns whether the consumer group has certainly finished the message before the given time. */
+    boolean isReadSince(String group, SendRecord send, long sinceMillis) {
+        return isReadSince(group(group), send, sinceMillis);
+    }
+
+    private static boolean isReadSince(Group group, SendRecord send, long sinceMillis) {
+        DeliveryState delivery = group.deliveryState(send.sent.id());
+        return !group.seekStartMillis.containsKey(send.sent.topic())
+                && (delivery.deadLetter
+                        ? delivery.deadLetterMillis < sinceMillis
+                        : delivery.done == Done.YES && delivery.doneMillis < sinceMillis);
+    }
+
+    /** Returns whether the consumer group must still get the message, and was not reset since the given time. */
+    boolean isAwaitedSince(String group, SendRecord send, long sinceMillis) {
+        return group(group).lastSeekMillis < sinceMillis && mustComeFirst(group(group), send);
+    }
+
+    String groupOf(String reader) {
+        return reader(reader).group;
+    }
+
+    /** Returns the consumer groups that have had a consumer of the topic. */
+    private List<Group> groupsOf(String topic) {
+        return readers.values().stream()
+                .filter(reader -> reader.tagsByTopic.containsKey(topic))
+                .map(reader -> group(reader.group))
+                .distinct()
+                .toList();
+    }
+
+    /** Returns false if a redrive has stored the message again. */
+    private static boolean isCurrentCopy(SendRecord send, ReserveChecker.Stored message) {
+        return send.isAt(at -> at.queue() == message.queue() && at.offset() == message.offset());
+    }
+
+    /** Returns the first retained offset. */
+    long trimmed(String queueName) {
+        return minOffsets.getOrDefault(queueName, 0L);
+    }
+
+    /** Names of the consumers that had the message, or would have wanted it in a group that the text names. */
+    List<String> affectedConsumers(String id, String text) {
+        if (!sends.contains(id)) {
+            return readers.keySet().stream().filter(text::contains).toList();
+        }
+        SendRecord send = sends.recordOf(id);
+        return readers.values().stream()
+                .filter(reader ->
+                        group(reader.group).deliveryState(id).holds.stream().anyMatch(hold -> hold.reader == reader)
+                                || (text.contains(reader.group) && reader.subscribesTo(send.sent)))
+                .map(reader -> reader.name)
+                .toList();
+    }
+
+    /** Finds a message that must still be delivered, and that no live consumer holds or blocks. */
+    Optional<RuleViolation> findUndelivered(long now) {
+        orderViolations.check(now);
+        for (Map.Entry<String, Group> named : groups.entrySet()) {
+            Group group = named.getValue();
+            for (SendRecord send : sends.allRecords()) {
+                if (send.position.isPresent()
+                        && mustComeFirst(group, send)
+                        && !isHeld(group, send, now)
+                        && !isLostForLong(group, send, now)
+                        && !isBlocked(group, send, now)) {
+                    boolean others = fifoTopics.contains(send.sent.topic())
+                            && !send.sent.messageGroup().isEmpty();
+                    return Optional.of(new RuleViolation(
+                            others ? Rule.FIFO_PROGRESS : Rule.AT_LEAST_ONCE,
+                            send.sent.id(),
+                            "the group " + named.getKey() + " does not get " + send.sent.id()));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean isHeld(Group group, SendRecord send, long now) {
+        return group.deliveryState(send.sent.id()).holds.stream()
+                .anyMatch(hold -> hold.isActive(now) && !hold.reader.gone);
+    }
+
+    private boolean isBlocked(Group group, SendRecord send, long now) {
+        Position position = send.position.orElseThrow();
+        if (group.heldDuringSeek.stream()
+                .anyMatch(left -> blocksDelivery(left, send)
+                        && !left.hold.outcomeReported
+                        && left.hold.isActive(now)
+                        && !left.hold.reader.gone)) {
+            return true;
+        }
+        if (messageGroup(send, position).stream().anyMatch(other -> isLostForLong(group, other, now))) {
+            return true;
+        }
+        for (SendRecord other : messageGroup(send, position)) {
+            if (other == send) {
+                return false;
+            }
+            if (mustComeFirst(group, other) && isHeld(group, other, now)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,437 @@
+package io.argosy.broker.simulation.checker;
+
+import io.argosy.broker.simulation.checker.SendChecker.SendRecord;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Records the events of clients and queues, and throws {@link RuleViolation} as soon as they violate a {@link Rule}.
+ * Times are milliseconds since the start of the run, without clock skew.
+ */
+public final class HistoryChecker {
+
+    private record Line(long millis, String text, Set<String> subjects) {}
+
+    private final SendChecker sends = new SendChecker();
+    private final DeliveryChecker deliveries = new DeliveryChecker(sends);
+    private final BackupChecker backup = new BackupChecker();
+    private final ReserveChecker reserves = new ReserveChecker(deliveries);
+    private final DeletionChecker deletions = new DeletionChecker(sends, deliveries);
+    private final List<Line> trace = new ArrayList<>();
+    private final Set<String> shortenedRetentionTopics = new HashSet<>();
+    private long now;
+    private long lastDeadLetterMillis;
+
+    /** Sets the time of the following events. */
+    public HistoryChecker atTime(long millis) {
+        now = millis;
+        return this;
+    }
+
+    private void record(String text, String... subjects) {
+        trace.add(new Line(now, text, Set.of(subjects)));
+    }
+
+    /** Records an event of the broker group or its network, which appears in every trace. */
+    public void recordEvent(String text) {
+        record(text);
+    }
+
+    // ---- topics and groups
+
+    public void topic(String name, boolean messagesInOrder) {
+        if (messagesInOrder) {
+            deliveries.addFifoTopic(name);
+        }
+        record("topic " + name + (messagesInOrder ? " (fifo)" : ""));
+    }
+
+    /** @param latest whether the consumer group starts at the latest offset */
+    public void group(String name, int attempts, boolean latest) {
+        deliveries.group(name, attempts, latest);
+        record("group " + name + ", " + attempts + " attempts" + (latest ? ", from latest" : ""));
+    }
+
+    public void waitsIfAllFail(String group) {
+        deliveries.waitsIfAllFail(group);
+        record("group " + group + " backs off if all messages fail");
+    }
+
+    // ---- producers
+
+    /** Records the messages of one request. */
+    public void sends(List<SentMessage> together) {
+        for (int i = 0; i < together.size(); i++) {
+            sends(together.get(i));
+            if (i > 0) {
+                sends.recordRequestOrder(
+                        together.get(i).id(), together.get(i - 1).id());
+            }
+        }
+    }
+
+    public void sends(SentMessage sent) {
+        sends.onSent(sent);
+        record(
+                sent.producer() + " sends " + sent.id() + " to " + sent.topic()
+                        + (sent.messageGroup().isEmpty() ? "" : " in message group " + sent.messageGroup())
+                        + (sent.tag().isEmpty() ? "" : " with tag " + sent.tag())
+                        + (sent.dueMillis() == 0 ? "" : " for " + seconds(sent.dueMillis()))
+                        + (sent.half() ? " in a transaction" : ""),
+                sent.id());
+    }
+
+    public void onStored(String id, long offset) {
+        record(id + " is acknowledged", id);
+        sends.stored(id, offset);
+    }
+
+    public void onRejected(String id) {
+        record(id + " is rejected", id);
+        sends.rejected(id);
+    }
+
+    /** An attempt to send has got the error TOO_MANY_REQUESTS. */
+    public void onThrottled(String topic, String reason) {
+        if (deliveries.isFaultFree(now)) {
+            reserves.onRejected(now, topic, sends.pendingCount(topic), reason);
+        }
+    }
+
+    public void onSendOutcomeUnknown(String id) {
+        record("the outcome of sending " + id + " is unknown", id);
+    }
+
+    /** Called when the first replica applies the message. */
+    public void onEnqueued(String id, String topic, int queue, long offset) {
+        if (deliveries.onRedriven(id)) {
+            sends.onRedriven(id);
+        }
+        record(id + " is stored in " + topic + "/" + queue + " at " + offset, id);
+        sends.onEnqueued(now, id, topic, queue, offset);
+        SendRecord send = sends.recordOf(id);
+        deliveries.onEnqueued(send, send.position.orElseThrow());
+    }
+
+    public void onEndRequested(String id, boolean commit) {
+        record("its producer " + (commit ? "commits " : "rolls back ") + id, id);
+        sends.onEndRequested(id, commit);
+    }
+
+    public void onTransactionEnded(String id, boolean commit, boolean granted) {
+        record("the " + (commit ? "commit" : "rollback") + " of " + id + " is " + (granted ? "done" : "rejected"), id);
+        sends.onTransactionEnded(now, id, commit, granted);
+    }
+
+    public void onRecallRequested(String id) {
+        record("its producer recalls " + id, id);
+        sends.onRecallRequested(id);
+    }
+
+    public void onRecalled(String id, boolean granted) {
+        record(id + (granted ? " is recalled" : " was delivered already"), id);
+        sends.onRecalled(now, id, granted);
+    }
+
+    /** Returns whether neither a commit nor a rollback was requested. */
+    public boolean isTransactionOpen(String id) {
+        return sends.recordOf(id).isTransactionOpen();
+    }
+
+    // ---- consumers
+
+    /** @param tags the subscribed tags by topic; an empty set matches all */
+    public void onConsumerStarted(String reader, String group, Map<String, Set<String>> tags, String behavior) {
+        deliveries.onConsumerStarted(now, reader, group, tags);
+        record(reader + " starts in group " + group + ", " + behavior + ", subscribes to " + tags, reader);
+    }
+
+    /** The consumer is a push consumer, and the feature level accepts its late acknowledgements. */
+    public void mayAcknowledgeLate(String reader) {
+        deliveries.mayAcknowledgeLate(reader);
+    }
+
+    /**
+     * A leader sends messages to a consumer. The response may be lost.
+     *
+     * @param handles of the messages, by their ids
+     * @param leaseMillis the documented time after which the messages are redelivered if the response is lost
+     */
+    public void onResponseSent(String reader, Map<String, String> handles, long leaseMillis) {
+        deliveries.onResponseSent(now, reader, handles, leaseMillis);
+    }
+
+    /** The network or a relay drops a response with these messages, and the connection stays open. */
+    public void onResponseDropped(String reader, Set<String> ids) {
+        ids.forEach(id -> record("the response with " + id + " to " + reader + " is dropped", id));
+    }
+
+    /** A poll has ended without an error. Call it before {@link #onDelivered}. */
+    public void onPolled(String reader, String topic, long askedMillis, long arrivedMillis) {
+        deliveries.onPolled(reader, topic, askedMillis, arrivedMillis);
+    }
+
+    /** A fault or an operator may keep the leader from serving consumers for this long. */
+    public void allowConsumerDelay(long millis) {
+        deliveries.allowDelayUntil(now + millis);
+    }
+
+    public void onPollStarted(String reader, String topic) {
+        deliveries.onPollStarted(now, reader, topic);
+    }
+
+    /** After its first response, even an empty one, a consumer must miss no message. */
+    public void onFirstResponse(String reader, String topic) {
+        deliveries.onFirstResponse(now, reader, topic);
+    }
+
+    /** A response with the message has arrived. A paused consumer processes it when it resumes. */
+    public void onArrived(String reader, String id) {
+        deliveries.onArrived(reader, id);
+    }
+
+    /**
+     * A consumer processes one response.
+     *
+     * @param arrivedMillis when the response arrived; earlier than now if the consumer was paused
+     * @param handles of the messages, by their ids, in their order
+     * @param untilMillis the end of the leases, unless the consumer exits or nacks the messages
+     */
+    public void onDelivered(String reader, long arrivedMillis, Map<String, String> handles, long untilMillis) {
+        List<String> subjects = new ArrayList<>(handles.keySet());
+        subjects.add(reader);
+        trace.add(new Line(now, reader + " gets " + String.join(" ", handles.keySet()), Set.copyOf(subjects)));
+        deliveries.onDelivered(now, arrivedMillis, reader, handles, untilMillis);
+    }
+
+    public void checkDeliveryAttempt(String reader, String id, int attempt) {
+        deliveries.onDeliveryAttempt(now, reader, id, attempt);
+    }
+
+    /** The response arrived so close to the consumer's deadline that the broker cannot know whether it did. */
+    public void onLateResponse(String reader, String id, String handle) {
+        deliveries.onLateResponse(reader, id, handle);
+    }
+
+    /** The broker has confirmed a renewal, so the lease lasts at least until the given time. */
+    public void onRenewed(String reader, String id, String handle, long untilMillis) {
+        record(reader + " has renewed " + id + " until " + seconds(untilMillis), reader, id);
+        deliveries.renewed(reader, id, handle, untilMillis);
+    }
+
+    /** The broker has responded to a renewal that the lease has ended. */
+    public void onLeaseExpired(String reader, String id, String handle) {
+        record(reader + " is told that its lease of " + id + " has ended", reader, id);
+        deliveries.onLeaseEnded(now, reader, id, handle);
+    }
+
+    /** The output of an atomic send that acknowledges the message is stored. */
+    public void onOutputStored(String group, String id) {
+        record("an output of " + id + " by " + group + " is stored", id);
+        deliveries.onOutputStored(group, id);
+    }
+
+    /** An atomic send is rejected, because the consumer has lost the lease of its input. */
+    public void onAtomicSendRejected(String reader, String id, String handle) {
+        record("the atomic send of " + reader + " for " + id + " is rejected", reader, id);
+        deliveries.atomicSendRejected(now, reader, id, handle);
+    }
+
+    public void onNack(String reader, String id, String handle) {
+        record(reader + " nacks " + id, reader, id);
+        deliveries.onNack(now, reader, id, handle);
+    }
+
+    /** The consumer keeps the message and retries locally. */
+    public void onFailure(String reader, String id) {
+        record(reader + " fails with " + id, reader, id);
+        deliveries.onFailure(reader, id);
+    }
+
+    public void onDeadLetterRequested(String reader, String id) {
+        record(reader + " gives up " + id, reader, id);
+        deliveries.onDeadLetterRequested(reader, id);
+    }
+
+    public void onAckSent(String reader, String id, String handle) {
+        record(reader + " acknowledges " + id, reader, id);
+        deletions.markPossiblyAcked(deliveries.groupOf(reader), id);
+        deliveries.onAckSent(now, reader, id, handle);
+    }
+
+    /** @param counts false if the broker responds that the consumer has lost the lease */
+    public void onAcked(String reader, String id, String handle, boolean counts) {
+        record("the acknowledgement of " + id + " by " + reader + (counts ? " is done" : " is too late"), reader, id);
+        deliveries.onAcked(now, reader, id, handle, counts);
+    }
+
+    /** @param graceful whether the consumer shut down cleanly, so that no message can have crashed it */
+    public void onConsumerEnded(String reader, boolean graceful) {
+        record(reader + (graceful ? " leaves" : " dies"), reader);
+        deliveries.onConsumerEnded(now, reader, graceful);
+    }
+
+    /** A replica has failed. If it was the leader, its last responses and its unreplicated state are lost. */
+    public void leaderMayBeLost() {
+        deliveries.onLeaderLost(now);
+    }
+
+    /** The next leader will not know the decisions that are made during the stall. */
+    public void onLogStalled(long millis) {
+        record("the leader's log accepts no entries for " + millis + " ms");
+        deliveries.onLogStalled(now, millis);
+    }
+
+    /** A paused replica resumes, and sends the responses that were in flight. */
+    public void onReplicaResumed() {
+        deliveries.onReplicaResumed(now);
+    }
+
+    public void onDisconnected(String reader) {
+        record(reader + " loses its connection", reader);
+        deliveries.onDisconnected(now, reader);
+    }
+
+    /** Responses to the client have this additional latency, possibly until it exits. */
+    public void onResponsesDelayed(String client, long millis) {
+        deliveries.onResponsesDelayed(client, millis);
+    }
+
+    /** Returns the time of the last dead-letter message or lease expiry that a history must wait for; 0 if none. */
+    public long lastAwaitedMillis() {
+        return Math.max(lastDeadLetterMillis, deliveries.lastAwaitedLeaseMillis());
+    }
+
+    /** @param expired it was about to be deleted */
+    public void onDeadLettered(String group, String id, boolean expired) {
+        record(id + " is a dead letter of " + group + (expired ? ", because it is about to be deleted" : ""), id);
+        lastDeadLetterMillis = now;
+        deletions.markPossiblyAcked(group, id);
+        if (expired) {
+            sends.recordOf(id).position.ifPresent(at -> reserves.onExpired(now, at.topic(), at.queue(), at.offset()));
+        }
+        deliveries.onDeadLettered(now, group, id, expired);
+    }
+
+    // ---- operators
+
+    /** The consumer group must read only one topic, and be its only reader. */
+    public void onRedrive(String group) {
+        record("an operator redrives the dead-letter queue of " + group);
+        deliveries.onRedriveRequested(group);
+    }
+
+    public void onSeekStarted(String group, String topic) {
+        record("an operator resets the offsets of " + group + " in " + topic);
+        deliveries.onSeekStarted(now, group, topic);
+    }
+
+    public void onSeekApplied(String group, String topic, Map<Integer, Long> offsets) {
+        record(group + " continues in " + topic + " at " + offsets);
+        deliveries.onSeekApplied(now, group, topic, offsets);
+    }
+
+    /** A consumer reads the topic by offset, and never commits one. */
+    public void onPullStarted(String reader, String topic) {
+        record(reader + " begins to pull from " + topic);
+        deliveries.onPullStarted(topic);
+    }
+
+    /** A pull consumer has received these messages between two offsets. */
+    public void onPulled(String reader, String topic, int queue, long from, List<String> ids, long next) {
+        if (!ids.isEmpty()) {
+            record(reader + " pulls " + String.join(" ", ids) + " from " + topic + "/" + queue);
+        }
+        sends.onPulled(reader, topic + "/" + queue, from, ids, next, deliveries.trimmed(topic + "/" + queue));
+    }
+
+    public void onPaused(String group, boolean paused) {
+        record("an operator " + (paused ? "pauses " : "resumes ") + group);
+        deliveries.onPaused(now, group, paused);
+    }
+
+    /** The topic can be undeleted for a day. The leader's unreplicated state of the topic is lost. */
+    public void onTopicDeleted(String topic) {
+        record("an operator deletes " + topic);
+        reserves.exemptTopic(topic);
+        deliveries.onLeaderLost(now);
+    }
+
+    /** @param ends the end offsets by queue ID */
+    public void onUndeleted(String topic, Map<Integer, Long> ends) {
+        record(topic + " is back, and ends at " + ends);
+        deliveries.onLeaderLost(now);
+        deliveries.revokeLeases();
+        for (SendRecord send : sends.allRecords()) {
+            if (send.isAt(at -> at.topic().equals(topic) && at.offset() >= ends.getOrDefault(at.queue(), 0L))) {
+                throw new RuleViolation(
+                        Rule.UNDELETED, send.sent.id(), send.sent.id() + " has not come back with its topic");
+            }
+        }
+    }
+
+    /** The history must end within an hour. */
+    public void onRetentionShortened(String topic) {
+        record("an operator shortens the retention of " + topic);
+        shortenedRetentionTopics.add(topic);
+        reserves.exemptTopic(topic);
+    }
+
+    /** Messages below the offset are deleted. Those stored since {@code keptSinceMillis} must be retained. */
+    public void onTrimmed(String topic, int queue, long offset, long keptSinceMillis) {
+        record(topic + "/" + queue + " begins at " + offset);
+        deletions.deleted(topic, queue, offset);
+        Rule rule = shortenedRetentionTopics.contains(topic) ? Rule.SHORTENED : Rule.KEPT;
+        deliveries.trimmed(topic + "/" + queue, offset, keptSinceMillis, rule);
+        reserves.deleted(now, topic, queue, offset);
+    }
+
+    /** The replicas that have applied the whole log report how many messages were deleted unread. */
+    public void onDeletionCounts(String topic, List<DeletionChecker.Counts> ofReplicas) {
+        deletions.checkCounts(now, topic, ofReplicas);
+    }
+
+    // ---- the end
+
+    /** Returns an event that is still missing, assuming that all faults are over and all clients are running. */
+    public Optional<RuleViolation> livenessViolation() {
+        try {
+            sends.checkFinalState();
+        } catch (RuleViolation unfinished) {
+            return Optional.of(unfinished);
+        }
+        return deliveries.findUndelivered(now);
+    }
+
+    /** Returns the events of the affected message, of its consumers and of the broker group. */
+    public String formatHistory(RuleViolation broken) {
+        Set<String> subjects = new HashSet<>(Set.of(broken.messageId()));
+        subjects.addAll(deliveries.affectedConsumers(broken.messageId(), String.valueOf(broken.getMessage())));
+        StringBuilder text = new StringBuilder("BROKEN  \"" + broken.rule().statement() + "\" (docs/"
+                + broken.rule().section() + "): " + broken.getMessage() + "\n");
+        for (Line line : trace) {
+            if (Boolean.getBoolean("sim.wholeStory")
+                    || subjects.containsAll(line.subjects)
+                    || line.subjects.contains(broken.messageId())) {
+                text.append(String.format(java.util.Locale.ROOT, "%9.3f  %s%n", line.millis / 1000.0, line.text));
+            }
+        }
+        return text.toString();
+    }
+
+    private static String seconds(long millis) {
+        return millis / 1000 + " s";
+    }
+
+    public ReserveChecker reserves() {
+        return reserves;
+    }
+
+    public BackupChecker backup() {
+        return backup;
+    }
+}

@@ -1,0 +1,73 @@
+package io.argosy.broker.simulation.checker;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** The messages of one consumer group that a leader has sent and that no consumer has received since. */
+final class LostResponses {
+
+    /** The lease that remains after a lost connection, and the grace period that a new leader grants. */
+    static final long SHORTENED_LEASE_MILLIS = 30_000;
+
+    /** The maximum age of a lease that a lost connection is certain to shorten: 90 s, less a margin. */
+    private static final long SHORTENED_AGE_MILLIS = 80_000;
+
+    /**
+     * The newest response that carried a message.
+     *
+     * @param dueMillis the time at which the lease ends at the latest, unless the leader changes
+     */
+    record Response(String reader, String handle, long sentMillis, long dueMillis) {}
+
+    private final Map<String, Response> responsesById = new HashMap<>();
+
+    /** By message: the deliveries that may have ended without a reply from the consumer. */
+    private final Map<String, Integer> deliveryCounts = new HashMap<>();
+
+    void onSent(String id, Response response) {
+        responsesById.put(id, response);
+        countPossibleDelivery(id);
+    }
+
+    /** Counts a delivery. A leader that fails may have recorded one without sending the response. */
+    void countPossibleDelivery(String id) {
+        deliveryCounts.merge(id, 1, Integer::sum);
+    }
+
+    void onReceived(String id, String handle) {
+        responseOf(id)
+                .filter(response -> response.handle.equals(handle))
+                .ifPresent(response -> responsesById.remove(id));
+    }
+
+    /** Applies the fast path: the brokers see that a connection of the consumer has ended. */
+    void onDisconnected(long now, String reader) {
+        long shortenedMillis = now + SHORTENED_LEASE_MILLIS;
+        responsesById.replaceAll(
+                (id, lost) -> lost.reader.equals(reader) && now - lost.sentMillis < SHORTENED_AGE_MILLIS
+                        ? new Response(reader, lost.handle, lost.sentMillis, Math.min(lost.dueMillis, shortenedMillis))
+                        : lost);
+    }
+
+    Optional<Response> responseOf(String id) {
+        return Optional.ofNullable(responsesById.get(id));
+    }
+
+    /**
+     * Returns whether the message may have to wait for another one. After two unanswered deliveries the broker suspects
+     * a message of crashing consumers, and a consumer gets one such message at a time.
+     *
+     * @param isUnfinished tells by id whether the broker may still have to deliver a message
+     */
+    boolean mayBeIsolated(String id, Predicate<String> isUnfinished) {
+        return maybeSuspect(id)
+                && deliveryCounts.keySet().stream()
+                        .anyMatch(other -> !other.equals(id) && maybeSuspect(other) && isUnfinished.test(other));
+    }
+
+    private boolean maybeSuspect(String id) {
+        return deliveryCounts.getOrDefault(id, 0) >= 2;
+    }
+}

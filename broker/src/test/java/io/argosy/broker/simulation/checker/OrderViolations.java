@@ -1,0 +1,34 @@
+package io.argosy.broker.simulation.checker;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Messages that were delivered before an earlier one of their message group. That is allowed only if the earlier one
+ * was being deleted, which consumers may observe shortly before the checker does.
+ */
+final class OrderViolations {
+
+    /** Deletions are polled every 100 ms, at a leader that may apply them later than another replica. */
+    private static final long DELETED_BY_MILLIS = 1_000;
+
+    private record Reordering(long untilMillis, BooleanSupplier deleted, RuleViolation violation) {}
+
+    private final List<Reordering> unresolvedReorderings = new ArrayList<>();
+
+    /** @param deleted whether the earlier message is deleted by now, or was dead-lettered ahead of its deletion */
+    void add(long now, BooleanSupplier deleted, RuleViolation broken) {
+        unresolvedReorderings.add(new Reordering(now + DELETED_BY_MILLIS, deleted, broken));
+    }
+
+    /** Throws as soon as it is clear that an earlier message stays. */
+    void check(long now) {
+        unresolvedReorderings.removeIf(reordering -> reordering.deleted.getAsBoolean());
+        for (Reordering reordering : unresolvedReorderings) {
+            if (now > reordering.untilMillis) {
+                throw reordering.violation;
+            }
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package io.argosy.broker.simulation.checker;
+
+/** The guarantees that the history checker verifies, each with the section of the documentation that states it. */
+public enum Rule {
+    DURABLE(
+            "concepts/guarantees.md#durability",
+            "An acknowledged message is stored at the offset that the response names."),
+    REJECTED("concepts/guarantees.md#failed-sends", "A message that is rejected as not stored is not in any queue."),
+    ONCE("concepts/guarantees.md#duplicate-sends", "A retried send with the same message ID is stored once."),
+    SENT_IN_ORDER(
+            "concepts/guarantees.md#ordering", "Messages from one producer to one queue are stored in send order."),
+    NOT_EARLY(
+            "concepts/guarantees.md#delayed-and-transactional-messages",
+            "A delayed or transactional message is added to its queue once, and never before its delivery time."),
+    DELIVERED_LATER(
+            "guides/delayed-messages.md#recall-a-delayed-message",
+            "A delayed message is delivered unless it was recalled, and never after a successful recall."),
+    COMMITTED(
+            "guides/transactions.md#send-a-transactional-message",
+            "A transactional message is delivered only if its transaction commits."),
+    ENDED(
+            "guides/transactions.md#repeated-commits-and-rollbacks",
+            "A transaction has one outcome, and a repeated request for that outcome succeeds."),
+    STATUS_CHECK(
+            "guides/transactions.md#status-checks",
+            "A producer receives a status check for a transaction that stays open."),
+    NO_REDELIVERY(
+            "concepts/consumers.md#leases-and-the-acknowledgement-timeout",
+            "A message is not redelivered while its lease lasts or after it was acknowledged."),
+    AT_LEAST_ONCE(
+            "concepts/guarantees.md#at-least-once-delivery",
+            "A message is delivered until it is acknowledged or moves to the dead-letter queue."),
+    ACKNOWLEDGED(
+            "internals/protocol.md#acknowledgements",
+            "A consumer that holds the lease of a message can acknowledge it."),
+    FIFO_ORDER(
+            "guides/ordering.md#how-message-groups-are-delivered",
+            "A message group is delivered in order, to one consumer at a time while its leases last."),
+    FIFO_PROGRESS(
+            "guides/ordering.md#how-message-groups-are-delivered",
+            "A blocked message group does not block other message groups."),
+    MAX_ATTEMPTS(
+            "guides/retries-and-dlq.md#what-counts-as-an-attempt",
+            "A message moves to the dead-letter queue after the configured number of attempts."),
+    DLQ_ONCE(
+            "guides/retries-and-dlq.md#dead-letter-queue",
+            "A message moves to the dead-letter queue once, and is not redelivered afterwards."),
+    FILTERED(
+            "guides/filtering.md#different-filters-in-one-consumer-group",
+            "A consumer receives only messages that match its filter."),
+    START_POSITION(
+            "concepts/guarantees.md#starting-position",
+            "A consumer group that starts at the latest offset receives no older messages."),
+    OFFSET_RESET(
+            "guides/offsets.md#reset-offsets",
+            "After an offset reset, a consumer group receives no message below the new offset."),
+    PAUSED("guides/offsets.md#pause-a-consumer-group", "A paused consumer group receives no messages."),
+    KEPT(
+            "concepts/retention.md#when-messages-are-deleted",
+            "A message is kept for the retention period unless the log is nearly full."),
+    PROTECTED(
+            "concepts/retention.md#when-messages-are-deleted",
+            "A topic whose unread messages fit its share of the reserve pool loses none of them for lack of space."),
+    SAVED(
+            "concepts/retention.md#when-messages-are-deleted",
+            "Every replica serves all retained messages, including saved ones, with their offsets."),
+    COUNTED(
+            "concepts/retention.md#messages-deleted-unread",
+            "For every consumer group, a message is acknowledged, skipped, dead-lettered, still stored, or counted as deleted."),
+    NOT_BLOCKED(
+            "concepts/retention.md#when-messages-are-deleted",
+            "A stalled consumer group on a topic with a reserve stops the sends to no other topic."),
+    PULLED("concepts/guarantees.md#ordering", "A pull consumer receives every message of a queue, in order."),
+    BACKOFF(
+            "guides/retries-and-dlq.md#backoff-when-all-messages-fail",
+            "A consumer group that backs off receives one message every 10 seconds, and its failures do not count as attempts."),
+    UNDELETED(
+            "operate/backup-restore.md#restore-a-deleted-topic-or-consumer-group",
+            "A restored topic has all its messages."),
+    SHORTENED(
+            "concepts/retention.md#shorten-the-retention-period",
+            "A shorter retention period deletes nothing for an hour."),
+    FULL_SPEED(
+            "guides/retries-and-dlq.md#backoff-when-all-messages-fail",
+            "After a message succeeds, its consumer group is served at full speed."),
+    ATOMIC(
+            "concepts/guarantees.md#at-least-once-delivery",
+            "Atomic sends store at most one output for an input message."),
+    LOST_RESPONSE(
+            "concepts/consumers.md#leases-and-the-acknowledgement-timeout",
+            "The messages of a lost response are redelivered when their lease ends, even if the connection stays open."),
+    LATE_ACK(
+            "concepts/consumers.md#leases-and-the-acknowledgement-timeout",
+            "A late acknowledgement from a push consumer is accepted unless the offsets were reset."),
+    BACKUP_PREFIX(
+            "concepts/guarantees.md#backup",
+            "A backup contains exactly the committed log entries, in order, apart from its gaps."),
+    BACKUP_RETAINED("concepts/guarantees.md#backup", "Retention waits for the backup unless the log is nearly full."),
+    BACKUP_NO_WAIT("concepts/guarantees.md#backup", "Sends never wait for the backup store."),
+    BACKUP_GAP(
+            "concepts/guarantees.md#backup",
+            "An entry that is written while backup is on, and deleted before it is in the backup, is reported as a gap."),
+    BACKUP_RESUMES(
+            "concepts/guarantees.md#backup",
+            "After a failure or a gap, the backup catches up and becomes restorable again."),
+    BACKUP_WINDOW("concepts/guarantees.md#backup", "A restorable time stays restorable until it leaves the window."),
+    BACKUP_HAND_OVER(
+            "concepts/guarantees.md#backup",
+            "A completed hand-over has everything that was acknowledged in the backup."),
+    BACKUP_FENCED(
+            "concepts/guarantees.md#backup",
+            "A broker group that was taken over stops serving clients, even if it is idle.");
+
+    private final String section;
+    private final String statement;
+
+    Rule(String section, String statement) {
+        this.section = section;
+        this.statement = statement;
+    }
+
+    /** Returns {@code page#anchor}, where the page is relative to {@code docs/}. */
+    public String section() {
+        return section;
+    }
+
+    /** Returns the guarantee in one sentence. */
+    public String statement() {
+        return statement;
+    }
+}

@@ -1,0 +1,371 @@
+package io.argosy.broker.simulation.checker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Each rule cites the documentation, and the checker detects a history that violates it. */
+class RulesTest {
+
+    private static final Map<Rule, Consumer<HistoryChecker>> BAD_HISTORIES = new EnumMap<>(Map.ofEntries(
+            Map.entry(Rule.BACKUP_PREFIX, checker -> checker.backup().onJournaled(1, false)),
+            Map.entry(Rule.BACKUP_RETAINED, checker -> checker.backup().onGapReported(1, 2, 1_000)),
+            Map.entry(Rule.BACKUP_NO_WAIT, checker -> checker.backup().onSendsRejected(20_000)),
+            Map.entry(Rule.BACKUP_GAP, checker -> checker.backup().onEntriesDeleted(1, 1)),
+            Map.entry(Rule.BACKUP_RESUMES, checker -> checker.backup().checkRestorable(1, false)),
+            Map.entry(Rule.BACKUP_WINDOW, checker -> checker.backup().checkStillRestorable(1, false)),
+            Map.entry(Rule.BACKUP_HAND_OVER, checker -> {
+                checker.backup().onWriteAcked(2);
+                checker.backup().onHandOver(1);
+            }),
+            Map.entry(Rule.BACKUP_FENCED, checker -> checker.backup().checkFenced(false)),
+            Map.entry(Rule.DURABLE, checker -> {
+                send(checker, "m1", "");
+                checker.onStored("m1", 0);
+            }),
+            Map.entry(Rule.FULL_SPEED, checker -> {
+                checker.waitsIfAllFail("g");
+                consumer(checker, "C1");
+                sendAndStore(checker, "m1", "", 0);
+                sendAndStore(checker, "m2", "", 1);
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+                checker.onAckSent("C1", "m1", "h1");
+                checker.onAcked("C1", "m1", "h1", true);
+                checker.atTime(11_000).onPolled("C1", "t", 1_000, 11_000);
+            }),
+            Map.entry(Rule.ATOMIC, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                checker.onOutputStored("g", "m1");
+                checker.onOutputStored("g", "m1");
+            }),
+            Map.entry(Rule.LOST_RESPONSE, checker -> {
+                consumer(checker, "C1");
+                sendAndStore(checker, "m1", "", 0);
+                checker.onResponseSent("C1", Map.of("m1", "h1"), 30_000);
+                checker.atTime(41_000).onPolled("C1", "t", 31_000, 41_000);
+            }),
+            Map.entry(Rule.LATE_ACK, checker -> {
+                consumer(checker, "C1");
+                checker.mayAcknowledgeLate("C1");
+                sendAndStore(checker, "m1", "", 0);
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 31_000);
+                checker.atTime(60_000).onAckSent("C1", "m1", "h1");
+                checker.onAcked("C1", "m1", "h1", false);
+            }),
+            Map.entry(Rule.COUNTED, checker -> {
+                var nothing = List.of(new DeletionChecker.Counts(0, Map.of("g", Map.of(0, 0L))));
+                consumer(checker, "C1");
+                sendAndStore(checker, "m1", "", 0);
+                checker.atTime(2_000).onDeletionCounts("t", nothing);
+                checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
+                checker.onDeletionCounts("t", nothing);
+            }),
+            Map.entry(Rule.UNDELETED, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                checker.onTopicDeleted("t");
+                checker.onUndeleted("t", Map.of(0, 0L));
+            }),
+            Map.entry(Rule.SHORTENED, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                checker.onRetentionShortened("t");
+                checker.onTrimmed("t", 0, 1, 0);
+            }),
+            Map.entry(Rule.REJECTED, checker -> {
+                send(checker, "m1", "");
+                checker.onEnqueued("m1", "t", 0, 0);
+                checker.onRejected("m1");
+            }),
+            Map.entry(Rule.ONCE, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                checker.onEnqueued("m1", "t", 0, 1);
+            }),
+            Map.entry(Rule.SENT_IN_ORDER, checker -> {
+                sendAndStore(checker, "m1", "", 5);
+                send(checker, "m2", "");
+                checker.onEnqueued("m2", "t", 0, 4);
+            }),
+            Map.entry(Rule.NOT_EARLY, checker -> {
+                checker.sends(new SentMessage("m1", "P", "t", "", "", 9_000, false));
+                checker.atTime(3_000).onEnqueued("m1", "t", 0, 0);
+            }),
+            Map.entry(Rule.DELIVERED_LATER, checker -> {
+                checker.sends(new SentMessage("m1", "P", "t", "", "", 9_000, false));
+                checker.onRecallRequested("m1");
+                checker.onRecalled("m1", true);
+                checker.atTime(9_000).onEnqueued("m1", "t", 0, 0);
+            }),
+            Map.entry(Rule.COMMITTED, checker -> {
+                checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
+                checker.onEnqueued("m1", "t", 0, 0);
+            }),
+            Map.entry(Rule.ENDED, checker -> {
+                checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
+                checker.onEndRequested("m1", false);
+                checker.onTransactionEnded("m1", false, false);
+            }),
+            Map.entry(Rule.STATUS_CHECK, checker -> {
+                checker.sends(new SentMessage("m1", "P", "t", "", "", 0, true));
+                checker.onStored("m1", 0);
+                checker.livenessViolation().ifPresent(RulesTest::raise);
+            }),
+            Map.entry(Rule.BACKOFF, checker -> {
+                checker.waitsIfAllFail("g");
+                consumer(checker, "C1");
+                for (int i = 0; i < 5; i++) {
+                    sendAndStore(checker, "m" + i, "", i);
+                    checker.checkDeliveryAttempt("C1", "m" + i, 1);
+                    checker.checkDeliveryAttempt("C1", "m" + i, 2);
+                }
+                checker.atTime(40_000).checkDeliveryAttempt("C1", "m1", 2);
+                checker.onDeadLettered("g", "m1", false);
+            }),
+            Map.entry(Rule.NO_REDELIVERY, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                consumer(checker, "C2");
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+                checker.atTime(20_000).onDelivered("C2", 20_000, Map.of("m1", "h2"), 60_000);
+            }),
+            Map.entry(Rule.AT_LEAST_ONCE, checker -> {
+                consumer(checker, "C1");
+                sendAndStore(checker, "m1", "", 0);
+                checker.atTime(90_000).livenessViolation().ifPresent(RulesTest::raise);
+            }),
+            Map.entry(Rule.ACKNOWLEDGED, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+                checker.onAckSent("C1", "m1", "h1");
+                checker.onAcked("C1", "m1", "h1", false);
+            }),
+            Map.entry(Rule.FIFO_ORDER, checker -> {
+                checker.topic("t", true);
+                sendAndStore(checker, "m1", "k", 0);
+                sendAndStore(checker, "m2", "k", 1);
+                consumer(checker, "C1");
+                checker.onDelivered("C1", 1_000, Map.of("m2", "h1"), 60_000);
+                checker.atTime(3_000).livenessViolation();
+            }),
+            Map.entry(Rule.FIFO_PROGRESS, checker -> {
+                checker.topic("t", true);
+                consumer(checker, "C1");
+                sendAndStore(checker, "m1", "k", 0);
+                sendAndStore(checker, "m2", "l", 1);
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 600_000);
+                checker.atTime(90_000).livenessViolation().ifPresent(RulesTest::raise);
+            }),
+            Map.entry(Rule.MAX_ATTEMPTS, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+                checker.onNack("C1", "m1", "h1");
+                checker.onDeadLettered("g", "m1", false);
+            }),
+            Map.entry(Rule.DLQ_ONCE, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                checker.onFailure("C1", "m1");
+                checker.onFailure("C1", "m1");
+                checker.onDeadLettered("g", "m1", false);
+                checker.atTime(2_000);
+                checker.onDelivered("C1", 2_000, Map.of("m1", "h1"), 60_000);
+            }),
+            Map.entry(Rule.FILTERED, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                checker.onConsumerStarted("C1", "g", Map.of("t", Set.of("a")), "");
+                checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+            }),
+            Map.entry(Rule.START_POSITION, checker -> {
+                checker.group("g", 2, true);
+                sendAndStore(checker, "m1", "", 0);
+                checker.atTime(5_000);
+                consumer(checker, "C1");
+                checker.onDelivered("C1", 5_000, Map.of("m1", "h1"), 60_000);
+            }),
+            Map.entry(Rule.OFFSET_RESET, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                checker.onSeekStarted("g", "t");
+                checker.onSeekApplied("g", "t", Map.of(0, 1L));
+                checker.atTime(9_000);
+                checker.onDelivered("C1", 9_000, Map.of("m1", "h1"), 60_000);
+            }),
+            Map.entry(Rule.PAUSED, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                consumer(checker, "C1");
+                checker.onPaused("g", true);
+                checker.atTime(9_000).onDelivered("C1", 9_000, Map.of("m1", "h1"), 60_000);
+            }),
+            Map.entry(Rule.KEPT, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                checker.onTrimmed("t", 0, 1, 0);
+            }),
+            Map.entry(Rule.PROTECTED, checker -> {
+                storeDuringFlood(checker, 500);
+                checker.onTrimmed("t", 0, 1, Long.MAX_VALUE);
+            }),
+            Map.entry(Rule.SAVED, checker -> {
+                storeDuringFlood(checker, 500);
+                checker.reserves().checkServed("2", "t", 0, List.of());
+            }),
+            Map.entry(Rule.NOT_BLOCKED, checker -> {
+                storeDuringFlood(checker, 500);
+                checker.atTime(60_000).onThrottled("flood", "the log is full");
+            }),
+            Map.entry(Rule.PULLED, checker -> {
+                sendAndStore(checker, "m1", "", 0);
+                sendAndStore(checker, "m2", "", 1);
+                checker.onPulled("L1", "t", 0, 0, List.of("m2"), 2);
+            })));
+
+    private static void send(HistoryChecker checker, String id, String messageGroup) {
+        checker.sends(new SentMessage(id, "P", "t", messageGroup, "", 0, false));
+    }
+
+    private static void sendAndStore(HistoryChecker checker, String id, String messageGroup, long offset) {
+        send(checker, id, messageGroup);
+        checker.onEnqueued(id, "t", 0, offset);
+        checker.onStored(id, offset);
+    }
+
+    /** Stores one message beside a flood. The pool has 1,000 bytes, so the topic's share is at least 500. */
+    private static void storeDuringFlood(HistoryChecker checker, long entryBytes) {
+        checker.reserves().setPool(10_000, Long.MAX_VALUE);
+        checker.reserves().isFlood("flood");
+        sendAndStore(checker, "m1", "", 0);
+        checker.reserves().onStored("m1", "t", 0, 0, entryBytes, 1_000);
+    }
+
+    private static void consumer(HistoryChecker checker, String name) {
+        checker.onConsumerStarted(name, "g", Map.of("t", Set.of()), "");
+        checker.onPollStarted(name, "t");
+        checker.onFirstResponse(name, "t");
+    }
+
+    private static void raise(RuleViolation violation) {
+        throw violation;
+    }
+
+    private static HistoryChecker checker() {
+        HistoryChecker checker = new HistoryChecker().atTime(1_000);
+        checker.topic("t", false);
+        checker.group("g", 2, false);
+        return checker;
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void everyRuleCitesAnExistingDocumentationSection(Rule rule) throws IOException {
+        String[] pageAndAnchor = rule.section().split("#", -1);
+
+        List<String> anchors = Files.readAllLines(Path.of("../docs").resolve(pageAndAnchor[0])).stream()
+                .filter(line -> line.matches("#+ .*"))
+                .map(heading -> heading.toLowerCase(Locale.ROOT)
+                        .replaceAll("^#+ |[^\\w -]", "")
+                        .replace(' ', '-'))
+                .toList();
+
+        assertThat(anchors).contains(pageAndAnchor[1]);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void everyRuleIsViolatedByItsBadHistory(Rule rule) {
+        Consumer<HistoryChecker> history =
+                Optional.ofNullable(BAD_HISTORIES.get(rule)).orElseThrow();
+
+        RuleViolation broken = catchThrowableOfType(RuleViolation.class, () -> history.accept(checker()));
+
+        assertThat(broken).isNotNull();
+        assertThat(broken.rule()).isEqualTo(rule);
+    }
+
+    @Test
+    void deliveriesMayNotExceedTheGroupsAttemptLimit() {
+        HistoryChecker checker = checker();
+        sendAndStore(checker, "m1", "", 0);
+        consumer(checker, "C1");
+        checker.checkDeliveryAttempt("C1", "m1", 2);
+
+        RuleViolation broken =
+                catchThrowableOfType(RuleViolation.class, () -> checker.checkDeliveryAttempt("C1", "m1", 3));
+
+        assertThat(broken.rule()).isEqualTo(Rule.MAX_ATTEMPTS);
+    }
+
+    @Test
+    void messageBeingDeletedMayBeOvertaken() {
+        assertThatCode(() -> {
+                    HistoryChecker checker = checker();
+                    checker.topic("t", true);
+                    sendAndStore(checker, "m1", "k", 0);
+                    sendAndStore(checker, "m2", "k", 1);
+                    consumer(checker, "C1");
+                    checker.onDelivered("C1", 1_000, Map.of("m2", "h1"), 60_000);
+                    checker.atTime(1_100).onTrimmed("t", 0, 1, Long.MAX_VALUE);
+                    checker.atTime(3_000).livenessViolation();
+                })
+                .doesNotThrowAnyException();
+    }
+
+    @Test
+    void topicThatMayExceedItsShareMayLoseUnreadMessages() {
+        HistoryChecker checker = checker();
+        storeDuringFlood(checker, 501);
+
+        assertThatCode(() -> checker.onTrimmed("t", 0, 1, Long.MAX_VALUE)).doesNotThrowAnyException();
+    }
+
+    @Test
+    void messageIsProtectedUntilTheSlowestConsumerGroupMayHaveReadIt() {
+        for (boolean hasSlowGroup : List.of(false, true)) {
+            HistoryChecker checker = checker();
+            storeDuringFlood(checker, 500);
+            consumer(checker, "C1");
+            checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+            checker.onAckSent("C1", "m1", "h1");
+            if (hasSlowGroup) {
+                checker.group("slow", 2, false);
+                checker.onConsumerStarted("C2", "slow", Map.of("t", Set.of()), "");
+                checker.onFirstResponse("C2", "t");
+            }
+
+            RuleViolation broken = catchThrowableOfType(
+                    RuleViolation.class, () -> checker.atTime(60_000).onTrimmed("t", 0, 1, Long.MAX_VALUE));
+
+            assertThat(broken != null).isEqualTo(hasSlowGroup);
+        }
+    }
+
+    @Test
+    void validHistoryViolatesNoRule() {
+        HistoryChecker checker = checker();
+        checker.topic("t", true);
+        consumer(checker, "C1");
+        sendAndStore(checker, "m1", "k", 0);
+        sendAndStore(checker, "m2", "k", 1);
+        checker.onDelivered("C1", 1_000, Map.of("m1", "h1"), 60_000);
+        checker.onNack("C1", "m1", "h1");
+        checker.atTime(3_000).onDelivered("C1", 3_000, Map.of("m1", "h2"), 60_000);
+        checker.onAckSent("C1", "m1", "h2");
+        checker.onDelivered("C1", 1_000, Map.of("m2", "h3"), 60_000);
+        checker.onAckSent("C1", "m2", "h3");
+        checker.onAcked("C1", "m1", "h2", true);
+        checker.onAcked("C1", "m2", "h3", true);
+        assertThat(checker.livenessViolation()).isEmpty();
+    }
+}

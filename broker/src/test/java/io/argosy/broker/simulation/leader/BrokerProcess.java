@@ -1,0 +1,429 @@
+package io.argosy.broker.simulation.leader;
+
+import static io.argosy.broker.BrokerFixtures.ALLOW_ALL;
+
+import io.argosy.broker.leader.LeaderExecutors;
+import io.argosy.broker.leader.LeaderWiring;
+import io.argosy.broker.leader.core.LeaderMemoryBudget;
+import io.argosy.broker.leader.core.LeadershipView;
+import io.argosy.broker.leader.core.MonotonicScheduler;
+import io.argosy.broker.leader.leases.EventLoop;
+import io.argosy.broker.leader.publish.TopicAutoCreateGuard;
+import io.argosy.broker.leader.retention.LogCapacity;
+import io.argosy.broker.leader.retention.RetentionConfig;
+import io.argosy.broker.leader.session.TransactionCheckSource;
+import io.argosy.broker.leader.timer.ScheduledTaskThread;
+import io.argosy.broker.leader.upgrade.FeatureLevelHold;
+import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.protocol.rocketmq.LeaderMethodTable;
+import io.argosy.broker.protocol.rocketmq.LeaderOnlyRpcMethod;
+import io.argosy.broker.protocol.rocketmq.LeaderRpcHandler;
+import io.argosy.broker.protocol.rocketmq.ProducerRpcMethods;
+import io.argosy.broker.state.ReplicatedState;
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.broker.state.topic.TopicCatalog.AutoCreate;
+import io.argosy.broker.state.topic.TopicDefaults;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.ClientReport;
+import io.argosy.proto.v1.ProducerQuestion;
+import io.argosy.raft.MajorityWallClock;
+import io.argosy.raft.ReplicaId;
+import io.argosy.server.listener.ByteBudget;
+import io.argosy.server.process.ComponentLifecycle;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/** One broker process until it exits: the production state and leader layers, in virtual time. */
+final class BrokerProcess implements LeaderExecutors, MonotonicScheduler {
+
+    private static final long REACTION_NANOS = 100_000;
+    private static final long HOUSEKEEPING_NANOS = 500 * VirtualTime.MILLI;
+    private static final long REPORT_NANOS = VirtualTime.SECOND;
+    private static final int SEGMENT_BYTES = 4 << 10;
+    /** The size of a {@link ReplicaLog}'s file that holds messages of a {@link FloodProducer}. */
+    private static final int FLOOD_SEGMENT_BYTES = 17 << 10;
+
+    private final BrokerSimulation simulation;
+    private final Machine machine;
+    private final SplittableRandom random;
+    private final ReplicaLog log;
+    private final ReplicatedState state;
+    private final ComponentLifecycle lifecycle = new ComponentLifecycle();
+    private final LeaderWiring leader;
+    private final Map<String, LeaderOnlyRpcMethod> rpcMethods;
+    private final MajorityWallClock clock;
+    private final long nanoOffset;
+    private final Deque<Runnable> deferredTasks = new ArrayDeque<>();
+    private boolean alive = true;
+    private TransactionCheckSource checkSource = (report, callback) -> callback.accept(List.of());
+    /** The transaction checks that this replica has delivered since its last report. */
+    private List<Long> checkedTickets = List.of();
+
+    private LeadershipView.View lastReportView = LeadershipView.View.NONE;
+
+    BrokerProcess(
+            BrokerSimulation simulation,
+            Machine machine,
+            InMemoryStateStore store,
+            long firstIndex,
+            SplittableRandom random) {
+        this.simulation = simulation;
+        this.machine = machine;
+        this.random = random;
+        this.nanoOffset = random.nextLong(1L << 40);
+        this.log = new ReplicaLog(simulation.group(), this, random.split());
+        this.state = ReplicatedState.of(store);
+        this.clock = new MajorityWallClock(machine, this::nanoTime);
+        clock.recordPastTime(state.machine().entryTimeMillis());
+        this.leader = new LeaderWiring(
+                new LeaderWiring.Dependencies(
+                        "g1",
+                        machine.id(),
+                        log,
+                        new MessageLog(log::log),
+                        state,
+                        ALLOW_ALL,
+                        new TopicDefaults(
+                                new AutoCreate(simulation.script().autoCreatesTopics(), 2),
+                                simulation.script().retention()),
+                        Duration.ofDays(7),
+                        RetentionConfig.of(
+                                LogCapacity.fixed(simulation.script().logBytesMax()),
+                                simulation.script().hasFlood() ? FLOOD_SEGMENT_BYTES : SEGMENT_BYTES),
+                        this,
+                        this,
+                        new ByteBudget(64 << 20, Integer.MAX_VALUE),
+                        new LeaderMemoryBudget(64 << 20),
+                        TopicAutoCreateGuard.NONE,
+                        noLevelHold(),
+                        simulation.backup().environmentOf(this),
+                        clock,
+                        clock::isComparedWithPeers,
+                        this::nanoTime),
+                lifecycle);
+        this.rpcMethods = LeaderMethodTable.of(leader.api(), "g1", clock);
+        log.start(state.machine(), firstIndex);
+    }
+
+    private static FeatureLevelHold noLevelHold() {
+        try {
+            return FeatureLevelHold.open(Path.of("/no/such/folder"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    void start() {
+        state.queues()
+                .onAdvance(
+                        (topicId, queueId, end) -> simulation.offsetObserver().onAdvance(this, topicId, queueId, end));
+        leader.startSchedulers(source -> checkSource = source, ProducerRpcMethods::encodeTransactionCheck, lifecycle);
+        leader.leadership().onChange(() -> run(0, () -> simulation.connections().onLeadershipChanged(this)));
+        if (simulation.script().hasFlood()) {
+            // As in production, growth triggers a check. A flood could otherwise fill the log between two checks.
+            state.machine().onApplied(entries -> {
+                if (leader.retention().isCheckDueAfter(entries)) {
+                    run(random.nextLong(REACTION_NANOS), this::checkRetention);
+                }
+            });
+        }
+        run(random.nextLong(HOUSEKEEPING_NANOS), this::runHousekeeping);
+        run(random.nextLong(REPORT_NANOS), this::report);
+        run(random.nextLong(REPORT_NANOS), this::sendTransactionChecks);
+        run(0, this::compareClocks);
+    }
+
+    /** As replicas ask each other for their time. */
+    private void compareClocks() {
+        clock.compareWithPeers();
+        for (Machine other : simulation.group().machines()) {
+            if (other != machine
+                    && simulation.reachableProcess(machine, other.id()).isPresent()
+                    && !other.isPaused()) {
+                clock.recordSample(other.id(), other.millis(), nanoTime(), nanoTime());
+            }
+        }
+        run(simulation.pauseNanos(VirtualTime.SECOND), this::compareClocks);
+    }
+
+    void terminate() {
+        alive = false;
+        simulation.connections().onBrokerDied(this);
+    }
+
+    long logBytesMax() {
+        return simulation.script().logBytesMax();
+    }
+
+    boolean isAlive() {
+        return alive;
+    }
+
+    BrokerSimulation simulation() {
+        return simulation;
+    }
+
+    Machine machine() {
+        return machine;
+    }
+
+    ReplicaLog log() {
+        return log;
+    }
+
+    ReplicatedState state() {
+        return state;
+    }
+
+    LeaderWiring leader() {
+        return leader;
+    }
+
+    LeadershipView.View view() {
+        return leader.leadership().view();
+    }
+
+    LeaderRpcHandler call(String method) {
+        if (method.equals(MultiQueueSend.METHOD)) {
+            return MultiQueueSend.handlerAt(leader);
+        }
+        if (method.equals(PendingBatchSend.METHOD)) {
+            return PendingBatchSend.handlerAt(leader);
+        }
+        return Optional.ofNullable(rpcMethods.get(method))
+                .orElseThrow(() -> new IllegalArgumentException(method))
+                .handler();
+    }
+
+    private void runHousekeeping() {
+        if (random.nextInt(8) == 0) {
+            state.machine().flush();
+        }
+        if (random.nextInt(6) == 0 || leader.retention().isShortOfSpace()) {
+            checkRetention();
+        }
+        leader.runChecks(peer -> CompletableFuture.completedFuture(simulation.levelKnownTo(peer)));
+        run(simulation.pauseNanos(HOUSEKEEPING_NANOS), this::runHousekeeping);
+    }
+
+    private void checkRetention() {
+        simulation.backup().onRetentionCheck(log.usedFraction());
+        leader.retention().check();
+    }
+
+    /** As replicas tell the leader of their clients. */
+    private void report() {
+        leader.clients().expire();
+        LeadershipView.View view = view();
+        Optional<ReplicaId> leader = view.leader().filter(id -> !view.isLeader());
+        if (leader.isPresent()) {
+            boolean everything = !view.equals(lastReportView);
+            var report = this.leader.clients().report(everything);
+            Optional<BrokerProcess> to = simulation.reachableProcess(machine, leader.get());
+            lastReportView = to.isPresent() ? view : LeadershipView.View.NONE;
+            to.ifPresent(process -> process.run(
+                    simulation.group().networkDelayNanos(),
+                    () -> process.leader.clients().merge(report)));
+        }
+        run(simulation.pauseNanos(REPORT_NANOS), this::report);
+    }
+
+    /** Fetches the transaction checks for the producers that are connected here, as production does. */
+    private void sendTransactionChecks() {
+        run(simulation.pauseNanos(REPORT_NANOS), this::sendTransactionChecks);
+        LeadershipView.View view = view();
+        Optional<BrokerProcess> leader = view.isLeader()
+                ? Optional.of(this)
+                : view.leader().flatMap(id -> simulation.reachableProcess(machine, id));
+        List<Producer> producers = simulation.producersAt(this);
+        if (leader.isEmpty() || producers.isEmpty()) {
+            return;
+        }
+        ClientReport report = ClientReport.newBuilder()
+                .setTellsAsked(true)
+                .addAllProducerTopics(
+                        state.topics().all().stream().map(TopicView::name).toList())
+                .addAllAsked(checkedTickets)
+                .build();
+        checkedTickets = List.of();
+        leader.get()
+                .run(
+                        simulation.group().networkDelayNanos(),
+                        () -> leader.get()
+                                .checkSource
+                                .nextChecks(
+                                        report,
+                                        due -> run(simulation.group().networkDelayNanos(), () -> {
+                                            checkedTickets = due.stream()
+                                                    .map(ProducerQuestion::getNumber)
+                                                    .toList();
+                                            due.forEach(question -> simulation.checkTransaction(
+                                                    producers.get(random.nextInt(producers.size())), question));
+                                        })));
+    }
+
+    // ---- time
+
+    /** Runs the action as this process would: later if it is stopped, never if it has died by then. */
+    void run(long delayNanos, Runnable action) {
+        simulation.time().schedule(delayNanos, () -> runOrDefer(action));
+    }
+
+    private void runOrDefer(Runnable action) {
+        if (!alive) {
+            return;
+        }
+        if (deferredTasks.isEmpty() && !machine.isPaused()) {
+            action.run();
+            return;
+        }
+        deferredTasks.add(action);
+        if (deferredTasks.size() == 1) {
+            simulation
+                    .time()
+                    .schedule(machine.pausedUntilNanos() - simulation.time().nanos(), this::runDeferredTasks);
+        }
+    }
+
+    private void runDeferredTasks() {
+        if (machine.isPaused()) {
+            simulation
+                    .time()
+                    .schedule(machine.pausedUntilNanos() - simulation.time().nanos(), this::runDeferredTasks);
+            return;
+        }
+        while (alive && !deferredTasks.isEmpty()) {
+            deferredTasks.removeFirst().run();
+        }
+    }
+
+    @Override
+    public long nanoTime() {
+        return simulation.time().nanos() + nanoOffset;
+    }
+
+    @Override
+    public Handle schedule(long delayNanos, Runnable action) {
+        boolean[] cancelled = {false};
+        run(delayNanos, () -> {
+            if (!cancelled[0]) {
+                action.run();
+            }
+        });
+        return () -> cancelled[0] = true;
+    }
+
+    @Override
+    public EventLoop newEventLoop(String name) {
+        return new VirtualLoop();
+    }
+
+    @Override
+    public ScheduledTaskThread newTimer(String name) {
+        return new ScheduledTaskThread() {
+            @Override
+            public void execute(Runnable task) {
+                after(0, task);
+            }
+
+            @Override
+            public Runnable after(long millis, Runnable task) {
+                return schedule(millis * VirtualTime.MILLI + random.nextLong(REACTION_NANOS), task)::cancel;
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    @Override
+    public Executor workers() {
+        return task -> run(random.nextLong(5 * REACTION_NANOS), task);
+    }
+
+    /** As the thread of production: tasks, then alarms, then the end of the turn. */
+    private final class VirtualLoop implements EventLoop {
+
+        private record Alarm(long nanoTime, long number, Runnable task) {}
+
+        private final Deque<Runnable> tasks = new ArrayDeque<>();
+        private final TreeSet<Alarm> alarms =
+                new TreeSet<>(Comparator.comparingLong(Alarm::nanoTime).thenComparingLong(Alarm::number));
+        private Runnable onIterationEnd = () -> {};
+        private long nextSequence;
+        private boolean started;
+        private long nextTurnNanos = Long.MAX_VALUE;
+
+        @Override
+        public void start() {
+            started = true;
+            scheduleIteration(nanoTime());
+        }
+
+        @Override
+        public void close() {}
+
+        @Override
+        public long nanoTime() {
+            return BrokerProcess.this.nanoTime();
+        }
+
+        @Override
+        public void onIterationEnd(Runnable action) {
+            onIterationEnd = action;
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            tasks.addLast(task);
+            scheduleIteration(nanoTime() + random.nextLong(REACTION_NANOS));
+        }
+
+        @Override
+        public EventLoop.Timer scheduleAt(long atNanos, Runnable task) {
+            Alarm alarm = new Alarm(atNanos, nextSequence++, task);
+            alarms.add(alarm);
+            scheduleIteration(atNanos);
+            return () -> alarms.remove(alarm);
+        }
+
+        private void scheduleIteration(long atNanos) {
+            if (started && atNanos < nextTurnNanos) {
+                nextTurnNanos = atNanos;
+                run(atNanos - nanoTime(), () -> {
+                    if (nextTurnNanos == atNanos) {
+                        nextTurnNanos = Long.MAX_VALUE;
+                        runTasks();
+                    }
+                });
+            }
+        }
+
+        private void runTasks() {
+            while (!tasks.isEmpty()) {
+                tasks.removeFirst().run();
+            }
+            while (!alarms.isEmpty() && alarms.first().nanoTime <= nanoTime()) {
+                alarms.pollFirst().task.run();
+            }
+            onIterationEnd.run();
+            if (!tasks.isEmpty()) {
+                scheduleIteration(nanoTime());
+            } else if (!alarms.isEmpty()) {
+                scheduleIteration(alarms.first().nanoTime);
+            }
+        }
+    }
+}

@@ -1,0 +1,717 @@
+package io.argosy.broker.simulation.leader;
+
+import static io.argosy.broker.BrokerFixtures.retentionSettings;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.TestSettings;
+import io.argosy.broker.leader.consume.ConsumeService.ResetMode;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveGuard;
+import io.argosy.broker.leader.deadletter.DeadLetterOperations.RedriveOptions;
+import io.argosy.broker.simulation.checker.HistoryChecker;
+import io.argosy.broker.simulation.checker.RuleViolation;
+import io.argosy.broker.simulation.checker.SentMessage;
+import io.argosy.broker.simulation.leader.Script.GroupPlan;
+import io.argosy.broker.simulation.leader.Script.TopicPlan;
+import io.argosy.broker.state.command.Command;
+import io.argosy.broker.state.command.ConfigureConsumerGroup;
+import io.argosy.broker.state.command.ConfigureTopic;
+import io.argosy.broker.state.command.ConsumerGroupSettings;
+import io.argosy.broker.state.command.CreateTopic;
+import io.argosy.broker.state.command.DeleteTopic;
+import io.argosy.broker.state.command.FullLogPolicy;
+import io.argosy.broker.state.command.RaiseFeatureLevel;
+import io.argosy.broker.state.command.RestoreOrPurgeDeleted;
+import io.argosy.broker.state.command.RetentionGracePeriod;
+import io.argosy.broker.state.command.TopicReserve;
+import io.argosy.broker.state.command.TopicSettings;
+import io.argosy.broker.state.command.TopicType;
+import io.argosy.broker.state.command.TrimLog;
+import io.argosy.broker.state.command.UndoWindow;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.filter.MessageFilter;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v1.ProducerQuestion;
+import io.argosy.proto.v2.RecoverOrphanedTransactionCommand;
+import io.argosy.proto.v2.TelemetryCommand;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.ProposeResult;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.storage.Disk;
+import io.argosy.raft.storage.FaultyDisk;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+
+/** One run of a script: three replicas, their clients and operators, and the history checker. */
+final class BrokerSimulation {
+
+    /** At the end of a message's id: each consumer fails with it, or dies of it. */
+    static final String FAILURE_SUFFIX = "-fails";
+
+    static final String CRASH_SUFFIX = "-kills";
+
+    /** The suffix of the id of a message that takes a push consumer long to process. */
+    static final String SLOW_SUFFIX = "-slow";
+
+    static final int REPLICAS = 3;
+
+    private static final long RETRY_NANOS = 200 * VirtualTime.MILLI;
+
+    /** Periodic tasks run less often in a longer gap between steps, so that histories can span days. */
+    private static final long IDLE_GAP_NANOS = 1_000 * VirtualTime.SECOND;
+
+    private static final long AT_NIGHT_NANOS = 30 * VirtualTime.SECOND;
+
+    /** For everything that must happen in the end: clients that are found to be gone take longest. */
+    private static final long TIMEOUT_MILLIS = 900_000;
+
+    private final Script script;
+    private final VirtualTime time = new VirtualTime();
+    private final HistoryChecker checker = new HistoryChecker();
+    private final GroupLog group;
+    private final ClientConnections connections = new ClientConnections();
+    private final OffsetObserver offsetObserver = new OffsetObserver(this);
+    private final SimulatedBackup backup;
+    private final SplittableRandom random;
+    private final Map<String, ConsumerSlot> clients = new TreeMap<>();
+    private final Map<String, Producer> producers = new TreeMap<>();
+    private final NavigableSet<Long> stepTimesNanos = new TreeSet<>();
+    /** The disk on which replicas exchange snapshots. It is never made to fail. */
+    private final Disk snapshotDisk = new FaultyDisk(new SplittableRandom(0));
+
+    private Optional<SplittableRandom> savingFault = Optional.empty();
+    private boolean allConsumersFail;
+
+    /** A topic is deleted, and will come back. */
+    private boolean deleted;
+
+    /** A consumer as its users know it: a program that is started again and again. */
+    private static final class ConsumerSlot {
+        final String name;
+        final BiFunction<String, SplittableRandom, ReadingClient> clientFactory;
+        final SplittableRandom random;
+        Optional<ReadingClient> runningClient = Optional.empty();
+        int startCount;
+
+        ConsumerSlot(
+                String name,
+                BiFunction<String, SplittableRandom, ReadingClient> clientFactory,
+                SplittableRandom random) {
+            this.name = name;
+            this.clientFactory = clientFactory;
+            this.random = random;
+        }
+
+        void start() {
+            if (runningClient.filter(ClientProcess::isAlive).isEmpty()) {
+                ReadingClient begun = clientFactory.apply(name + "." + ++startCount, random.split());
+                runningClient = Optional.of(begun);
+                begun.start();
+            }
+        }
+    }
+
+    BrokerSimulation(Script script) {
+        this.script = script;
+        this.backup = new SimulatedBackup(this, script.seed());
+        this.random = new SplittableRandom(script.seed() * 0x9E3779B97F4A7C15L);
+        this.group = new GroupLog(time, this::pauseNanos, random.split());
+        for (int i = 1; i <= REPLICAS; i++) {
+            group.addMachine(new Machine(this, i, random.split()));
+        }
+        for (String name : List.of("P1", "P2")) {
+            producers.put(name, new Producer(this, name, random.split()));
+        }
+    }
+
+    /** @throws RuleViolation if a promise is */
+    void run() {
+        try (backup) {
+            runScript();
+            backup.checkFinalState();
+        }
+    }
+
+    private void runScript() {
+        group.machines().forEach(Machine::start);
+        group.start();
+        runUntilLeaderElected();
+        prepare();
+        producers.values().forEach(Producer::start);
+        checkOffsets();
+        long begin = time.nanos();
+        for (Script.Step step : script.selectedSteps()) {
+            stepTimesNanos.add(begin + step.atMillis() * VirtualTime.MILLI);
+            time.schedule(
+                    step.atMillis() * VirtualTime.MILLI, () -> step.action().accept(this, script.randomOf(step)));
+        }
+        time.runUntil(begin + script.lengthMillis() * VirtualTime.MILLI);
+        healAndConverge();
+    }
+
+    private void runUntilLeaderElected() {
+        while (leader().isEmpty()) {
+            time.runUntil(time.nanos() + 10 * VirtualTime.MILLI);
+        }
+    }
+
+    private void prepare() {
+        // A consumer group's default acknowledgement timeout depends on the level at its creation.
+        while (leader().filter(
+                        process -> process.state().features().current() == Script.initialFeatureLevel(script.seed()))
+                .isEmpty()) {
+            time.runUntil(time.nanos() + 10 * VirtualTime.MILLI);
+        }
+        int[] open = {0};
+        for (GroupPlan plan : script.groups()) {
+            checker().group(plan.name(), plan.attempts(), plan.startsAtLatest());
+            if (plan.backsOff()) {
+                checker().waitsIfAllFail(plan.name());
+            }
+            open[0]++;
+            commitWithRetry(
+                    now -> new ConfigureConsumerGroup(
+                            now,
+                            plan.name(),
+                            new ConsumerGroupSettings(
+                                            Optional.of(plan.attempts()),
+                                            Optional.of(List.of(Duration.ofSeconds(1))),
+                                            Optional.of(
+                                                    plan.startsAtLatest()
+                                                            ? ConsumerGroupSettings.StartPosition.LATEST
+                                                            : ConsumerGroupSettings.StartPosition.EARLIEST),
+                                            Optional.empty())
+                                    .ackTimeout(plan.ackTimeout())
+                                    .ifAllFail(
+                                            plan.backsOff()
+                                                    ? Optional.of(ConsumerGroupSettings.AllFailPolicy.WAIT)
+                                                    : Optional.empty())),
+                    index -> open[0]--);
+        }
+        List<TopicPlan> topics = new ArrayList<>(script.topics());
+        topics.add(new TopicPlan(AtomicOutputs.TOPIC, false, 1, true));
+        if (script.hasFlood()) {
+            topics.add(new TopicPlan(FloodProducer.TOPIC, false, 1, true));
+            checker().reserves().isFlood(FloodProducer.TOPIC);
+        }
+        if (Script.initialFeatureLevel(script.seed()) >= Feature.RESERVES.level()) {
+            checker()
+                    .reserves()
+                    .setPool(script.logBytesMax(), script.retention().toMillis());
+        }
+        for (TopicPlan plan : topics) {
+            checker().topic(plan.name(), plan.inOrder());
+            if (plan.reserveBytes() > 0) {
+                checker()
+                        .recordEvent(plan.name() + " has a reserve of " + plan.reserveBytes()
+                                + (plan.rejectsWhenFull() ? " and refuses" : ""));
+                checker().reserves().setReserve(plan.name(), plan.reserveBytes(), plan.rejectsWhenFull());
+            }
+            if (plan.precreated()) {
+                open[0]++;
+                commitWithRetry(
+                        now -> new CreateTopic(
+                                now,
+                                plan.name(),
+                                plan.queues(),
+                                script.retention(),
+                                plan.rejectsWhenFull() ? FullLogPolicy.REFUSE : FullLogPolicy.DELETE_OLDEST,
+                                plan.inOrder() ? TopicType.FIFO : TopicType.NORMAL,
+                                0,
+                                Optional.of(plan.reserveBytes())
+                                        .filter(bytes -> bytes > 0)
+                                        .map(TopicReserve::unchecked)),
+                        index -> open[0]--);
+            }
+        }
+        while (open[0] > 0) {
+            time.runUntil(time.nanos() + 10 * VirtualTime.MILLI);
+        }
+    }
+
+    private void checkOffsets() {
+        offsetObserver.checkDeletions();
+        time.schedule(pauseNanos(100 * VirtualTime.MILLI), this::checkOffsets);
+    }
+
+    /** Returns the current interval of a periodic task. */
+    long pauseNanos(long usualNanos) {
+        if (script.lengthMillis() * VirtualTime.MILLI < IDLE_GAP_NANOS) {
+            return usualNanos;
+        }
+        Long before = stepTimesNanos.floor(time.nanos() - IDLE_GAP_NANOS / 2);
+        Long next = stepTimesNanos.higher(time.nanos() - IDLE_GAP_NANOS / 2);
+        boolean night = before != null && next != null && next > time.nanos() + IDLE_GAP_NANOS / 2;
+        return night ? Math.max(usualNanos, AT_NIGHT_NANOS) : usualNanos;
+    }
+
+    /** Faults are over and everybody is back: now all must happen that was promised. */
+    private void healAndConverge() {
+        checker().recordEvent("all faults are over, and all clients are there");
+        allConsumersFail = false;
+        savingFault = Optional.empty();
+        group.machines().forEach(machine -> {
+            machine.heal();
+            machine.start();
+        });
+        startConsumers();
+        long calmMillis = time.millis();
+        Optional<RuleViolation> unfinished;
+        do {
+            time.runUntil(time.nanos() + 2 * VirtualTime.SECOND);
+            unfinished = checker().livenessViolation();
+            // Each message that ends its consumers takes minutes to become a dead letter, and none does twice.
+            calmMillis = Math.max(calmMillis, checker.lastAwaitedMillis());
+        } while ((unfinished.isPresent() || deleted) && time.millis() < calmMillis + TIMEOUT_MILLIS);
+        if (unfinished.isPresent()) {
+            throw unfinished.get();
+        }
+    }
+
+    // ---- parts
+
+    VirtualTime time() {
+        return time;
+    }
+
+    HistoryChecker checker() {
+        return checker.atTime(time.millis());
+    }
+
+    GroupLog group() {
+        return group;
+    }
+
+    ClientConnections connections() {
+        return connections;
+    }
+
+    OffsetObserver offsetObserver() {
+        return offsetObserver;
+    }
+
+    SimulatedBackup backup() {
+        return backup;
+    }
+
+    Disk snapshotDisk() {
+        return snapshotDisk;
+    }
+
+    Script script() {
+        return script;
+    }
+
+    /** Returns the wall-clock time without skew. */
+    long timeOfDayMillis() {
+        return timeOfDayMillis(time.millis());
+    }
+
+    long timeOfDayMillis(long virtualMillis) {
+        return Machine.EPOCH_MILLIS + virtualMillis;
+    }
+
+    /** The process that a replica reaches under this id. */
+    Optional<BrokerProcess> reachableProcess(Machine from, ReplicaId id) {
+        return group.machines().stream()
+                .filter(machine -> machine.id().equals(id))
+                .filter(machine -> machine == from || (!machine.isIsolated() && !from.isIsolated()))
+                .findFirst()
+                .flatMap(Machine::process);
+    }
+
+    int levelKnownTo(ReplicaId peer) {
+        return reachableProcess(group.machines().get(0), peer).isPresent()
+                ? Script.initialFeatureLevel(script.seed())
+                : 0;
+    }
+
+    /** Who serves as the leader. */
+    Optional<BrokerProcess> leader() {
+        return group.machines().stream()
+                .flatMap(machine -> machine.process().stream())
+                .filter(process -> process.view().isLeader() && group.isLeader(process.log()))
+                .findFirst();
+    }
+
+    // ---- clients
+
+    void startConsumer(
+            String name, BiFunction<String, SplittableRandom, ReadingClient> program, SplittableRandom random) {
+        ConsumerSlot slot = new ConsumerSlot(name, program, random);
+        clients.put(name, slot);
+        slot.start();
+    }
+
+    void startPullConsumer(String name, String topic, SplittableRandom random) {
+        checker().onPullStarted(name, topic);
+        new PullConsumer(this, name, topic, random.split()).start();
+    }
+
+    Optional<ReadingClient> client(String name) {
+        return Optional.ofNullable(clients.get(name))
+                .flatMap(slot -> slot.runningClient.filter(ClientProcess::isAlive));
+    }
+
+    /** Stops the client, and starts it again after a delay. */
+    void restartClient(String name, boolean saysGoodbye, SplittableRandom random) {
+        client(name).ifPresent(client -> {
+            if (saysGoodbye) {
+                client.shutDown();
+            } else {
+                client.crash();
+            }
+            restartLater(name, random.nextLong(30 * VirtualTime.SECOND));
+        });
+    }
+
+    void terminateConsumers(SplittableRandom random) {
+        for (String name : clients.keySet()) {
+            client(name).ifPresent(random.nextBoolean() ? ReadingClient::shutDown : ReadingClient::crash);
+        }
+    }
+
+    /** Ends the consumers, and does not start them again. */
+    void stopClients(SplittableRandom random) {
+        terminateConsumers(random);
+        clients.clear();
+    }
+
+    void startConsumers() {
+        clients.values().forEach(ConsumerSlot::start);
+    }
+
+    private void restartLater(String name, long nanos) {
+        time.schedule(nanos, () -> Optional.ofNullable(clients.get(name)).ifPresent(ConsumerSlot::start));
+    }
+
+    /** The message crashes the consumer that processes it. The consumer is then restarted. */
+    void crashOnMessage(ReadingClient client, String id) {
+        checker().recordEvent(id + " kills " + client.name);
+        client.crash();
+        restartLater(client.name.substring(0, client.name.indexOf('.')), 2 * VirtualTime.SECOND);
+    }
+
+    Producer producer(String name) {
+        Producer producer = producers.get(name);
+        if (producer == null) {
+            throw new IllegalArgumentException(name);
+        }
+        return producer;
+    }
+
+    boolean failsConsumer(String id) {
+        return allConsumersFail || id.endsWith(FAILURE_SUFFIX);
+    }
+
+    void simulateDatabaseOutage(boolean away) {
+        checker().recordEvent("the database of all consumers is " + (away ? "away" : "back"));
+        allConsumersFail = away;
+    }
+
+    boolean crashesConsumer(String id) {
+        return id.endsWith(CRASH_SUFFIX);
+    }
+
+    int attempts(String groupName) {
+        return script.group(groupName).attempts();
+    }
+
+    /** Queues of the topic, as a client is told. */
+    int queues(String topic) {
+        return leader().flatMap(process -> process.state().topics().topic(topic))
+                .map(TopicView::queueCount)
+                .orElse(1);
+    }
+
+    boolean topicExists(String topic) {
+        return leader().flatMap(process -> process.state().topics().topic(topic))
+                .isPresent();
+    }
+
+    /** Returns whether a client that connects now sees the topic as FIFO. */
+    boolean knownToBeInOrder(String topic) {
+        return leader().flatMap(process -> process.state().topics().topic(topic))
+                .filter(TopicView::isFifo)
+                .isPresent();
+    }
+
+    List<Producer> producersAt(BrokerProcess process) {
+        return producers.values().stream()
+                .filter(producer -> producer.isConnectedTo(process))
+                .toList();
+    }
+
+    /** A producer knows what became of the work, whichever of them did it. */
+    void checkTransaction(Producer asked, ProducerQuestion question) {
+        RecoverOrphanedTransactionCommand about;
+        try {
+            about = TelemetryCommand.parseFrom(question.getCommand()).getRecoverOrphanedTransactionCommand();
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a question cannot be read", e);
+        }
+        String id = about.getMessage().getSystemProperties().getMessageId();
+        checker().recordEvent(asked + " is asked about " + id);
+        asked.schedule(group.networkDelayNanos(), () -> {
+            if (checker().isTransactionOpen(id)
+                    && producers.values().stream().allMatch(producer -> producer.isDecided(id))) {
+                asked.endTransaction(
+                        new SentMessage(id, "", question.getTopic(), "", "", 0, true),
+                        about.getTransactionId(),
+                        id.hashCode() % 2 == 0);
+            }
+        });
+    }
+
+    // ---- faults
+
+    Optional<Machine> leaderMachine() {
+        return leader().map(BrokerProcess::machine);
+    }
+
+    Machine anyMachine(SplittableRandom random) {
+        return group.machines().get(random.nextInt(REPLICAS));
+    }
+
+    void kill(Machine machine, SplittableRandom random) {
+        checker().recordEvent("replica " + machine.id() + " dies" + (isLeader(machine) ? ", the leader" : ""));
+        checker().leaderMayBeLost();
+        machine.kill();
+        time.schedule(random.nextLong(15 * VirtualTime.SECOND), machine::start);
+    }
+
+    /** Kills all replicas at once. Each loses the state that it has not flushed. */
+    void losePower(SplittableRandom random) {
+        group.machines().forEach(machine -> kill(machine, random));
+    }
+
+    /** Kills a replica for so long that a flood replaces the whole log, so that the replica needs a snapshot. */
+    void keepDownBeyondTheLog(SplittableRandom random) {
+        Machine machine = anyMachine(random);
+        checker().recordEvent("replica " + machine.id() + " dies for half a minute");
+        checker().leaderMayBeLost();
+        machine.kill();
+        time.schedule(25 * VirtualTime.SECOND + random.nextLong(10 * VirtualTime.SECOND), machine::start);
+    }
+
+    /** Injects a fault when a leader next proposes to save messages. */
+    void interruptSaving(SplittableRandom random) {
+        savingFault = Optional.of(random);
+    }
+
+    /** Called before the leader's log accepts or rejects a command. */
+    void onPropose(Machine machine, Command.Kind kind) {
+        if (kind != Command.Kind.SAVE || savingFault.isEmpty()) {
+            return;
+        }
+        SplittableRandom random = savingFault.get();
+        savingFault = Optional.empty();
+        checker().recordEvent("the leader proposes to save messages");
+        // The delay spans the commit of this command and that of the trim which follows it.
+        long delayNanos = random.nextLong(12 * VirtualTime.MILLI);
+        switch (random.nextInt(5)) {
+            case 0 -> machine.fillLog(1); // Only this command is rejected.
+            case 1 -> time.schedule(delayNanos, () -> kill(machine, random));
+            case 2 -> time.schedule(delayNanos, () -> losePower(random));
+            case 3 -> time.schedule(delayNanos, () -> pause(machine, random));
+            default -> time.schedule(delayNanos, this::transferLeadership);
+        }
+    }
+
+    private boolean isLeader(Machine machine) {
+        return leaderMachine().filter(machine::equals).isPresent();
+    }
+
+    void isolate(Machine machine, SplittableRandom random) {
+        checker()
+                .recordEvent("replica " + machine.id() + " is cut off from the others"
+                        + (isLeader(machine) ? ", the leader" : ""));
+        checker().leaderMayBeLost();
+        machine.isolate(true);
+        time.schedule(random.nextLong(15 * VirtualTime.SECOND), () -> {
+            checker().recordEvent("replica " + machine.id() + " reaches the others again");
+            machine.isolate(false);
+        });
+    }
+
+    void pause(Machine machine, SplittableRandom random) {
+        checker().recordEvent("replica " + machine.id() + " stands still" + (isLeader(machine) ? ", the leader" : ""));
+        checker().leaderMayBeLost();
+        long nanos = random.nextLong(8 * VirtualTime.SECOND);
+        machine.pause(nanos);
+        time.schedule(nanos, () -> checker().onReplicaResumed());
+    }
+
+    /** Until all faults are over: by minutes, or up to a day. */
+    void skewClock(Machine machine, SplittableRandom random) {
+        long offMillis = (random.nextBoolean() ? 1 : -1)
+                * (random.nextBoolean() ? random.nextLong(10 * 60_000) : random.nextLong(24 * 3_600_000L));
+        checker()
+                .recordEvent("the clock of replica " + machine.id() + " is " + offMillis / 1000 + " s ahead"
+                        + (isLeader(machine) ? ", the leader" : ""));
+        machine.setClockSkew(offMillis);
+    }
+
+    /**
+     * Proposes a trim of the whole log without first copying waiting messages into the state, as a leader with a wrong
+     * view would. The leader's own check is otherwise always right, so only this step tests the applier's check.
+     */
+    void trimUnchecked() {
+        leader().ifPresent(process -> {
+            checker().recordEvent("the leader proposes a trim without checking for waiting messages");
+            long upToIndex = process.log().appliedIndex();
+            commitWithRetry(
+                    now -> {
+                        offsetObserver.allowTrim();
+                        checker().reserves().onUncheckedTrim(time.millis());
+                        return new TrimLog(now, upToIndex);
+                    },
+                    index -> offsetObserver.allowTrim());
+        });
+    }
+
+    void transferLeadership() {
+        checker().recordEvent("the leader hands over");
+        checker().leaderMayBeLost();
+        group.transferLeadership();
+    }
+
+    // ---- operators
+
+    /** Again until it is committed. */
+    void commitWithRetry(LongFunction<Command> command, Consumer<Long> done) {
+        Optional<BrokerProcess> at = leader();
+        Runnable again = () -> time.schedule(RETRY_NANOS, () -> commitWithRetry(command, done));
+        if (at.isEmpty()) {
+            again.run();
+            return;
+        }
+        ByteBuffer payload = command.apply(timeOfDayMillis()).encode();
+        at.get().log().propose(payload, LogEntry.crcOf(payload), result -> {
+            if (result instanceof ProposeResult.Committed committed) {
+                done.accept(committed.index());
+            } else {
+                again.run();
+            }
+        });
+    }
+
+    void raiseFeatureLevel() {
+        checker().recordEvent("an operator raises the feature level");
+        commitWithRetry(now -> new RaiseFeatureLevel(now, Feature.LEVEL_SUPPORTED), index -> {});
+    }
+
+    void addQueues(String topic) {
+        checker().recordEvent("an operator adds a queue to " + topic);
+        Optional<TopicView> now =
+                leader().flatMap(process -> process.state().topics().topic(topic));
+        now.ifPresent(view -> commitWithRetry(
+                millis -> new ConfigureTopic(
+                        millis,
+                        topic,
+                        TestSettings.topic(Optional.empty(), Optional.empty(), OptionalInt.of(view.queueCount() + 1))),
+                index -> {}));
+    }
+
+    void seek(String groupName, String topic, SplittableRandom random) {
+        Optional<BrokerProcess> at = leader();
+        Optional<TopicView> view =
+                at.flatMap(process -> process.state().topics().topic(topic));
+        if (view.isEmpty()) {
+            return;
+        }
+        Map<Integer, Long> offsets = new TreeMap<>();
+        for (int queueId = 0; queueId < view.get().queueCount(); queueId++) {
+            long end = at.get().state().queues().maxOffset(view.get().topicId(), queueId);
+            offsets.put(queueId, random.nextLong(end + 1));
+        }
+        checker().onSeekStarted(groupName, topic);
+        at.get().leader().consumeService().seek(groupName, view.get().topicId(), ResetMode.SEEK, offsets, outcome -> {
+            if (outcome.isDone()) {
+                checker().onSeekApplied(groupName, topic, offsets);
+            }
+        });
+    }
+
+    void deleteForAWhile(String topic, SplittableRandom random) {
+        leader().flatMap(process -> process.state().topics().topic(topic)).ifPresent(view -> {
+            checker().onTopicDeleted(topic);
+            deleted = true;
+            commitWithRetry(
+                    now -> new DeleteTopic(now, topic, now + UndoWindow.DELETION.toMillis()),
+                    index -> time.schedule(random.nextLong(15 * VirtualTime.SECOND), () -> undelete(view)));
+        });
+    }
+
+    private void undelete(TopicView topic) {
+        commitWithRetry(
+                now -> RestoreOrPurgeDeleted.ofTopic(now, topic.topicId(), UndoWindow.Action.BACK, 0, 0, topic.name()),
+                index -> checkUndelete(topic, index));
+    }
+
+    private void checkUndelete(TopicView topic, long index) {
+        Optional<BrokerProcess> at = leader().filter(process -> process.log().appliedIndex() >= index);
+        if (at.isEmpty()) {
+            time.schedule(RETRY_NANOS, () -> checkUndelete(topic, index));
+            return;
+        }
+        Map<Integer, Long> ends = new TreeMap<>();
+        for (int queueId = 0; queueId < queues(topic.name()); queueId++) {
+            ends.put(queueId, at.get().state().queues().maxOffset(topic.topicId(), queueId));
+        }
+        checker().onUndeleted(topic.name(), ends);
+        deleted = false;
+    }
+
+    /** To a second; then the leader looks for old messages, as it does every ten minutes. */
+    void shortenRetention(String topic) {
+        checker().onRetentionShortened(topic);
+        TopicSettings second = retentionSettings(Optional.empty(), Optional.of(Duration.ofSeconds(1)));
+        commitWithRetry(
+                now -> new ConfigureTopic(now, topic, second.withGrace(RetentionGracePeriod.forAnHour(now))),
+                index -> leader().ifPresent(process -> process.run(
+                        0, () -> process.leader().retention().deleteExpired(Instant.ofEpochMilli(timeOfDayMillis())))));
+    }
+
+    void redrive(String groupName) {
+        checker().onRedrive(groupName);
+        leader().ifPresent(process -> process.leader()
+                .consumeService()
+                .redrive(
+                        groupName,
+                        MessageFilter.ALL,
+                        100,
+                        new RedriveOptions(false, RedriveGuard.NONE),
+                        outcome -> {}));
+    }
+
+    void pauseGroup(String groupName, long millis) {
+        long until = timeOfDayMillis() + millis;
+        checker().allowConsumerDelay(millis);
+        commitWithRetry(
+                now -> new ConfigureConsumerGroup(now, groupName, TestSettings.pausedUntil(until, "why not")),
+                index -> {
+                    // Responses that were already in flight may still arrive.
+                    time.schedule(2 * VirtualTime.SECOND, () -> {
+                        if (timeOfDayMillis() < until - 1_000) {
+                            checker().onPaused(groupName, true);
+                            time.schedule(
+                                    (until - 1_000 - timeOfDayMillis()) * VirtualTime.MILLI,
+                                    () -> checker().onPaused(groupName, false));
+                        }
+                    });
+                });
+    }
+}

@@ -1,0 +1,208 @@
+package io.argosy.broker.simulation.leader;
+
+import io.argosy.raft.EntryType;
+import io.argosy.raft.LogEntry;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.LongUnaryOperator;
+
+/**
+ * A model of Raft's guarantees: one log of committed entries, and one leader per term. Any prefix of a failed leader's
+ * uncommitted entries may survive. A deposed leader does not notice its successor immediately, but commits and confirms
+ * nothing. The Raft implementation has its own simulator, in {@code raft/}.
+ */
+final class GroupLog {
+
+    private static final long ELECTION_NANOS_MIN = 300 * VirtualTime.MILLI;
+    private static final long ELECTION_NANOS_SPAN = 1_200 * VirtualTime.MILLI;
+    private static final long TICK_NANOS = 50 * VirtualTime.MILLI;
+
+    private final VirtualTime time;
+    private final SplittableRandom random;
+    private final List<Machine> machines = new ArrayList<>();
+    private final List<LogEntry> entries = new ArrayList<>();
+    /** Bytes of all entries up to the one at this place. */
+    private final List<Long> bytes = new ArrayList<>();
+
+    private final LongUnaryOperator pauseNanos;
+    private long term;
+    private Optional<ReplicaLog> leader = Optional.empty();
+    private long electionAtNanos = -1;
+
+    /** @param pauseNanos how long it rests between two looks, of usually so many nanoseconds */
+    GroupLog(VirtualTime time, LongUnaryOperator pauseNanos, SplittableRandom random) {
+        this.time = time;
+        this.pauseNanos = pauseNanos;
+        this.random = random;
+    }
+
+    void addMachine(Machine machine) {
+        machines.add(machine);
+    }
+
+    /** From now on, a leader is elected whenever a majority is available. */
+    void start() {
+        tick();
+    }
+
+    /** Every replica that is in touch with a majority follows the leader; without one, an election comes. */
+    private void tick() {
+        if (leader.filter(this::remainsLeader).isEmpty()) {
+            if (electionAtNanos < 0) {
+                electionAtNanos = time.nanos() + ELECTION_NANOS_MIN + random.nextLong(ELECTION_NANOS_SPAN);
+            } else if (time.nanos() >= electionAtNanos) {
+                electionAtNanos = -1;
+                electAny();
+            }
+        } else {
+            electionAtNanos = -1;
+        }
+        for (Machine machine : machines) {
+            machine.log().ifPresent(this::replicateTo);
+        }
+        time.schedule(pauseNanos.applyAsLong(TICK_NANOS), this::tick);
+    }
+
+    private boolean remainsLeader(ReplicaLog log) {
+        return log.isLeader() && canLead(log);
+    }
+
+    private boolean canLead(ReplicaLog log) {
+        return log.isAlive() && !log.machine().isPaused() && reachesMajority(log.machine());
+    }
+
+    boolean reachesMajority(Machine machine) {
+        int reached = 0;
+        for (Machine other : machines) {
+            if (other == machine
+                    || (other.isUp() && !other.isPaused() && !other.isIsolated() && !machine.isIsolated())) {
+                reached++;
+            }
+        }
+        return reached > machines.size() / 2;
+    }
+
+    private void electAny() {
+        List<ReplicaLog> able = machines.stream()
+                .flatMap(machine -> machine.log().stream())
+                .filter(this::canLead)
+                .toList();
+        if (!able.isEmpty()) {
+            elect(able.get(random.nextInt(able.size())));
+        }
+    }
+
+    /** Hands over in good order, if another one can lead. */
+    void transferLeadership() {
+        if (leader.filter(this::remainsLeader).isEmpty()) {
+            return;
+        }
+        ReplicaLog old = leader.get();
+        List<ReplicaLog> able = machines.stream()
+                .flatMap(machine -> machine.log().stream())
+                .filter(log -> log != old && canLead(log))
+                .toList();
+        if (!able.isEmpty()) {
+            commit(old);
+            elect(able.get(random.nextInt(able.size())));
+            replicateTo(old);
+        }
+    }
+
+    private void elect(ReplicaLog next) {
+        leader.ifPresent(old -> {
+            List<ReplicaLog.Proposal> left = old.uncommitted();
+            long known = left.stream().takeWhile(proposal -> !proposal.alone()).count();
+            int survive = old == next ? left.size() : random.nextInt((int) known + 1);
+            for (ReplicaLog.Proposal proposal : List.copyOf(left.subList(0, survive))) {
+                append(EntryType.COMMAND, old.term(), proposal.payload(), proposal.crc());
+            }
+        });
+        term++;
+        leader = Optional.of(next);
+        next.becomeLeader(term);
+        append(EntryType.NOOP, term, ByteBuffer.allocate(0), LogEntry.crcOf(ByteBuffer.allocate(0)));
+        next.advanceCommit(lastIndex());
+    }
+
+    /** Updates a replica if the leader can reach it. */
+    private void replicateTo(ReplicaLog log) {
+        if (log.machine().isPaused() || !log.isAlive()) {
+            return;
+        }
+        boolean hears = leader.filter(newest -> newest != log
+                        && newest.isAlive()
+                        && !newest.machine().isPaused()
+                        && !newest.machine().isIsolated()
+                        && !log.machine().isIsolated())
+                .isPresent();
+        if (hears) {
+            log.becomeFollower(term, leader.get().machine().id());
+            log.catchUpFrom(leader.get());
+            log.advanceCommit(lastIndex());
+        } else if (leader.filter(newest -> newest == log).isEmpty() || !reachesMajority(log.machine())) {
+            log.onNoContact();
+        }
+    }
+
+    /** The leader's proposals reach a majority. */
+    void commit(ReplicaLog log) {
+        if (leader.filter(newest -> newest == log).isEmpty() || !remainsLeader(log)) {
+            return;
+        }
+        for (ReplicaLog.Proposal proposal : log.takeUncommitted()) {
+            log.onCommitted(append(EntryType.COMMAND, term, proposal.payload(), proposal.crc()), proposal);
+        }
+        log.advanceCommit(lastIndex());
+        for (Machine machine : machines) {
+            machine.log()
+                    .filter(other -> other != log)
+                    .ifPresent(other -> time.schedule(networkDelayNanos(), () -> replicateTo(other)));
+        }
+    }
+
+    private long append(EntryType type, long ofTerm, ByteBuffer payload, int crc) {
+        LogEntry entry = LogEntry.of(entries.size() + 1, ofTerm, type, payload, crc);
+        entries.add(entry);
+        bytes.add(bytesUpTo(entries.size() - 1) + entry.frameBytes());
+        return entry.index();
+    }
+
+    boolean isLeader(ReplicaLog log) {
+        return leader.filter(newest -> newest == log).isPresent();
+    }
+
+    long lastIndex() {
+        return entries.size();
+    }
+
+    /** Of all entries: a change of the code that leaves it as it was changes no decision of this run. */
+    long checksum() {
+        long sum = 0;
+        for (LogEntry entry : entries) {
+            sum = 31 * (31 * sum + entry.term()) + entry.payloadCrc();
+        }
+        return sum;
+    }
+
+    LogEntry entry(long index) {
+        return entries.get((int) index - 1);
+    }
+
+    /** Of all entries up to the index. */
+    long bytesUpTo(long index) {
+        return index <= 0 ? 0 : bytes.get((int) index - 1);
+    }
+
+    List<Machine> machines() {
+        return machines;
+    }
+
+    /** Of one message between two machines. */
+    long networkDelayNanos() {
+        return 50_000 + random.nextLong(2 * VirtualTime.MILLI);
+    }
+}

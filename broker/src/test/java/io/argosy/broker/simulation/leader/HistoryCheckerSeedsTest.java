@@ -1,0 +1,54 @@
+package io.argosy.broker.simulation.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.argosy.raft.sim.ReplicaLogSilencer;
+import io.argosy.wire.testing.LongRun;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Simulates consumers, producers and operators on the leader layer, and checks the documented guarantees. */
+@ExtendWith(ReplicaLogSilencer.class)
+class HistoryCheckerSeedsTest {
+
+    /** To run more seeds, use {@code scripts/simulate.sh --judge --minutes 10 --jobs 2}. */
+    private static final int SEEDS = LongRun.ENABLED ? 200 : 50;
+
+    /** Seeds that have exposed a bug in the broker or in the history checker. */
+    private static final long[] REGRESSION_SEEDS = {
+        1_534_030,
+        1_544_582,
+        1_630_861,
+        1_804_724,
+        3_105_994,
+        3_243_029,
+        6_007_071,
+        6_008_648,
+        7_153_847,
+        8_022_678,
+        31_007_960,
+        31_010_449,
+        47_000_973,
+        47_011_942,
+        48_004_750,
+        50_018_791,
+        55_000_012,
+        55_000_396
+    };
+
+    @Test
+    void noSeedViolatesAGuarantee() {
+        long first = Long.getLong("argosy.firstSeed", 1);
+        Optional<ScriptResult> broken = LongStream.concat(
+                        LongStream.of(REGRESSION_SEEDS),
+                        LongStream.range(first, first + Long.getLong("sim.judged", SEEDS)))
+                .parallel()
+                .mapToObj(seed -> ScriptResult.of(Script.of(seed)))
+                .filter(trial -> trial.violatedRule().isPresent())
+                .findFirst();
+
+        assertThat(broken.map(trial -> ScriptShrinker.of(trial).describe())).isEmpty();
+    }
+}

@@ -1,0 +1,136 @@
+package io.argosy.broker.simulation.leader;
+
+import io.argosy.broker.state.store.InMemoryStateStore;
+import io.argosy.raft.ReplicaId;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.SplittableRandom;
+
+/** One machine of the group: a disk, a time of day, and while it is up the process of a broker. */
+final class Machine implements InstantSource {
+
+    static final long EPOCH_MILLIS = 1_700_000_000_000L;
+
+    private final BrokerSimulation simulation;
+    private final ReplicaId id;
+    private final SplittableRandom random;
+    private InMemoryStateStore store;
+    private long firstIndex = 1;
+    private Optional<BrokerProcess> process = Optional.empty();
+
+    private long clockOffMillis;
+    private long pausedUntilNanos;
+    private long fullUntilNanos;
+    private long slowUntilNanos;
+    private boolean isolated;
+
+    Machine(BrokerSimulation simulation, int number, SplittableRandom random) {
+        this.simulation = simulation;
+        this.id = new ReplicaId(number);
+        this.random = random;
+        this.store = new InMemoryStateStore(simulation.snapshotDisk());
+    }
+
+    ReplicaId id() {
+        return id;
+    }
+
+    Optional<BrokerProcess> process() {
+        return process;
+    }
+
+    Optional<ReplicaLog> log() {
+        return process.map(BrokerProcess::log);
+    }
+
+    boolean isUp() {
+        return process.isPresent();
+    }
+
+    void start() {
+        if (process.isEmpty()) {
+            BrokerProcess begun = new BrokerProcess(simulation, this, store, firstIndex, random.split());
+            process = Optional.of(begun);
+            begun.start();
+        }
+    }
+
+    /** The process dies; what was not flushed comes from the log again. */
+    void kill() {
+        Optional<BrokerProcess> dying = process;
+        process = Optional.empty();
+        pausedUntilNanos = 0;
+        dying.ifPresent(BrokerProcess::terminate);
+        store = store.crash();
+    }
+
+    void pause(long nanos) {
+        pausedUntilNanos = Math.max(pausedUntilNanos, simulation.time().nanos() + nanos);
+    }
+
+    boolean isPaused() {
+        return pausedUntilNanos > simulation.time().nanos();
+    }
+
+    long pausedUntilNanos() {
+        return pausedUntilNanos;
+    }
+
+    /** No other replica reaches it; clients do. */
+    void isolate(boolean isolate) {
+        isolated = isolate;
+    }
+
+    boolean isIsolated() {
+        return isolated;
+    }
+
+    /** Its log takes no entries for a while. */
+    void fillLog(long nanos) {
+        fullUntilNanos = simulation.time().nanos() + nanos;
+        simulation.checker().onLogStalled(nanos / VirtualTime.MILLI);
+    }
+
+    boolean isLogFull() {
+        return fullUntilNanos > simulation.time().nanos();
+    }
+
+    /** It applies entries late for a while. */
+    void slowDown(long nanos) {
+        slowUntilNanos = simulation.time().nanos() + nanos;
+        simulation.checker().allowConsumerDelay(nanos / VirtualTime.MILLI);
+    }
+
+    long applyDelayNanos(SplittableRandom random) {
+        return slowUntilNanos > simulation.time().nanos()
+                ? random.nextLong(800 * VirtualTime.MILLI)
+                : 20_000 + random.nextLong(VirtualTime.MILLI);
+    }
+
+    /** Its time of day is wrong by so much from now on. */
+    void setClockSkew(long offMillis) {
+        clockOffMillis = offMillis;
+    }
+
+    void heal() {
+        isolated = false;
+        fullUntilNanos = 0;
+        slowUntilNanos = 0;
+        clockOffMillis = 0;
+    }
+
+    void firstIndex(long index) {
+        firstIndex = index;
+    }
+
+    @Override
+    public Instant instant() {
+        return Instant.ofEpochMilli(millis());
+    }
+
+    @Override
+    public long millis() {
+        return simulation.timeOfDayMillis() + clockOffMillis;
+    }
+}

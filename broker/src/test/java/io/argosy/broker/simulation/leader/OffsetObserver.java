@@ -1,0 +1,220 @@
+package io.argosy.broker.simulation.leader;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.argosy.broker.log.MessageLog;
+import io.argosy.broker.simulation.checker.DeletionChecker;
+import io.argosy.broker.state.feature.Feature;
+import io.argosy.broker.state.group.ConsumerGroupTable;
+import io.argosy.broker.state.group.ConsumerGroupViews.QueueView;
+import io.argosy.broker.state.queue.ConsecutiveMessageRange;
+import io.argosy.broker.state.queue.QueueReader;
+import io.argosy.broker.state.queue.StoredMessage;
+import io.argosy.broker.state.topic.TopicTable;
+import io.argosy.broker.state.topic.TopicView;
+import io.argosy.proto.v2.Message;
+import io.argosy.wire.name.ResourceNames;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Reports the offset of each message to the history checker as soon as the first replica applies it. */
+final class OffsetObserver {
+
+    /** From here on the oldest messages go (docs/concepts/retention.md), by whole files of the log. */
+    private static final double TRIM_THRESHOLD = 0.70;
+
+    private static final long TRIM_MILLIS = 15_000;
+    private static final long READ_INTERVAL_MILLIS = 2_000;
+
+    private final BrokerSimulation simulation;
+    private final Map<String, Long> endOffsets = new TreeMap<>();
+    private final Map<String, Long> startOffsets = new TreeMap<>();
+    /**
+     * By queue, the offset below which messages left the log while it was nearly full. If they were saved, they are
+     * deleted later, once they are read.
+     */
+    private final Map<String, Long> trimmedForSpace = new TreeMap<>();
+
+    private long logFullAtMillis = Long.MIN_VALUE / 2;
+    private long checkedIndex;
+    private long readMillis;
+
+    OffsetObserver(BrokerSimulation simulation) {
+        this.simulation = simulation;
+    }
+
+    void onAdvance(BrokerProcess process, int topicId, int queueId, long end) {
+        TopicView topic = process.state().topics().topicOrDeleted(topicId).orElseThrow();
+        String queue = topic.name() + "/" + queueId;
+        long from = endOffsets.getOrDefault(queue, 0L);
+        if (end <= from || topic.name().equals(FloodProducer.TOPIC)) {
+            return;
+        }
+        endOffsets.put(queue, end);
+        read(process, topicId, queueId, from, end).forEach(stored -> report(topic.name(), queueId, stored));
+    }
+
+    /** Returns the retained messages in a range of offsets, up to the first one that the replica cannot read. */
+    private static List<StoredMessage> read(BrokerProcess process, int topicId, int queueId, long from, long end) {
+        QueueReader reader = new QueueReader(
+                new MessageLog(process.log()::fullyCachedLog),
+                process.state().topics(),
+                process.state().saved());
+        List<StoredMessage> messages = new ArrayList<>();
+        for (ConsecutiveMessageRange range :
+                process.state().queues().locate(topicId, queueId, from, (int) (end - from))) {
+            // The whole log counts as cached, so only the read of a deleted entry does not complete at once.
+            List<StoredMessage> found = reader.read(topicId, queueId, List.of(range), Long.MAX_VALUE)
+                    .getNow(List.of());
+            if (found.isEmpty()) {
+                break;
+            }
+            messages.addAll(found);
+        }
+        return messages;
+    }
+
+    private static Message parse(StoredMessage stored) {
+        try {
+            return Message.parseFrom(stored.bytes());
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("a stored message cannot be read", e);
+        }
+    }
+
+    private static String idOf(StoredMessage stored) {
+        return ReadingClient.idOf(parse(stored));
+    }
+
+    private void report(String topic, int queueId, StoredMessage stored) {
+        Message message = parse(stored);
+        long entryBytes = simulation.group().entry(stored.logIndex()).frameBytes();
+        simulation
+                .checker()
+                .reserves()
+                .onStored(
+                        ReadingClient.idOf(message),
+                        topic,
+                        queueId,
+                        stored.offset(),
+                        entryBytes,
+                        simulation.time().millis());
+        if (topic.startsWith(ResourceNames.DEAD_LETTER_PREFIX)) {
+            simulation
+                    .checker()
+                    .onDeadLettered(
+                            topic.substring(ResourceNames.DEAD_LETTER_PREFIX.length()),
+                            message.getUserPropertiesOrThrow("DLQ_ORIGIN_MESSAGE_ID"),
+                            message.getUserPropertiesOrThrow("DLQ_REASON").equals("expired"));
+        } else if (topic.equals(AtomicOutputs.TOPIC)) {
+            AtomicOutputs.reportStored(message, simulation.checker());
+        } else {
+            simulation
+                    .checker()
+                    .onEnqueued(message.getSystemProperties().getMessageId(), topic, queueId, stored.offset());
+        }
+    }
+
+    /** Permits the deletion of recent messages for a short time, as if the log were nearly full. */
+    void allowTrim() {
+        logFullAtMillis = simulation.time().millis();
+    }
+
+    /** Checks that only old messages were deleted since the last call, unless the log was nearly full. */
+    void checkDeletions() {
+        simulation.leader().ifPresent(process -> {
+            if (process.log().usedFraction() >= TRIM_THRESHOLD) {
+                allowTrim();
+            }
+            if (process.log().appliedIndex() == checkedIndex) {
+                return;
+            }
+            checkedIndex = process.log().appliedIndex();
+            boolean wasFull = simulation.time().millis() - logFullAtMillis < TRIM_MILLIS;
+            long retainedSinceMillis =
+                    simulation.time().millis() - simulation.script().retention().toMillis();
+            TopicTable topics = process.state().topics();
+            for (TopicView topic :
+                    Stream.concat(topics.all().stream(), topics.deleted()).toList()) {
+                for (int queueId = 0; queueId < topic.queueCount(); queueId++) {
+                    long begin = process.state().queues().minOffset(topic.topicId(), queueId);
+                    String queue = topic.name() + "/" + queueId;
+                    if (wasFull) {
+                        trimmedForSpace.put(queue, process.state().queues().firstInLog(topic.topicId(), queueId));
+                    }
+                    long keptSinceMillis = wasFull || begin <= trimmedForSpace.getOrDefault(queue, 0L)
+                            ? Long.MAX_VALUE
+                            : retainedSinceMillis;
+                    Long before = startOffsets.put(queue, begin);
+                    if (begin > (before == null ? 0 : before) && !topic.name().equals(FloodProducer.TOPIC)) {
+                        simulation.checker().onTrimmed(topic.name(), queueId, begin, keptSinceMillis);
+                    }
+                }
+            }
+            if (checkedIndex == simulation.group().lastIndex()) {
+                checkReplicas(process);
+            }
+        });
+    }
+
+    /** Checks the replicas that have applied the whole log, as the leader has. */
+    private void checkReplicas(BrokerProcess leader) {
+        List<BrokerProcess> replicas = simulation.group().machines().stream()
+                .flatMap(machine -> machine.process().stream())
+                .filter(replica -> replica.log().appliedIndex() == checkedIndex)
+                .toList();
+        if (simulation.script().logBytesMax() < Integer.MAX_VALUE
+                && simulation.time().millis() >= readMillis + READ_INTERVAL_MILLIS) {
+            readMillis = simulation.time().millis();
+            replicas.forEach(this::readAllQueues);
+        }
+        if (leader.state().features().isOn(Feature.DELETION_COUNTS)) {
+            List<BrokerProcess> counting = leader.state().queues().trimCount() == 0 ? List.of(leader) : replicas;
+            for (TopicView topic : leader.state().topics().all()) {
+                if (!topic.name().equals(FloodProducer.TOPIC)) {
+                    simulation
+                            .checker()
+                            .onDeletionCounts(
+                                    topic.name(),
+                                    counting.stream()
+                                            .map(replica -> deletionCounts(replica, topic))
+                                            .toList());
+                }
+            }
+        }
+    }
+
+    private static DeletionChecker.Counts deletionCounts(BrokerProcess replica, TopicView topic) {
+        ConsumerGroupTable progress = replica.state().progress();
+        Map<String, Map<Integer, Long>> byGroup = new TreeMap<>();
+        for (var reader : progress.subscribers(topic.topicId())) {
+            byGroup.put(
+                    reader.group(),
+                    progress.group(reader.group()).orElseThrow().queues().stream()
+                            .filter(queue -> queue.topicId() == topic.topicId())
+                            .collect(Collectors.toMap(QueueView::queueId, QueueView::deletedUnread)));
+        }
+        return new DeletionChecker.Counts(progress.deletedWithoutGroup(topic.topicId()), byGroup);
+    }
+
+    /** Reads all queues on a replica, because clients notice a missing message only while that replica leads. */
+    private void readAllQueues(BrokerProcess replica) {
+        for (TopicView topic : replica.state().topics().all()) {
+            for (int queueId = 0;
+                    queueId < topic.queueCount() && !topic.name().equals(FloodProducer.TOPIC);
+                    queueId++) {
+                long end = replica.state().queues().maxOffset(topic.topicId(), queueId);
+                List<String> ids = read(replica, topic.topicId(), queueId, 0, end).stream()
+                        .map(OffsetObserver::idOf)
+                        .toList();
+                simulation
+                        .checker()
+                        .reserves()
+                        .checkServed(replica.machine().id().toString(), topic.name(), queueId, ids);
+            }
+        }
+    }
+}

@@ -1,0 +1,530 @@
+package io.argosy.broker.simulation.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.argosy.broker.simulation.checker.Rule;
+import io.argosy.raft.mutants.SourceChange;
+import io.argosy.wire.testing.LongRun;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Plants small faults in the broker, at least one for each rule, and checks that the history checker finds them. */
+class PlantedBugDetectionTest {
+
+    /** The budget for one fault. A search ends at the first seed that finds the fault. */
+    private static final int SEEDS_MAX = 2_000;
+
+    /**
+     * One place of the sources with a fault.
+     *
+     * @param file below {@code io/argosy/broker}
+     * @param originalCode the text to replace, which must occur exactly once
+     * @param firstSeed the seed to try first. An outdated hint only makes the search longer
+     */
+    record Fault(Rule rule, String description, String file, String originalCode, String faultyCode, long firstSeed) {
+        /** Returns a class loader for the broker and its tests with this fault. */
+        ClassLoader load() throws IOException {
+            return new SourceChange("io.argosy.broker.", file, originalCode, faultyCode).load();
+        }
+
+        @Override
+        public String toString() {
+            return rule + ": " + description;
+        }
+    }
+
+    static List<Fault> faults() {
+        return List.of(
+                new Fault(
+                        Rule.BACKUP_PREFIX,
+                        "entries of earlier leaders are archived with the term of the writer",
+                        "leader/backup/ChunkReader.java",
+                        "entry.term(),",
+                        "context.term,",
+                        28),
+                new Fault(
+                        Rule.BACKUP_RETAINED,
+                        "a trim by size ignores the backup",
+                        "leader/retention/LogRetention.java",
+                        "Math.min(copiedIndex, deletableIndex)",
+                        "copiedIndex",
+                        4_121_660),
+                new Fault(
+                        Rule.BACKUP_NO_WAIT,
+                        "retention waits for the backup even when the log is full",
+                        "leader/retention/LogRetention.java",
+                        "Math.min(copiedIndex, deletableIndex)",
+                        "Math.min(copiedIndex, archivedIndex)",
+                        358_428),
+                new Fault(
+                        Rule.BACKUP_GAP,
+                        "later trims do not extend a gap",
+                        "state/backup/BackupTable.java",
+                        "new Gap(open.firstIndex(), upToIndex,",
+                        "new Gap(open.firstIndex(), open.lastIndex(),",
+                        89_628),
+                new Fault(
+                        Rule.BACKUP_RESUMES,
+                        "the journal never records a gap, so archiving waits for deleted entries",
+                        "leader/backup/ArchiveSession.java",
+                        "pipeline.isAtGap()",
+                        "pipeline.isAtGap() && uploaded.size() > 0",
+                        89_628),
+                new Fault(
+                        Rule.BACKUP_RESUMES,
+                        "a writer takes its own retried record for another history",
+                        "leader/backup/ArchiveSession.java",
+                        "if (matches) {",
+                        "if (matches && journalHead.isEmpty()) {",
+                        28),
+                new Fault(
+                        Rule.BACKUP_WINDOW,
+                        "expiry ignores the window",
+                        "leader/backup/BackupMaintenance.java",
+                        "context.state().window().toMillis()",
+                        "0",
+                        28),
+                new Fault(
+                        Rule.BACKUP_HAND_OVER,
+                        "a hand-over does not wait for the upload",
+                        "leader/backup/ArchiveSession.java",
+                        ">= handOverIndex.getAsLong()",
+                        ">= 0",
+                        1_433_628),
+                new Fault(
+                        Rule.BACKUP_HAND_OVER,
+                        "commands pass the fence",
+                        "leader/core/BackupFence.java",
+                        "return EXEMPT_COMMANDS.contains(kind);",
+                        "return true;",
+                        28),
+                new Fault(
+                        Rule.BACKUP_FENCED,
+                        "an idle broker group does not look for a seal",
+                        "leader/backup/ArchiveSession.java",
+                        "writer.refresh().number() == number",
+                        "writer.head().number() == number",
+                        537_628),
+                new Fault(
+                        Rule.FULL_SPEED,
+                        "a success does not end the backoff",
+                        "leader/leases/FailingConsumerBackoff.java",
+                        "if (!failed.isEmpty()) {",
+                        "if (failed.size() < 0) {",
+                        1_254_422),
+                new Fault(
+                        Rule.ATOMIC,
+                        "an atomic send stores its output although its lease was lost",
+                        "state/release/ConditionalEnqueueApplier.java",
+                        "!together.acked().stream().allMatch(progress::hasLease)",
+                        "false",
+                        179_201),
+                new Fault(
+                        Rule.ENDED,
+                        "the withdrawal of a committed message reports success",
+                        "state/pending/PendingMessageTable.java",
+                        "? CancelResult.COMMITTED : CancelResult.AGAIN",
+                        "? CancelResult.AGAIN : CancelResult.AGAIN",
+                        358_402),
+                new Fault(
+                        Rule.DELIVERED_LATER,
+                        "a release stores a message that was recalled after the release was proposed",
+                        "state/release/ConditionalEnqueueApplier.java",
+                        "first = i + 1;",
+                        "first = i;",
+                        448_002),
+                new Fault(
+                        Rule.DELIVERED_LATER,
+                        "the applier lets a trim delete waiting messages",
+                        "state/pending/PendingMessageTable.java",
+                        "return entries.firstPending(trimmedIndex + 1, wantedIndex + 1).orElse(wantedIndex + 1) - 1;",
+                        "return wantedIndex;",
+                        2),
+                new Fault(
+                        Rule.LOST_RESPONSE,
+                        "a consumer that renews gets the acknowledgement timeout as its first lease",
+                        "leader/consume/ReceiveOperation.java",
+                        "leaseMillis = LeaseRenewalTerms.LEASE.toMillis();",
+                        "leaseMillis = consumeService.policies().ackTimeout(group, topic.isFifo()).toMillis();",
+                        896_001),
+                new Fault(
+                        Rule.LOST_RESPONSE,
+                        "the acknowledgement timeout lasts twice as long",
+                        "leader/consume/ReceiveOperation.java",
+                        "leaseMillis =\n                    consumeService.policies()",
+                        "leaseMillis = 2 * consumeService.policies()",
+                        89_601),
+                new Fault(
+                        Rule.NO_REDELIVERY,
+                        "a renewal does not extend the lease",
+                        "leader/leases/PushLeaseAdjuster.java",
+                        "delivery.lease.renewed(untilMillis)",
+                        "delivery.lease.renewed(nowMillis)",
+                        896_001),
+                new Fault(
+                        Rule.LATE_ACK,
+                        "a late acknowledgement is rejected",
+                        "leader/leases/LeaseTable.java",
+                        "if (!handle.autoRenew() || !isSinceLastReset(handle)) {",
+                        "if (handle.autoRenew() || !isSinceLastReset(handle)) {",
+                        358_401),
+                new Fault(
+                        Rule.FIFO_ORDER,
+                        "a late acknowledgement unblocks a message group that another consumer works on",
+                        "leader/leases/LeaseTable.java",
+                        "if (redelivered.isPresent()) {",
+                        "if (redelivered.isPresent() && !fifo) {",
+                        5_734_401),
+                new Fault(
+                        Rule.DURABLE,
+                        "a send whose outcome is unknown is acknowledged",
+                        "leader/publish/MessagePublisher.java",
+                        "outcomeUnknown = true",
+                        "outcomeUnknown = false",
+                        13),
+                new Fault(
+                        Rule.REJECTED,
+                        "a stored message is reported as rejected",
+                        "leader/publish/MessagePublisher.java",
+                        "onCommitted(part, topic, done.result(), first);",
+                        "reject(part.messages, BrokerError.retryLater(\"busy\"));",
+                        1),
+                new Fault(
+                        Rule.ONCE,
+                        "a message that is sent again is stored again",
+                        "state/queue/PublishApplier.java",
+                        "duplicate[i] = dedupWindow.find(hashes.hashHigh(), hashes.hashLow());",
+                        "duplicate[i] = false;",
+                        89_665),
+                new Fault(
+                        Rule.SENT_IN_ORDER,
+                        "the messages of a request are stored from the last to the first",
+                        "leader/publish/MessagePublisher.java",
+                        "messages.add(message);",
+                        "messages.add(0, message);",
+                        1),
+                new Fault(
+                        Rule.NOT_EARLY,
+                        "delayed messages come ten seconds early",
+                        "leader/timer/DelayedMessageScheduler.java",
+                        "pendingTable.scan(scanStart, nowMillis + 1,",
+                        "pendingTable.scan(scanStart, nowMillis + 10_000,",
+                        2),
+                new Fault(
+                        Rule.DELIVERED_LATER,
+                        "a delayed message that the log refused once waits for the next leader",
+                        "leader/timer/DelayedMessageScheduler.java",
+                        "about.forEach(this::rewindTo);",
+                        "",
+                        2),
+                new Fault(
+                        Rule.DELIVERED_LATER,
+                        "a delayed message is lost when the log is trimmed before its time",
+                        "state/pending/PendingMessageTable.java",
+                        "add(message.withPayload(kept.tagHash(), kept.bytes()));",
+                        "if (message.state() == State.HALF) add(message.withPayload(kept.tagHash(), kept.bytes()));",
+                        6),
+                new Fault(
+                        Rule.ENDED,
+                        "the row of an entry takes a rollback for a commit",
+                        "state/pending/PendingEntryRow.java",
+                        "ended.state() == State.COMMITTED ? COMMITTED : CANCELLED",
+                        "COMMITTED",
+                        2),
+                new Fault(
+                        Rule.NOT_EARLY,
+                        "below level 9 a delayed message is due when it comes",
+                        "state/pending/PendingMessageTable.java",
+                        "condition instanceof PendingReleaseCondition.Time time ? time.millis() : entryTimeMillis,",
+                        "entryTimeMillis,",
+                        7),
+                new Fault(
+                        Rule.COMMITTED,
+                        "a rollback delivers",
+                        "leader/timer/TransactionResolver.java",
+                        "propose(found.get().cancelCommand(nowMillis), List.of(decision));",
+                        "commits.add(pendingReader.withBytes(found.get()).orElseThrow()); respond(decision, EndResult.DONE);",
+                        2),
+                new Fault(
+                        Rule.ENDED,
+                        "a rollback is reported as a commit",
+                        "leader/timer/TransactionResolver.java",
+                        "return committed == commit ? EndResult.DONE",
+                        "return committed && commit ? EndResult.DONE",
+                        2),
+                new Fault(
+                        Rule.ENDED,
+                        "a rollback that is retried the next day is rejected",
+                        "state/pending/PendingMessage.java",
+                        "TimeUnit.DAYS.toMillis(1)",
+                        "TimeUnit.HOURS.toMillis(1)",
+                        2_176),
+                new Fault(
+                        Rule.COMMITTED,
+                        "a batch that is committed whole brings along what was rolled back",
+                        "state/queue/CompactBatchApplier.java",
+                        "!pending.markEnqueued(release.firstTicket() + i, entryTimeMillis)",
+                        "(!pending.markEnqueued(release.firstTicket() + i, entryTimeMillis) && i < 0)",
+                        179_247),
+                new Fault(
+                        Rule.NOT_EARLY,
+                        "a batch that is sent again waits twice",
+                        "state/queue/CompactBatchApplier.java",
+                        "return row >= 0 && batch.sequence()",
+                        "return row >= 0 && !batch.isPending() && batch.sequence()",
+                        89_647),
+                new Fault(
+                        Rule.STATUS_CHECK,
+                        "the leader does not ask about open transactions",
+                        "leader/timer/TransactionCheckScheduler.java",
+                        "if (leaderView.isLeader()) {",
+                        "if (!leaderView.isLeader()) {",
+                        448_008),
+                new Fault(
+                        Rule.FIFO_ORDER,
+                        "a failover shortens a lease that was confirmed",
+                        "leader/leases/PushLeaseAdjuster.java",
+                        "if (known.lease.isUnconfirmed()) {",
+                        "if (known.lease.autoRenew()) {",
+                        27_955_201),
+                new Fault(
+                        Rule.AT_LEAST_ONCE,
+                        "some messages are not redelivered when their lease expires",
+                        "leader/leases/LeaseTable.java",
+                        "delivery.queue.redeliverable.put(delivery.offset, delivery);",
+                        "if (delivery.offset % 5 != 3) delivery.queue.redeliverable.put(delivery.offset, delivery);",
+                        4),
+                new Fault(
+                        Rule.ACKNOWLEDGED,
+                        "messages of added queues cannot be acknowledged",
+                        "leader/consume/ConsumeService.java",
+                        "} else if (change instanceof TopicCatalog.Change.Altered altered) {",
+                        "} else if (change instanceof TopicCatalog.Change.Altered altered && altered.topic().isFifo()) {",
+                        6_988_804),
+                new Fault(
+                        Rule.FIFO_ORDER,
+                        "a message group continues while one of its messages is in flight",
+                        "leader/leases/FifoDeliveryScheduler.java",
+                        "return group.inFlightCount == 0 && ",
+                        "return ",
+                        1),
+                new Fault(
+                        Rule.FIFO_ORDER,
+                        "after a seek, a message group does not wait for its in-flight message",
+                        "leader/consume/ConsumeService.java",
+                        "} else if (known != null && inOrder) {",
+                        "} else if (known != null && inOrder && false) {",
+                        89_601),
+                new Fault(
+                        Rule.FIFO_PROGRESS,
+                        "a message group stays blocked after a message is dead-lettered",
+                        "leader/leases/LeaseTable.java",
+                        "apply(queue, new ProgressChange.Acked(offset, 1));",
+                        "new ProgressChange.Acked(offset, 1).applyTo(queue.progress);",
+                        1),
+                new Fault(
+                        Rule.MAX_ATTEMPTS,
+                        "a message becomes a dead letter one attempt too early",
+                        "leader/leases/DeliverySettingsResolver.java",
+                        "&& attempt >= groupTable",
+                        "&& attempt + 1 >= groupTable",
+                        2),
+                new Fault(
+                        Rule.MAX_ATTEMPTS,
+                        "a message becomes a dead letter three attempts too late",
+                        "leader/leases/DeliverySettingsResolver.java",
+                        "&& attempt >= groupTable",
+                        "&& attempt - 3 >= groupTable",
+                        2),
+                new Fault(
+                        Rule.DLQ_ONCE,
+                        "a dead-lettered message is redelivered",
+                        "state/group/ConsumerGroupTable.java",
+                        "queue.get().apply(new ProgressChange.Acked(settled.offset(), 1));",
+                        "",
+                        4),
+                new Fault(
+                        Rule.FILTERED,
+                        "consumers get what their filter leaves out",
+                        "leader/leases/SubscriptionDispatcher.java",
+                        "if (wanted.test(delivery.offset) && queue.poison",
+                        "if (queue.poison",
+                        2),
+                new Fault(
+                        Rule.FIFO_ORDER,
+                        "a redrive always uses the first queue",
+                        "leader/deadletter/DeadLetterMover.java",
+                        "Math.min(queueId, origin.queueCount() - 1)",
+                        "0",
+                        448_011),
+                new Fault(
+                        Rule.ENDED,
+                        "a retried commit is rejected if the transaction was open for long",
+                        "state/pending/PendingMessageTable.java",
+                        "found.withOutcome(State.COMMITTED, entryTimeMillis)",
+                        "found.withOutcome(State.COMMITTED, found.dueMillis())",
+                        179),
+                new Fault(
+                        Rule.START_POSITION,
+                        "a group that begins with new messages gets the old ones",
+                        "leader/leases/LeaderSubscriptions.java",
+                        "long start = latest ? end : ",
+                        "long start = latest && end < 0 ? end : ",
+                        4),
+                new Fault(
+                        Rule.OFFSET_RESET,
+                        "a backward seek goes too far",
+                        "state/group/QueueProgress.java",
+                        "acked = new AckedOffsets(base);\n        leases.clear();\n        nextOffset = base;",
+                        "acked = new AckedOffsets(base / 2);\n        leases.clear();\n        nextOffset = base / 2;",
+                        5),
+                new Fault(
+                        Rule.PAUSED,
+                        "a pause begins when it should end",
+                        "leader/leases/DeliverySettingsResolver.java",
+                        ".filter(pause -> nowMillis < pause.untilMillis())",
+                        ".filter(pause -> nowMillis > pause.untilMillis())",
+                        6),
+                new Fault(
+                        Rule.BACKOFF,
+                        "a group in which everything fails gets one message after the other",
+                        "leader/leases/FailingConsumerBackoff.java",
+                        "nextTrialMillis = monotonicMillis.getAsLong() + PROBE_INTERVAL_MILLIS;",
+                        "nextTrialMillis = monotonicMillis.getAsLong();",
+                        22),
+                new Fault(
+                        Rule.BACKOFF,
+                        "a nack counts as an attempt during a backoff",
+                        "leader/leases/LeaseTable.java",
+                        "rejected && backoff.isActive() ? handle.attempt() - 1 : handle.attempt();",
+                        "handle.attempt();",
+                        22),
+                new Fault(
+                        Rule.KEPT,
+                        "messages are deleted while half of the log is free",
+                        "leader/retention/LogRetention.java",
+                        "double share = (double) status.logBytes() / logBytesMax;",
+                        "double share = 2.0 * status.logBytes() / logBytesMax;",
+                        6),
+                new Fault(
+                        Rule.PROTECTED,
+                        "a trim ignores protection",
+                        "leader/retention/LogRetention.java",
+                        "plan.map(TrimPlan::topicsToSave).orElse(List.of())",
+                        "List.of()",
+                        12),
+                new Fault(
+                        Rule.PROTECTED,
+                        "a trim follows a saving that was not applied",
+                        "leader/retention/PreTrimCopier.java",
+                        "!(outcome instanceof Outcome.Done<Object> done) || Boolean.FALSE.equals(done.result())",
+                        "outcome instanceof Outcome.Done<Object> done && Boolean.FALSE.equals(done.result())",
+                        172),
+                new Fault(
+                        Rule.PROTECTED,
+                        "saved messages are released before they are read",
+                        "leader/retention/SavedMessageReleaser.java",
+                        "return first < queue.firstOffset() ? Long.MAX_VALUE : first;",
+                        "return first < queue.firstOffset() ? Long.MAX_VALUE : first + 1;",
+                        12),
+                new Fault(
+                        Rule.SAVED,
+                        "the applier lets a trim pass the saved messages of a queue",
+                        "state/queue/QueueIndex.java",
+                        "saved.maxTrimIndex(Math.min(command.upToIndex(), entry.index()))",
+                        "Math.min(command.upToIndex(), entry.index())",
+                        12),
+                new Fault(
+                        Rule.SAVED,
+                        "saved messages are missing after a snapshot",
+                        "state/queue/QueueIndex.java",
+                        "saved.reload();",
+                        "",
+                        44),
+                new Fault(
+                        Rule.COUNTED,
+                        "a count is lost when the consumer group passes the deleted messages",
+                        "state/group/DeletionCounts.java",
+                        "if (!delivered) {",
+                        "if (!delivered && !(change instanceof ProgressChange.Advanced)) {",
+                        70),
+                new Fault(
+                        Rule.COUNTED,
+                        "a restart or a snapshot loses the counts",
+                        "state/group/DeletionCounts.java",
+                        "writes.drainTo(batch);",
+                        "writes.clear();",
+                        76),
+                new Fault(
+                        Rule.NOT_BLOCKED,
+                        "a topic with a reserve blocks the trim instead of being saved",
+                        "leader/retention/ReserveAllocation.java",
+                        "return new TrimPlan(",
+                        "saved.stream().filter(Demand::blocksTrim).forEach(unprotected::add); toleratedIds.clear(); return new TrimPlan(",
+                        12),
+                new Fault(
+                        Rule.PULLED,
+                        "a pull leaves out a message after each answer",
+                        "leader/consume/PullService.java",
+                        ": messages.get(messages.size() - 1).offset() + 1,",
+                        ": messages.get(messages.size() - 1).offset() + 2,",
+                        1),
+                new Fault(
+                        Rule.UNDELETED,
+                        "the queues of a topic that can come back are forgotten",
+                        "state/topic/TopicTable.java",
+                        "put(topic.deletedUntil(command.untilMillis()));",
+                        "put(topic.deletedUntil(command.untilMillis())); deleteListeners.get(0).accept(topic.topicId());",
+                        16),
+                new Fault(
+                        Rule.SHORTENED,
+                        "a shorter retention takes effect immediately",
+                        "state/topic/TopicView.java",
+                        "return millis < oldRetention.untilMillis() ?",
+                        "return millis > oldRetention.untilMillis() && oldRetention.untilMillis() > 0 ?",
+                        89_616));
+    }
+
+    /** Detects an outdated fault in every build. The search for the faults belongs to the long run. */
+    @ParameterizedTest
+    @MethodSource("faults")
+    void plantedBugAppliesToItsSourceAndCompiles(Fault fault) {
+        assertThatNoException().isThrownBy(fault::load);
+    }
+
+    @ParameterizedTest
+    @MethodSource("faults")
+    @LongRun
+    void plantedBugIsDetected(Fault fault) throws Exception {
+        Method violatedRule =
+                fault.load().loadClass(PlantedBugRunner.class.getName()).getMethod("violatedRule", long.class);
+
+        for (int tried = 0; tried < SEEDS_MAX; tried++) {
+            // Seeds with the theme of the hint alternate with seeds of all themes.
+            long seed = tried % 2 == 0 ? fault.firstSeed + tried / 2 * Script.THEME_PERIOD : tried / 2 + 1;
+            if (fault.rule.name().equals(violatedRule.invoke(null, seed))) {
+                if (tried > 0) {
+                    System.out.println("The hint " + seed + " would save " + tried + " runs: " + fault);
+                }
+                return;
+            }
+        }
+        fail("none of " + SEEDS_MAX + " seeds finds the fault");
+    }
+
+    @Test
+    void eachRuleHasAPlantedBug() {
+        Set<Rule> examined = faults().stream().map(Fault::rule).collect(Collectors.toSet());
+
+        assertThat(examined).containsExactlyInAnyOrderElementsOf(Arrays.asList(Rule.values()));
+    }
+}

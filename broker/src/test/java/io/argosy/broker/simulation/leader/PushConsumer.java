@@ -1,0 +1,237 @@
+package io.argosy.broker.simulation.leader;
+
+import static io.argosy.broker.TestProtos.resource;
+
+import io.argosy.proto.v2.Code;
+import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueRequest;
+import io.argosy.proto.v2.ForwardMessageToDeadLetterQueueResponse;
+import io.argosy.proto.v2.Message;
+import io.argosy.proto.v2.ReceiveMessageRequest;
+import io.argosy.proto.v2.ReceiveMessageResponse;
+import io.argosy.server.session.ClientKind;
+import io.argosy.wire.protocol.LeaseRenewalTerms;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+
+/**
+ * A push consumer, which polls again as soon as it has a response. The Argosy client renews its leases; the others have
+ * the acknowledgement timeout. A Java client that starts on a FIFO topic processes a response in order and retries
+ * failures itself. All others process a response concurrently and negatively acknowledge failures.
+ */
+final class PushConsumer extends ReadingClient {
+
+    /** The language value that identifies the Argosy Java client. */
+    static final String ARGOSY_LANGUAGE = "ARGOSY";
+
+    private static final int BATCH_SIZE = 32;
+    private static final long POLL_MILLIS = 10_000;
+    private static final int ASSIGNMENTS_IN_ORDER = 3;
+    private static final long WORK_MILLIS_MAX = 1_000;
+    private static final int SLOW_MESSAGES_MAX = 3;
+
+    private final String language;
+    private final long workMillis;
+    private final boolean renewsLeases;
+    private final Map<String, LeaseRenewer> renewers = new HashMap<>();
+    private boolean inOrder;
+    private long attempts;
+    private int processedCount;
+    private int slowMessages;
+
+    /** @param workMillis on one message, about */
+    PushConsumer(
+            BrokerSimulation simulation,
+            String name,
+            String group,
+            Map<String, String> expressions,
+            String language,
+            long workMillis,
+            SplittableRandom random) {
+        super(simulation, name, group, expressions, random);
+        this.renewsLeases = language.equals(ARGOSY_LANGUAGE);
+        this.language = renewsLeases ? "JAVA" : language;
+        this.workMillis = workMillis;
+    }
+
+    @Override
+    String language() {
+        return language;
+    }
+
+    @Override
+    ClientKind type() {
+        return ClientKind.PUSH_CONSUMER;
+    }
+
+    @Override
+    String describeBehavior() {
+        return "push, " + (renewsLeases ? ARGOSY_LANGUAGE : language) + ", works for " + workMillis + " ms at first";
+    }
+
+    @Override
+    long leaseMillisMax(String topic) {
+        return renewsLeases && simulation.script().hasAckTimeouts()
+                ? LeaseRenewalTerms.LEASE.toMillis()
+                : simulation.script().ackTimeoutMillis(group, topic);
+    }
+
+    private long leaseMillisMin(String topic) {
+        return renewsLeases
+                ? LeaseRenewalTerms.LEASE.toMillis()
+                : simulation.script().ackTimeoutMillis(group, topic);
+    }
+
+    private LeaseRenewer renewer(String topic) {
+        return renewers.computeIfAbsent(topic, first -> new LeaseRenewer(this, topic));
+    }
+
+    @Override
+    void start() {
+        // It learns that once, from the settings of its first connection.
+        inOrder = language.equals("JAVA") && filtersByTopic.keySet().stream().anyMatch(simulation::knownToBeInOrder);
+        super.start();
+        if (simulation.script().hasAckTimeouts()) {
+            simulation.checker().mayAcknowledgeLate(name);
+        }
+        for (String topic : filtersByTopic.keySet()) {
+            int assignments = simulation.knownToBeInOrder(topic) ? ASSIGNMENTS_IN_ORDER : 1;
+            for (int i = 0; i < assignments; i++) {
+                int assignment = i;
+                schedule(random.nextLong(VirtualTime.SECOND), () -> poll(topic, assignment, nextAttemptId()));
+            }
+        }
+    }
+
+    private String nextAttemptId() {
+        return name + "-" + ++attempts;
+    }
+
+    /** Only Java clients retry a failed poll with its attempt id. The bound on redelivery must not depend on that. */
+    private boolean repeatsAttemptId() {
+        return language.equals("JAVA") && !(renewsLeases && attempts % 2 == 0);
+    }
+
+    private void poll(String topic, int assignment, String attempt) {
+        ReceiveMessageRequest.Builder request = ReceiveMessageRequest.newBuilder()
+                .setBatchSize(BATCH_SIZE)
+                .setAutoRenew(true)
+                .setAttemptId(attempt);
+        long polledMillis = simulation.time().millis();
+        receive(
+                renewsLeases ? LeaseRenewalTerms.setRenewalFlag(request) : request,
+                topic,
+                assignment,
+                POLL_MILLIS,
+                responses -> onResponse(topic, assignment, attempt, polledMillis, responses),
+                () -> schedule(
+                        VirtualTime.SECOND,
+                        () -> poll(topic, assignment, repeatsAttemptId() ? attempt : nextAttemptId())));
+    }
+
+    private void onResponse(
+            String topic, int assignment, String attempt, long polledMillis, List<ReceiveMessageResponse> responses) {
+        Code code = responses.get(0).getStatus().getCode();
+        recordResponse(topic, responses);
+        if (code == Code.OK) {
+            List<Message> messages = messages(responses);
+            // The lease began at some time after the poll was sent.
+            recordDelivery(messages, polledMillis + leaseMillisMin(topic));
+            if (renewsLeases) {
+                messages.forEach(renewer(topic)::add);
+            }
+            poll(topic, assignment, nextAttemptId());
+            if (inOrder) {
+                processInOrder(topic, messages, 0, 1);
+            } else {
+                messages.forEach(message -> process(topic, message));
+            }
+        } else if (code == Code.MESSAGE_NOT_FOUND) {
+            poll(topic, assignment, attempt);
+        } else {
+            schedule(VirtualTime.SECOND, () -> poll(topic, assignment, nextAttemptId()));
+        }
+    }
+
+    /** Only the first message and a few slow ones may take long, so that a history ends. */
+    private long workNanos(Message message) {
+        boolean slow = processedCount++ == 0
+                || (idOf(message).endsWith(BrokerSimulation.SLOW_SUFFIX) && slowMessages++ < SLOW_MESSAGES_MAX);
+        long millis = slow ? workMillis : Math.min(workMillis, WORK_MILLIS_MAX);
+        return (millis / 2 + random.nextLong(millis + 1)) * VirtualTime.MILLI;
+    }
+
+    private void process(String topic, Message message) {
+        if (simulation.crashesConsumer(idOf(message))) {
+            simulation.crashOnMessage(this, idOf(message));
+            return;
+        }
+        Runnable finished = () -> renewer(topic).remove(message);
+        schedule(workNanos(message), () -> {
+            if (simulation.failsConsumer(idOf(message))) {
+                simulation.checker().onNack(name, idOf(message), handleOf(message));
+                changeInvisibleDuration(topic, message, 1_000, finished);
+            } else {
+                acknowledge(topic, message, finished);
+            }
+        });
+    }
+
+    private void processInOrder(String topic, List<Message> messages, int next, int attempt) {
+        if (next == messages.size()) {
+            return;
+        }
+        Message message = messages.get(next);
+        if (renewsLeases && attempt == 1 && !renewer(topic).holdsLease(message)) {
+            processInOrder(topic, messages, next + 1, 1);
+            return;
+        }
+        if (simulation.crashesConsumer(idOf(message))) {
+            simulation.crashOnMessage(this, idOf(message));
+            return;
+        }
+        Runnable goOn = () -> {
+            renewer(topic).remove(message);
+            processInOrder(topic, messages, next + 1, 1);
+        };
+        schedule(workNanos(message), () -> {
+            if (!simulation.failsConsumer(idOf(message))) {
+                acknowledge(topic, message, goOn);
+                return;
+            }
+            simulation.checker().onFailure(name, idOf(message));
+            int delivered = message.getSystemProperties().getDeliveryAttempt();
+            if (delivered - 1 + attempt >= simulation.attempts(group)) {
+                simulation.checker().onDeadLetterRequested(name, idOf(message));
+                forwardToDlq(topic, message, goOn);
+            } else {
+                schedule(VirtualTime.SECOND, () -> processInOrder(topic, messages, next, attempt + 1));
+            }
+        });
+    }
+
+    private void forwardToDlq(String topic, Message message, Runnable then) {
+        Runnable again = () -> schedule(VirtualTime.SECOND, () -> forwardToDlq(topic, message, then));
+        call(
+                "ForwardMessageToDeadLetterQueue",
+                ForwardMessageToDeadLetterQueueRequest.newBuilder()
+                        .setGroup(resource(group))
+                        .setTopic(resource(topic))
+                        .setReceiptHandle(handleOf(message))
+                        .setMessageId(idOf(message))
+                        .setDeliveryAttempt(message.getSystemProperties().getDeliveryAttempt())
+                        .setMaxDeliveryAttempts(simulation.attempts(group))
+                        .build(),
+                ForwardMessageToDeadLetterQueueResponse.parser(),
+                3 * VirtualTime.SECOND,
+                responses -> {
+                    if (responses.get(0).getStatus().getCode() == Code.OK) {
+                        then.run();
+                    } else {
+                        again.run();
+                    }
+                },
+                again);
+    }
+}

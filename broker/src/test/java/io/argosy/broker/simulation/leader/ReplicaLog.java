@@ -1,0 +1,447 @@
+package io.argosy.broker.simulation.leader;
+
+import io.argosy.broker.state.command.Command;
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
+import io.argosy.raft.ProposeResult;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.RaftNode;
+import io.argosy.raft.RaftRole;
+import io.argosy.raft.RaftStatus;
+import io.argosy.raft.ReplicaId;
+import io.argosy.raft.RoleChange;
+import io.argosy.raft.ScrubStatus;
+import io.argosy.raft.StateMachine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/** The log as one process of a replica sees it, from its start to its death: what production code knows as the node. */
+final class ReplicaLog implements RaftNode {
+
+    private static final UUID GROUP = new UUID(1, 1);
+    private static final Membership MEMBERS = new Membership(
+            GROUP,
+            IntStream.rangeClosed(1, BrokerSimulation.REPLICAS)
+                    .mapToObj(ReplicaId::new)
+                    .map(id -> new RaftMember(id, storeIdOf(id)))
+                    .toList());
+    private static final int RUN_ENTRIES_MAX = 32;
+    private static final int CACHED_ENTRIES = 64;
+    /** Entries are trimmed by whole files. */
+    private static final int ENTRIES_PER_FILE = 16;
+    /** A leader that reaches no majority gives up after so long. */
+    private static final long QUORUM_TIMEOUT_NANOS = 1_500 * VirtualTime.MILLI;
+
+    /** @param alone no other replica has it */
+    record Proposal(ByteBuffer payload, int crc, Consumer<ProposeResult> listener, boolean alone) {}
+
+    private record Read(long index, CompletableFuture<Long> response) {}
+
+    private final GroupLog group;
+    private final BrokerProcess process;
+    private final SplittableRandom random;
+    private StateMachine stateMachine;
+
+    private RaftRole role = RaftRole.FOLLOWER;
+    private long term;
+    private Optional<ReplicaId> leader = Optional.empty();
+    private long commitIndex;
+    private long appliedIndex;
+    private long firstIndex;
+    private boolean applying;
+    private boolean setRejectsWrites;
+    private long silentSinceNanos = -1;
+
+    private List<Proposal> uncommitted = new ArrayList<>();
+    private boolean commitScheduled;
+    private final Map<Long, Proposal> unapplied = new HashMap<>();
+    private final List<Read> reads = new ArrayList<>();
+
+    @SuppressWarnings("NullAway.Init")
+    ReplicaLog(GroupLog group, BrokerProcess process, SplittableRandom random) {
+        this.group = group;
+        this.process = process;
+        this.random = random;
+    }
+
+    /** @param firstIndex of the log on this machine's disk */
+    void start(StateMachine machine, long firstIndex) {
+        stateMachine = machine;
+        this.firstIndex = firstIndex;
+        appliedIndex = machine.durableAppliedIndex();
+        commitIndex = appliedIndex;
+    }
+
+    Machine machine() {
+        return process.machine();
+    }
+
+    boolean isAlive() {
+        return process.isAlive();
+    }
+
+    /** How full it is. */
+    double usedFraction() {
+        return (double) status().logBytes() / process.logBytesMax();
+    }
+
+    boolean isLeader() {
+        return role == RaftRole.LEADER;
+    }
+
+    long term() {
+        return term;
+    }
+
+    long appliedIndex() {
+        return appliedIndex;
+    }
+
+    // ---- what the group tells it
+
+    void becomeLeader(long newTerm) {
+        failReads();
+        term = newTerm;
+        role = RaftRole.LEADER;
+        leader = Optional.of(machine().id());
+        silentSinceNanos = -1;
+        // The surviving entries of this replica's earlier term are in the log now.
+        uncommitted.forEach(proposal -> proposal.listener.accept(new ProposeResult.Indeterminate(newTerm - 1)));
+        uncommitted = new ArrayList<>();
+        stateMachine.roleChanged(new RoleChange(role, term, leader));
+    }
+
+    void becomeFollower(long newTerm, ReplicaId newLeader) {
+        silentSinceNanos = -1;
+        if (newTerm > term || leader.filter(newLeader::equals).isEmpty()) {
+            stepDown(newTerm, Optional.of(newLeader));
+        }
+    }
+
+    void onNoContact() {
+        long now = process.nanoTime();
+        if (silentSinceNanos < 0) {
+            silentSinceNanos = now;
+        } else if (now - silentSinceNanos > QUORUM_TIMEOUT_NANOS && (role == RaftRole.LEADER || leader.isPresent())) {
+            stepDown(term, Optional.empty());
+        }
+    }
+
+    private void stepDown(long newTerm, Optional<ReplicaId> newLeader) {
+        long oldTerm = term;
+        term = newTerm;
+        role = RaftRole.FOLLOWER;
+        leader = newLeader;
+        List<Proposal> lost = uncommitted;
+        uncommitted = new ArrayList<>();
+        if (!group.isLeader(this)) {
+            lost.forEach(proposal -> proposal.listener.accept(new ProposeResult.Indeterminate(oldTerm)));
+        } else {
+            // It may be elected again, and then they are committed: kept for the group, unknown to those that asked.
+            lost.forEach(proposal -> {
+                proposal.listener.accept(new ProposeResult.Indeterminate(oldTerm));
+                uncommitted.add(new Proposal(proposal.payload, proposal.crc, result -> {}, proposal.alone));
+            });
+        }
+        failReads();
+        stateMachine.roleChanged(new RoleChange(role, term, leader));
+    }
+
+    private void failReads() {
+        List<Read> failed = List.copyOf(reads);
+        reads.clear();
+        failed.forEach(
+                read -> read.response.completeExceptionally(new NotLeaderException("it does not lead any more")));
+    }
+
+    /**
+     * Installs a snapshot of the leader if that has trimmed entries which this replica lacks. The entries that the
+     * snapshot still needs arrive with it. In histories without a flood, replicas can always replay the whole log.
+     */
+    void catchUpFrom(ReplicaLog source) {
+        BrokerSimulation simulation = process.simulation();
+        if (!simulation.script().hasFlood() || commitIndex + 1 >= source.firstIndex) {
+            return;
+        }
+        Path directory = Path.of("/snapshots", machine().id() + "-" + source.appliedIndex);
+        try {
+            appliedIndex = source.stateMachine.snapshot(directory);
+            stateMachine.restore(directory);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        simulation.checker().recordEvent("replica " + machine().id() + " installs a snapshot");
+        commitIndex = appliedIndex;
+        firstIndex = stateMachine.firstNeededIndex();
+        machine().firstIndex(firstIndex);
+        List<Proposal> skipped = List.copyOf(unapplied.values());
+        unapplied.clear();
+        skipped.forEach(proposal -> proposal.listener.accept(new ProposeResult.Indeterminate(term)));
+    }
+
+    void advanceCommit(long newCommitIndex) {
+        if (newCommitIndex > commitIndex) {
+            commitIndex = newCommitIndex;
+            scheduleApply();
+        }
+    }
+
+    void onCommitted(long index, Proposal proposal) {
+        unapplied.put(index, proposal);
+    }
+
+    List<Proposal> uncommitted() {
+        return uncommitted;
+    }
+
+    List<Proposal> takeUncommitted() {
+        List<Proposal> taken = uncommitted;
+        uncommitted = new ArrayList<>();
+        return taken;
+    }
+
+    private void scheduleApply() {
+        if (!applying) {
+            applying = true;
+            process.run(process.machine().applyDelayNanos(random), this::apply);
+        }
+    }
+
+    private void apply() {
+        applying = false;
+        long end = Math.min(commitIndex, appliedIndex + 1 + random.nextInt(RUN_ENTRIES_MAX));
+        if (end <= appliedIndex) {
+            return;
+        }
+        List<LogEntry> run = new ArrayList<>();
+        for (long index = appliedIndex + 1; index <= end; index++) {
+            run.add(group.entry(index));
+        }
+        stateMachine.apply(run);
+        appliedIndex = end;
+        for (LogEntry entry : run) {
+            Proposal proposal = unapplied.remove(entry.index());
+            if (proposal != null) {
+                proposal.listener.accept(new ProposeResult.Committed(entry.index(), entry.term()));
+            }
+        }
+        List<Read> done =
+                reads.stream().filter(read -> read.index <= appliedIndex).toList();
+        reads.removeAll(done);
+        done.forEach(read -> read.response.complete(appliedIndex));
+        if (appliedIndex < commitIndex) {
+            scheduleApply();
+        }
+    }
+
+    // ---- what production code asks of it
+
+    @Override
+    public void propose(ByteBuffer payload, int payloadCrc, Consumer<ProposeResult> listener) {
+        if (LogEntry.crcOf(payload) != payloadCrc) {
+            throw new IllegalArgumentException("checksum does not fit the payload");
+        }
+        process.simulation().onPropose(machine(), Command.kindOf(payload));
+        if (role != RaftRole.LEADER) {
+            listener.accept(new ProposeResult.NotLeader(leader));
+        } else if (machine().isLogFull()) {
+            listener.accept(new ProposeResult.Busy("the disk is full"));
+        } else {
+            uncommitted.add(new Proposal(payload, payloadCrc, listener, !group.reachesMajority(machine())));
+            scheduleCommit();
+        }
+    }
+
+    private void scheduleCommit() {
+        if (!commitScheduled) {
+            commitScheduled = true;
+            process.run(group.networkDelayNanos() + random.nextLong(3 * VirtualTime.MILLI), () -> {
+                commitScheduled = false;
+                group.commit(this);
+                if (!uncommitted.isEmpty() && role == RaftRole.LEADER) {
+                    scheduleCommit();
+                }
+            });
+        }
+    }
+
+    @Override
+    public CompletableFuture<Long> readIndex() {
+        CompletableFuture<Long> response = new CompletableFuture<>();
+        if (role != RaftRole.LEADER) {
+            response.completeExceptionally(new NotLeaderException("it does not lead"));
+            return response;
+        }
+        Read read = new Read(group.lastIndex(), response);
+        Read confirming = new Read(Long.MAX_VALUE, response);
+        reads.add(confirming);
+        process.run(2 * group.networkDelayNanos(), () -> confirmRead(confirming, read));
+        return response;
+    }
+
+    /** Once a majority answers that it knows no newer leader; never if this one has to give up first. */
+    private void confirmRead(Read confirming, Read read) {
+        if (!reads.contains(confirming)) {
+            return;
+        }
+        if (!group.isLeader(this) || !group.reachesMajority(machine())) {
+            process.run(10 * group.networkDelayNanos(), () -> confirmRead(confirming, read));
+            return;
+        }
+        reads.remove(confirming);
+        if (appliedIndex >= read.index) {
+            read.response.complete(appliedIndex);
+        } else {
+            reads.add(read);
+        }
+    }
+
+    @Override
+    public RaftStatus status() {
+        long logBytes = group.bytesUpTo(appliedIndex) - group.bytesUpTo(firstIndex - 1);
+        return new RaftStatus(
+                machine().id(),
+                storeIdOf(machine().id()),
+                Optional.of(GROUP),
+                Optional.of(MEMBERS),
+                false,
+                role,
+                term,
+                leader,
+                Optional.empty(),
+                firstIndex,
+                commitIndex,
+                commitIndex,
+                commitIndex,
+                appliedIndex,
+                logBytes,
+                0,
+                List.of(),
+                List.of(),
+                false,
+                setRejectsWrites,
+                false,
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    private static UUID storeIdOf(ReplicaId id) {
+        return new UUID(2, id.value());
+    }
+
+    @Override
+    public void setRejectsWrites(boolean rejects) {
+        setRejectsWrites = rejects;
+    }
+
+    @Override
+    public void trim(long upToIndex) {
+        long files = Math.max(0, Math.min(upToIndex, stateMachine.durableAppliedIndex()) / ENTRIES_PER_FILE);
+        firstIndex = Math.max(firstIndex, files * ENTRIES_PER_FILE + 1);
+        machine().firstIndex(firstIndex);
+    }
+
+    @Override
+    public LogReader log() {
+        return new Reader(CACHED_ENTRIES);
+    }
+
+    /** As {@link #log}, with all entries at hand. */
+    LogReader fullyCachedLog() {
+        return new Reader(Long.MAX_VALUE / 2);
+    }
+
+    @Override
+    public CompletableFuture<UUID> bootstrap() {
+        throw new UnsupportedOperationException("a simulated group is there from the beginning");
+    }
+
+    @Override
+    public void scrub(long bytesPerSecond) {}
+
+    @Override
+    public ScrubStatus scrubStatus() {
+        return ScrubStatus.NONE;
+    }
+
+    @Override
+    public AdminOperations operations() {
+        throw new UnsupportedOperationException("a simulated group keeps its members");
+    }
+
+    @Override
+    public void close() {}
+
+    private final class Reader implements LogReader {
+        private final long cached;
+
+        Reader(long cached) {
+            this.cached = cached;
+        }
+
+        @Override
+        public long firstIndex() {
+            return firstIndex;
+        }
+
+        @Override
+        public long indexAfterBytes(long bytes) {
+            long index = firstIndex;
+            while (index < appliedIndex && group.bytesUpTo(index) - group.bytesUpTo(firstIndex - 1) < bytes) {
+                index++;
+            }
+            return index;
+        }
+
+        @Override
+        public long termAt(long index) {
+            return index > 0 && index == firstIndex - 1 ? group.entry(index).term() : LogReader.super.termAt(index);
+        }
+
+        @Override
+        public Optional<LogEntry> cachedEntry(long index) {
+            return index >= firstIndex && index <= commitIndex && index > commitIndex - cached
+                    ? Optional.of(group.entry(index))
+                    : Optional.empty();
+        }
+
+        @Override
+        public CompletableFuture<List<LogEntry>> read(long fromIndex, int bytesMax) {
+            CompletableFuture<List<LogEntry>> response = new CompletableFuture<>();
+            process.run(random.nextLong(5 * VirtualTime.MILLI), () -> {
+                try {
+                    response.complete(readBlocking(fromIndex, bytesMax));
+                } catch (TrimmedException trimmed) {
+                    response.completeExceptionally(trimmed);
+                }
+            });
+            return response;
+        }
+
+        @Override
+        public List<LogEntry> readBlocking(long fromIndex, int bytesMax) {
+            if (fromIndex < firstIndex) {
+                throw new TrimmedException("entry " + fromIndex + " is below " + firstIndex);
+            }
+            List<LogEntry> read = new ArrayList<>();
+            long bytes = 0;
+            for (long i = fromIndex; i <= commitIndex && (read.isEmpty() || bytes < bytesMax); i++) {
+                read.add(group.entry(i));
+                bytes += group.entry(i).frameBytes();
+            }
+            return read;
+        }
+    }
+}

@@ -1,0 +1,736 @@
+package io.argosy.broker.simulation.leader;
+
+import io.argosy.broker.simulation.checker.SentMessage;
+import io.argosy.broker.state.feature.Feature;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+
+/**
+ * What a seed draws before anything runs: the shape of the group's topics and consumers, and a list of numbered steps.
+ * Each step has dice of its own, so that one can be left out without a change of what the others draw.
+ *
+ * @param enabledSteps steps that happen; empty for all
+ */
+record Script(
+        long seed,
+        Optional<Set<Integer>> enabledSteps,
+        List<TopicPlan> topics,
+        List<GroupPlan> groups,
+        List<Step> steps,
+        long lengthMillis,
+        Duration retention,
+        long logBytesMax) {
+
+    /** Seeds that differ by a multiple of this number have the same theme, first feature level and kind of producer. */
+    static final long THEME_PERIOD = 512 * 25 * 7;
+
+    private static final long DEFAULT_RUN_MILLIS = 60_000;
+    private static final long LONG_RUN_MILLIS = 13 * 60_000;
+    private static final long OUTAGE_MILLIS = 5 * 60_000;
+    private static final long LEASE_RUN_MILLIS = 200_000;
+    private static final long FLOOD_MILLIS = 120_000;
+    /** The end of a flood has no new faults, so that the history shows whether sends are accepted. */
+    private static final long FLOOD_FAULTS_MILLIS = 80_000;
+
+    private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
+    private static final int DAYS = 3;
+
+    /** The focus of a seed. With uniform draws alone, bugs that need three coinciding events would rarely occur. */
+    enum Theme {
+        NONE(40),
+        /** Consumers of a group want different messages, and fail with some. */
+        FILTERS(10),
+        /** Transactions end while leaders change. */
+        TRANSACTIONS(40),
+        /** Dead letters go back to message groups that have new messages. */
+        LETTERS_GO_BACK(6),
+        /** Consumers refuse some messages and end with others, and nothing else goes wrong. */
+        DEADLY_MESSAGES(8),
+        /** The log is trimmed again and again while messages wait. */
+        SMALL_LOG(40),
+        /** Little happens for thirteen minutes, at the end of which the transactions of the first one are committed. */
+        LONG(40),
+        /** For minutes every message fails, and none before or after that. */
+        OUTAGE(Integer.MAX_VALUE),
+        /**
+         * Three days with one busy minute each: messages grow old, wait for another day, and ends are told again the
+         * next one.
+         */
+        DAYS(20),
+        /** An operator deletes the topic and brings it back, and shortens its retention. */
+        MISTAKES(40),
+        /** Listeners outlast their leases, responses are dropped, and consumers send atomically. */
+        LEASES(20),
+        /** The leader applies entries late, while recalls, commits, rollbacks and trims overtake its decisions. */
+        STALE_LEADER(40),
+        /** Backup is on, its store drops, delays and repeats requests, and leaders change. */
+        BACKUP(40),
+        /**
+         * One topic fills the log five times, while consumers of quiet topics are stopped. Leaders fail while they save
+         * messages, all replicas lose power, and replicas install snapshots.
+         */
+        FLOOD(12);
+
+        /** One of so many messages fails always, and another one ends its consumers. */
+        final int poisonOneIn;
+
+        Theme(int poisonOneIn) {
+            this.poisonOneIn = poisonOneIn;
+        }
+
+        /** Of every fourth seed, and a few more; one of 512 lasts for days, which takes as long as fifty others. */
+        static Theme of(long seed) {
+            if (seed % 32 == 6) {
+                return SMALL_LOG;
+            }
+            if (seed % 32 == 28) {
+                return BACKUP;
+            }
+            if (seed % 32 == 12) {
+                return FLOOD;
+            }
+            if (seed % 512 == 128) {
+                return DAYS;
+            }
+            if (seed % 32 == 22) {
+                return OUTAGE;
+            }
+            if (seed % 16 == 0) {
+                return MISTAKES;
+            }
+            if (seed % 8 == 1) {
+                return LEASES;
+            }
+            if (seed % 16 == 2) {
+                return STALE_LEADER;
+            }
+            if (seed % 4 != 3) {
+                return NONE;
+            }
+            List<Theme> themes = List.of(FILTERS, TRANSACTIONS, LETTERS_GO_BACK, DEADLY_MESSAGES, LONG);
+            return themes.get((int) (seed / 4 % themes.size()));
+        }
+    }
+
+    /** @param precreated before the first client comes; else its first message makes it */
+    record TopicPlan(
+            String name, boolean inOrder, int queues, boolean precreated, long reserveBytes, boolean rejectsWhenFull) {
+        TopicPlan(String name, boolean inOrder, int queues, boolean precreated) {
+            this(name, inOrder, queues, precreated, 0, false);
+        }
+    }
+
+    /**
+     * @param backsOff if everything fails
+     * @param ackTimeout empty for the default
+     */
+    record GroupPlan(
+            String name, int attempts, boolean startsAtLatest, boolean backsOff, Optional<Duration> ackTimeout) {}
+
+    /** Something that a client, an operator or the world does. */
+    record Step(int number, long atMillis, String description, BiConsumer<BrokerSimulation, SplittableRandom> action) {}
+
+    static Script of(long seed) {
+        return new Generator(seed).generate();
+    }
+
+    Script withSteps(Set<Integer> steps) {
+        return new Script(seed, Optional.of(steps), topics, groups, this.steps, lengthMillis, retention, logBytesMax);
+    }
+
+    /**
+     * Every seventh group begins with an older replica, so that messages wait in rows of their own; not those whose
+     * theme needs the newest level.
+     */
+    static int initialFeatureLevel(long seed) {
+        boolean mayBeOlder = !EnumSet.of(Theme.MISTAKES, Theme.OUTAGE, Theme.BACKUP, Theme.FLOOD)
+                .contains(Theme.of(seed));
+        return mayBeOlder && seed % 7 == 0 ? Feature.PENDING_IN_LOG.level() - 1 : Feature.LEVEL_SUPPORTED;
+    }
+
+    /** Returns whether the history starts at a feature level with acknowledgement timeouts and lease renewal. */
+    boolean hasAckTimeouts() {
+        return initialFeatureLevel(seed) >= Feature.ACK_TIMEOUT.level();
+    }
+
+    boolean hasFlood() {
+        return Theme.of(seed) == Theme.FLOOD;
+    }
+
+    /** Returns the number of bytes that producers add to each body, so that some backlogs exceed their share. */
+    int paddingBytes() {
+        return hasFlood() ? (int) (seed / 32 % 3) * 150 : 0;
+    }
+
+    GroupPlan group(String name) {
+        return groups.stream()
+                .filter(plan -> plan.name.equals(name))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Returns the documented lease of a push consumer that does not renew. */
+    long ackTimeoutMillis(String group, String topic) {
+        boolean fifo = topics.stream().anyMatch(plan -> plan.name.equals(topic) && plan.inOrder);
+        return group(group)
+                .ackTimeout
+                .orElse(fifo || !hasAckTimeouts() ? Duration.ofHours(3) : Duration.ofMinutes(15))
+                .toMillis();
+    }
+
+    /** Whether a send creates its topic. The checker cannot distinguish two topics with the same name. */
+    boolean autoCreatesTopics() {
+        return Theme.of(seed) != Theme.MISTAKES;
+    }
+
+    List<Step> selectedSteps() {
+        return steps.stream()
+                .filter(step -> enabledSteps.isEmpty() || enabledSteps.get().contains(step.number))
+                .toList();
+    }
+
+    SplittableRandom randomOf(Step step) {
+        return new SplittableRandom(seed * 0x9E3779B97F4A7C15L + step.number * 0xD1342543DE82EF95L + 1);
+    }
+
+    private static final class Generator {
+        private static final String[] LANGUAGES = {
+            "JAVA", "JAVA", "NODE", "GOLANG", PushConsumer.ARGOSY_LANGUAGE, PushConsumer.ARGOSY_LANGUAGE
+        };
+
+        private final long seed;
+        private final Theme theme;
+        private final long lengthMillis;
+        private final SplittableRandom random;
+        private final List<Step> steps = new ArrayList<>();
+        private final List<TopicPlan> topics = new ArrayList<>();
+        private final List<GroupPlan> groups = new ArrayList<>();
+        private int messages;
+
+        Generator(long seed) {
+            this.seed = seed;
+            this.theme = Theme.of(seed);
+            this.lengthMillis = switch (theme) {
+                case LONG -> LONG_RUN_MILLIS;
+                case OUTAGE -> OUTAGE_MILLIS;
+                case LEASES -> LEASE_RUN_MILLIS;
+                case FLOOD -> FLOOD_MILLIS;
+                case DAYS -> (DAYS - 1) * DAY_MILLIS + DEFAULT_RUN_MILLIS;
+                default -> DEFAULT_RUN_MILLIS;
+            };
+            this.random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 0x632BE59BD9B4E019L);
+        }
+
+        Script generate() {
+            switch (theme) {
+                case NONE -> {
+                    for (int i = 0; i <= random.nextInt(2); i++) {
+                        topics.add(new TopicPlan(
+                                "t" + (i + 1), random.nextBoolean(), 1 + random.nextInt(3), random.nextInt(4) > 0));
+                    }
+                    for (int i = 0; i <= random.nextInt(2); i++) {
+                        group("g" + (i + 1), 2 + random.nextInt(3), random.nextInt(4) == 0);
+                    }
+                }
+                case FILTERS, DEADLY_MESSAGES, DAYS, MISTAKES -> addSingleTopicAndGroup(random.nextInt(4) == 0);
+                case TRANSACTIONS, LONG, SMALL_LOG, STALE_LEADER, BACKUP -> addSingleTopicAndGroup(false);
+                case LEASES -> addSingleTopicAndGroup(random.nextBoolean());
+                case LETTERS_GO_BACK -> addSingleTopicAndGroup(true);
+                case FLOOD -> addQuietTopics();
+                case OUTAGE -> {
+                    topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true));
+                    groups.add(new GroupPlan("g1", 10 + random.nextInt(60), false, true, Optional.empty()));
+                }
+            }
+            consumers();
+            if (theme == Theme.FLOOD) {
+                // Added after the consumers were drawn, so that it has no consumer group.
+                topics.add(new TopicPlan("t3", false, 1 + random.nextInt(2), true));
+                addFlood();
+            }
+            messages();
+            if (theme == Theme.OUTAGE) {
+                addOutage();
+            } else if (theme == Theme.TRANSACTIONS || (theme != Theme.DEADLY_MESSAGES && random.nextInt(3) > 0)) {
+                addFaults();
+            }
+            if (theme == Theme.STALE_LEADER) {
+                addStaleLeaderSteps();
+            }
+            if (theme == Theme.BACKUP) {
+                addBackupSteps();
+            }
+            addOperatorSteps();
+            for (int day = 1; theme == Theme.DAYS && day < DAYS; day++) {
+                long nightMillis = DAY_MILLIS * (day - 1) + LONG_RUN_MILLIS;
+                add(
+                        nightMillis,
+                        "consumers end for the night",
+                        (simulation, random) -> simulation.terminateConsumers(random));
+                add(DAY_MILLIS * day, "consumers begin again", (simulation, random) -> simulation.startConsumers());
+            }
+            long logBytesMax = random.nextInt(8) == 0 ? 30_000 + random.nextInt(30_000) : Long.MAX_VALUE / 4;
+            if (theme == Theme.SMALL_LOG) {
+                logBytesMax = 7_000L + random.nextInt(5_000);
+            }
+            if (theme == Theme.BACKUP && random.nextInt(3) > 0) {
+                logBytesMax = 16_000L + random.nextInt(16_000);
+            }
+            if (theme == Theme.FLOOD) {
+                logBytesMax = 250_000L + random.nextInt(100_000);
+            }
+            if (theme != Theme.OUTAGE && random.nextInt(3) == 0) {
+                add(
+                        randomTime(),
+                        "a clock is wrong",
+                        (simulation, random) -> simulation.skewClock(simulation.anyMachine(random), random));
+            }
+            // A pull consumer would receive a redriven message again.
+            if (theme != Theme.LETTERS_GO_BACK && theme != Theme.BACKUP && random.nextInt(3) == 0) {
+                String topic = topics.get(random.nextInt(topics.size())).name;
+                add(
+                        randomTime(),
+                        "L1 pulls from " + topic,
+                        (simulation, random) -> simulation.startPullConsumer("L1", topic, random));
+            }
+            if (initialFeatureLevel(seed) < Feature.LEVEL_SUPPORTED && random.nextInt(3) > 0) {
+                add(randomTime(), "the feature level rises", (simulation, random) -> simulation.raiseFeatureLevel());
+            }
+            steps.sort(Comparator.comparingLong(Step::atMillis).thenComparingInt(Step::number));
+            Duration retention = theme == Theme.DAYS ? Duration.ofHours(20 + random.nextInt(20)) : Duration.ofDays(3);
+            return new Script(seed, Optional.empty(), topics, groups, steps, lengthMillis, retention, logBytesMax);
+        }
+
+        /** One topic and one group. */
+        private void addSingleTopicAndGroup(boolean inOrder) {
+            topics.add(new TopicPlan("t1", inOrder, 1 + random.nextInt(3), true));
+            group("g1", 2 + random.nextInt(2), false);
+        }
+
+        /** One topic that usually has default settings, and one that rejects sends at its reserve. */
+        private void addQuietTopics() {
+            long reserveBytes = random.nextInt(4) == 0 ? 1_000L + random.nextInt(5_000) : 0;
+            topics.add(new TopicPlan("t1", random.nextInt(4) == 0, 1 + random.nextInt(3), true, reserveBytes, false));
+            topics.add(new TopicPlan("t2", false, 1 + random.nextInt(3), true, 2_000L + random.nextInt(8_000), true));
+            group("g1", 2, false);
+            group("g2", 2, false);
+        }
+
+        private void addFlood() {
+            add(0, "F1 floods the log", (simulation, random) -> new FloodProducer(simulation, random).start());
+            long stopMillis = 4_000 + random.nextLong(FLOOD_MILLIS / 2);
+            add(stopMillis, "the consumers stop", (simulation, random) -> simulation.terminateConsumers(random));
+            if (random.nextBoolean()) {
+                add(
+                        stopMillis + random.nextLong(FLOOD_MILLIS - stopMillis),
+                        "the consumers begin again",
+                        (simulation, random) -> simulation.startConsumers());
+            }
+            for (int i = random.nextInt(4); i > 0; i--) {
+                add(
+                        faultTime(),
+                        "a fault interrupts the next saving",
+                        (simulation, random) -> simulation.interruptSaving(random));
+            }
+            if (random.nextBoolean()) {
+                add(
+                        faultTime(),
+                        "a replica misses a trim",
+                        (simulation, random) -> simulation.keepDownBeyondTheLog(random));
+            }
+            if (random.nextInt(3) == 0) {
+                add(faultTime(), "all replicas lose power", (simulation, random) -> simulation.losePower(random));
+            }
+            if (random.nextInt(4) == 0) {
+                add(
+                        faultTime(),
+                        "the leader proposes an unchecked trim",
+                        (simulation, random) -> simulation.trimUnchecked());
+            }
+        }
+
+        private long faultTime() {
+            return theme == Theme.FLOOD ? random.nextLong(FLOOD_FAULTS_MILLIS) : randomTime();
+        }
+
+        private void group(String name, int attempts, boolean latest) {
+            boolean hasTimeout = initialFeatureLevel(seed) >= Feature.ACK_TIMEOUT.level() && random.nextInt(4) > 0;
+            Duration timeout = Duration.ofSeconds(random.nextInt(3) == 0 ? 300 : 30L + random.nextInt(30));
+            groups.add(new GroupPlan(
+                    name, attempts, latest, false, Optional.of(timeout).filter(any -> hasTimeout)));
+        }
+
+        private void add(long atMillis, String description, BiConsumer<BrokerSimulation, SplittableRandom> action) {
+            steps.add(new Step(steps.size() + 1, atMillis, description, action));
+        }
+
+        private long randomTime() {
+            return theme == Theme.DAYS
+                    ? random.nextInt(DAYS) * DAY_MILLIS + random.nextLong(DEFAULT_RUN_MILLIS)
+                    : random.nextLong(lengthMillis);
+        }
+
+        /** Returns a time at which producers send. Some themes send only in their first minute. */
+        private long randomSendTime() {
+            return switch (theme) {
+                case LONG, OUTAGE, LEASES -> random.nextLong(DEFAULT_RUN_MILLIS);
+                default -> randomTime();
+            };
+        }
+
+        private void consumers() {
+            int number = 0;
+            boolean filters = theme == Theme.FILTERS || random.nextInt(3) == 0;
+            for (GroupPlan group : groups) {
+                for (int i = 0; i <= random.nextInt(3); i++) {
+                    String name = "C" + ++number;
+                    TopicPlan topic = topics.get(random.nextInt(topics.size()));
+                    String tags = filters ? List.of("*", "a", "a || b", "b").get(random.nextInt(4)) : "*";
+                    boolean push = random.nextInt(theme == Theme.LEASES ? 6 : 3) > 0;
+                    String language = LANGUAGES[random.nextInt(LANGUAGES.length)];
+                    long work = workMillis();
+                    boolean atomic = random.nextInt(theme == Theme.LEASES ? 3 : 8) == 0;
+                    int batch = 1 + random.nextInt(16);
+                    long begins = random.nextInt(3) == 0 ? randomTime() : random.nextInt(3_000);
+                    add(
+                            begins,
+                            name + " begins",
+                            (simulation, random) -> simulation.startConsumer(
+                                    name,
+                                    (called, more) -> (push
+                                                    ? new PushConsumer(
+                                                            simulation,
+                                                            called,
+                                                            group.name,
+                                                            java.util.Map.of(topic.name, tags),
+                                                            language,
+                                                            work,
+                                                            more)
+                                                    : new SimpleConsumer(
+                                                            simulation,
+                                                            called,
+                                                            group.name,
+                                                            java.util.Map.of(topic.name, tags),
+                                                            batch,
+                                                            Math.min(work, 1_000),
+                                                            more))
+                                            .sendingAtomically(atomic),
+                                    random));
+                    for (int drops = dropPeriodCount(); drops > 0; drops--) {
+                        add(
+                                randomSendTime(),
+                                "responses to " + name + " are dropped",
+                                (simulation, random) ->
+                                        simulation.client(name).ifPresent(client -> client.dropResponses(random)));
+                    }
+                    while (theme != Theme.DEADLY_MESSAGES && random.nextInt(theme == Theme.LEASES ? 3 : 2) == 0) {
+                        addClientFaults(
+                                name,
+                                theme == Theme.DAYS
+                                        ? randomTime()
+                                        : begins + random.nextLong(lengthMillis - begins + 1));
+                    }
+                }
+            }
+        }
+
+        /** Returns the time that a push consumer needs for its first message. */
+        private long workMillis() {
+            if (theme == Theme.LEASES && random.nextInt(3) > 0) {
+                return 30_000L + random.nextInt(random.nextInt(3) == 0 ? 150_000 : 50_000);
+            }
+            return random.nextInt(8) == 0 ? 35_000 : 1L + random.nextInt(1_000);
+        }
+
+        /** Returns the number of periods in which responses to a client are dropped. */
+        private int dropPeriodCount() {
+            return switch (theme) {
+                case LEASES -> random.nextInt(4);
+                case OUTAGE, DEADLY_MESSAGES -> 0;
+                default -> random.nextInt(4) == 0 ? 1 : 0;
+            };
+        }
+
+        private void addStaleLeaderSteps() {
+            for (int i = 0; i < 4; i++) {
+                add(
+                        randomTime(),
+                        "the leader is slow",
+                        (simulation, random) -> simulation
+                                .leaderMachine()
+                                .ifPresent(machine -> machine.slowDown(random.nextLong(10 * VirtualTime.SECOND))));
+            }
+            add(
+                    randomTime(),
+                    "the leader proposes an unchecked trim",
+                    (simulation, random) -> simulation.trimUnchecked());
+        }
+
+        private void addClientFaults(String name, long atMillis) {
+            // Delayed responses would look like too many backoff probes.
+            switch (random.nextInt(theme == Theme.OUTAGE ? 2 : 5)) {
+                case 0 ->
+                    add(
+                            atMillis,
+                            name + " dies",
+                            (simulation, random) -> simulation.restartClient(name, false, random));
+                case 1 ->
+                    add(
+                            atMillis,
+                            name + " leaves",
+                            (simulation, random) -> simulation.restartClient(name, true, random));
+                case 2 ->
+                    add(
+                            atMillis,
+                            name + " stands still",
+                            (simulation, random) -> simulation
+                                    .client(name)
+                                    .ifPresent(client -> client.pause(random.nextLong(20 * VirtualTime.SECOND))));
+                case 3 ->
+                    add(
+                            atMillis,
+                            name + " loses its connection",
+                            (simulation, random) -> simulation.client(name).ifPresent(client -> {
+                                simulation.checker().onDisconnected(client.name);
+                                client.disconnect();
+                            }));
+                default ->
+                    add(
+                            atMillis,
+                            name + " gets answers late",
+                            (simulation, random) -> simulation.client(name).ifPresent(client -> {
+                                long nanos = random.nextLong(1_500 * VirtualTime.MILLI);
+                                simulation.checker().onResponsesDelayed(client.name, nanos / VirtualTime.MILLI);
+                                client.slowDown(nanos);
+                            }));
+            }
+        }
+
+        private void messages() {
+            int count = (theme == Theme.FLOOD ? 40 : 5) + random.nextInt(60);
+            String harmful = theme == Theme.LEASES
+                    ? BrokerSimulation.SLOW_SUFFIX
+                    : theme == Theme.FLOOD ? BrokerSimulation.FAILURE_SUFFIX : BrokerSimulation.CRASH_SUFFIX;
+            boolean ends = theme == Theme.TRANSACTIONS
+                    || theme == Theme.LONG
+                    || theme == Theme.SMALL_LOG
+                    || theme == Theme.STALE_LEADER;
+            boolean backsOff = ends || theme == Theme.DAYS || theme == Theme.MISTAKES || random.nextInt(3) == 0;
+            for (int drops = dropPeriodCount(); drops > 0; drops--) {
+                add(
+                        randomSendTime(),
+                        "responses to P1 are dropped",
+                        (simulation, random) -> simulation.producer("P1").dropResponses(random));
+            }
+            for (int i = 0; i < count; i++) {
+                TopicPlan topic = topics.get(random.nextInt(topics.size()));
+                String producer = "P" + (1 + random.nextInt(2));
+                String messageGroup = topic.inOrder ? "k" + random.nextInt(3) : "";
+                String tag = List.of("", "a", "b", "c").get(random.nextInt(4));
+                long at = randomSendTime();
+                long due =
+                        backsOff && !topic.inOrder && random.nextInt(3) == 0 ? at + 1_000 + random.nextInt(40_000) : 0;
+                if (due > 0 && theme == Theme.DAYS && due < (DAYS - 1) * DAY_MILLIS && random.nextBoolean()) {
+                    due += DAY_MILLIS;
+                }
+                boolean half = backsOff && !topic.inOrder && due == 0 && (ends || random.nextInt(3) == 0);
+                List<SentMessage> together = new ArrayList<>();
+                // One seed in five, of each theme, has our own client.
+                boolean inBatch = seed / 20 % 5 == 2 && (half || due > 0) && i % 4 != 0;
+                // In a fifth of those seeds, it also sends normal messages to several queues at once.
+                boolean inMany = seed / 20 % 25 == 2 && !topic.inOrder && !half && due == 0 && i % 4 != 0;
+                for (int of = inBatch || inMany ? 1 + random.nextInt(4) : random.nextInt(5) == 0 ? 3 : 1;
+                        of > 0;
+                        of--) {
+                    int fate = random.nextInt(theme.poisonOneIn);
+                    String id =
+                            "m" + ++messages + (fate == 0 ? BrokerSimulation.FAILURE_SUFFIX : fate == 1 ? harmful : "");
+                    long itsDue = due == 0 ? 0 : due + (of - 1) * 300L; // One entry, several times.
+                    together.add(new SentMessage(
+                            inBatch
+                                    ? PendingBatchSend.id(i + 1, together.size())
+                                    : inMany ? MultiQueueSend.id(messages) : id,
+                            producer,
+                            topic.name,
+                            messageGroup,
+                            tag,
+                            itsDue,
+                            half));
+                }
+                Producer.FollowUp then = randomFollowUp(due > 0, half);
+                if (due > 0 && random.nextInt(4) == 0) {
+                    add(
+                            due - 500,
+                            "the leader's log takes nothing",
+                            (simulation, random) -> simulation
+                                    .leaderMachine()
+                                    .ifPresent(machine -> machine.fillLog(2 * VirtualTime.SECOND)));
+                }
+                add(
+                        at,
+                        producer + " sends "
+                                + together.stream().map(SentMessage::id).collect(Collectors.joining(" ")),
+                        (simulation, random) -> simulation.producer(producer).send(together, then));
+            }
+        }
+
+        private Producer.FollowUp randomFollowUp(boolean delayed, boolean half) {
+            if (theme == Theme.STALE_LEADER && (delayed || half) && random.nextBoolean()) {
+                return delayed ? Producer.FollowUp.RECALL_WHEN_DUE : Producer.FollowUp.END_BOTH_WAYS;
+            }
+            if (delayed) {
+                return random.nextInt(3) == 0 ? Producer.FollowUp.RECALL : Producer.FollowUp.NOTHING;
+            }
+            if (!half) {
+                return Producer.FollowUp.NOTHING;
+            }
+            return theme == Theme.LONG
+                    ? Producer.FollowUp.COMMIT_LATE
+                    : theme == Theme.DAYS && random.nextBoolean()
+                            ? Producer.FollowUp.ROLL_BACK_AGAIN
+                            : List.of(Producer.FollowUp.COMMIT, Producer.FollowUp.ROLL_BACK, Producer.FollowUp.FORGET)
+                                    .get(random.nextInt(3));
+        }
+
+        private void addBackupSteps() {
+            add(
+                    random.nextInt(5_000),
+                    "an operator enables backup",
+                    (simulation, random) -> simulation.backup().enable(random));
+            addFaults();
+            for (int i = random.nextInt(3); i > 0; i--) {
+                add(
+                        randomTime(),
+                        "the backup store is down",
+                        (simulation, random) ->
+                                simulation.backup().takeStoreDown(random.nextLong(30 * VirtualTime.SECOND)));
+            }
+            if (random.nextInt(4) == 0) {
+                add(
+                        randomTime(),
+                        "an operator resets the backup",
+                        (simulation, random) -> simulation.backup().reset());
+            }
+        }
+
+        private void addOutage() {
+            add(
+                    random.nextLong(DEFAULT_RUN_MILLIS / 2),
+                    "the database is away",
+                    (simulation, random) -> simulation.simulateDatabaseOutage(true));
+            add(
+                    lengthMillis - random.nextLong(DEFAULT_RUN_MILLIS),
+                    "the database is back",
+                    (simulation, random) -> simulation.simulateDatabaseOutage(false));
+            if (random.nextBoolean()) {
+                add(
+                        randomTime(),
+                        "the leader dies",
+                        (simulation, random) ->
+                                simulation.leaderMachine().ifPresent(machine -> simulation.kill(machine, random)));
+            }
+        }
+
+        private void addFaults() {
+            for (int i = 0; theme == Theme.TRANSACTIONS ? i < 6 : i <= random.nextInt(5); i++) {
+                long at = faultTime();
+                switch (random.nextInt(8)) {
+                    case 0, 1 ->
+                        add(
+                                at,
+                                "the leader dies",
+                                (simulation, random) -> simulation
+                                        .leaderMachine()
+                                        .ifPresent(machine -> simulation.kill(machine, random)));
+                    case 2 ->
+                        add(
+                                at,
+                                "a replica dies",
+                                (simulation, random) -> simulation.kill(simulation.anyMachine(random), random));
+                    case 3 ->
+                        add(
+                                at,
+                                "the leader is cut off",
+                                (simulation, random) -> simulation
+                                        .leaderMachine()
+                                        .ifPresent(machine -> simulation.isolate(machine, random)));
+                    case 4 ->
+                        add(
+                                at,
+                                "the leader stands still",
+                                (simulation, random) -> simulation
+                                        .leaderMachine()
+                                        .ifPresent(machine -> simulation.pause(machine, random)));
+                    case 5 -> add(at, "the leader hands over", (simulation, random) -> simulation.transferLeadership());
+                    case 6 ->
+                        add(
+                                at,
+                                "the leader's log takes nothing",
+                                (simulation, random) -> simulation
+                                        .leaderMachine()
+                                        .ifPresent(
+                                                machine -> machine.fillLog(random.nextLong(4 * VirtualTime.SECOND))));
+                    default ->
+                        add(
+                                at,
+                                "a replica is slow",
+                                (simulation, random) -> simulation
+                                        .anyMachine(random)
+                                        .slowDown(random.nextLong(10 * VirtualTime.SECOND)));
+                }
+            }
+        }
+
+        private void addOperatorSteps() {
+            if (theme == Theme.MISTAKES) {
+                add(
+                        randomTime(),
+                        "an operator deletes t1 for a while",
+                        (simulation, random) -> simulation.deleteForAWhile("t1", random));
+                add(
+                        randomTime(),
+                        "an operator shortens the retention of t1",
+                        (simulation, random) -> simulation.shortenRetention("t1"));
+            }
+            if (theme == Theme.LETTERS_GO_BACK) {
+                for (int i = 0; i < 5; i++) {
+                    add(
+                            randomTime(),
+                            "an operator sends dead letters back",
+                            (simulation, random) -> simulation.redrive("g1"));
+                }
+                return; // A consumer group that also seeks backward would get each redriven message twice.
+            }
+            if (random.nextInt(3) == 0) {
+                TopicPlan topic = topics.get(random.nextInt(topics.size()));
+                add(
+                        randomTime(),
+                        "an operator adds queues to " + topic.name,
+                        (simulation, random) -> simulation.addQueues(topic.name));
+            }
+            if (random.nextInt(5) == 0) {
+                TopicPlan topic = topics.get(random.nextInt(topics.size()));
+                GroupPlan group = groups.get(random.nextInt(groups.size()));
+                add(
+                        randomTime(),
+                        "an operator moves " + group.name,
+                        (simulation, random) -> simulation.seek(group.name, topic.name, random));
+            }
+            if (random.nextInt(6) == 0) {
+                GroupPlan group = groups.get(random.nextInt(groups.size()));
+                add(
+                        randomTime(),
+                        "an operator pauses " + group.name,
+                        (simulation, random) -> simulation.pauseGroup(group.name, 1_000 + random.nextLong(10_000)));
+            }
+        }
+    }
+}

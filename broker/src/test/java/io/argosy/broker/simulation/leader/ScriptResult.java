@@ -1,0 +1,40 @@
+package io.argosy.broker.simulation.leader;
+
+import io.argosy.broker.simulation.checker.Rule;
+import io.argosy.broker.simulation.checker.RuleViolation;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The outcome of a script: the violated rule if any, the events that led to it, and a checksum of the log. */
+record ScriptResult(Script script, Optional<Rule> violatedRule, String trace, long events, long checksum) {
+
+    static ScriptResult of(Script script) {
+        BrokerSimulation simulation = new BrokerSimulation(script);
+        Optional<RuleViolation> violatedRule = Optional.empty();
+        try {
+            simulation.run();
+        } catch (RuleViolation promise) {
+            violatedRule = Optional.of(promise);
+        }
+        return new ScriptResult(
+                script,
+                violatedRule.map(RuleViolation::rule),
+                violatedRule.map(simulation.checker()::formatHistory).orElse(""),
+                simulation.time().executedCount(),
+                simulation.group().checksum());
+    }
+
+    /** Returns the trace, and the command that reproduces it. */
+    String describe() {
+        int all = script.steps().size();
+        int left = script.selectedSteps().size();
+        return trace + left + " of " + all + " steps: scripts/simulate.sh --judge --seed " + script.seed()
+                + (left == all
+                        ? ""
+                        : " --steps "
+                                + script.selectedSteps().stream()
+                                        .map(step -> String.valueOf(step.number()))
+                                        .collect(Collectors.joining(",")))
+                + "\n";
+    }
+}
