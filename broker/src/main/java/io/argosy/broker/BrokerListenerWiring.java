@@ -334,6 +334,7 @@ final class BrokerListenerWiring {
             throw ServerStartException.cannotListen("client", config.listen().client(), e);
         }
         lifecycle.onStop("client listener", () -> {
+            leader.gate().throttle().stop();
             clientServer.closeListener();
             clientServer.awaitDrained(DRAIN_TIMEOUT);
         });

@@ -108,6 +108,10 @@ public final class ReserveGate implements WriteGate {
         return full.isPresent() ? full.map(WriteBlockedTopic::reason) : logSpace.closed(topic);
     }
 
+    public SendThrottle throttle() {
+        return throttle;
+    }
+
     @Override
     public void respond(int topicId, int sizeBytes, Runnable response) {
         throttle.respond(topicId, sizeBytes, response);

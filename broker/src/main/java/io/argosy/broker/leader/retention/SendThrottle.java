@@ -3,6 +3,7 @@ package io.argosy.broker.leader.retention;
 import io.argosy.broker.leader.core.MonotonicScheduler;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,7 +16,7 @@ import java.util.function.Supplier;
  * the remaining space per second. Beyond that rate their responses are delayed, which slows every producer that limits
  * its sends in flight. A topic's delay is proportional to its traffic, so quiet topics are barely affected. Thread-safe.
  */
-final class SendThrottle {
+public final class SendThrottle {
 
     private static final int SECONDS_TO_FILL = 4;
     private static final long BYTES_PER_SECOND_MIN = 4 << 20;
@@ -38,6 +39,9 @@ final class SendThrottle {
     /** The time at which the sends so far would be complete at the allowed rate. */
     private long completeAtNanos;
 
+    private volatile boolean stopped;
+    private long delayedCount;
+
     /** @param bytesLeft see {@link LogSpaceGate#bytesLeftDuringTrim} */
     SendThrottle(Supplier<OptionalLong> bytesLeft, MonotonicScheduler timers) {
         this.bytesLeft = bytesLeft;
@@ -57,12 +61,29 @@ final class SendThrottle {
         synchronized (this) {
             responses = delayedResponses.computeIfAbsent(topicId, id -> new ConcurrentLinkedQueue<>());
             responses.add(response);
+            delayedCount++;
         }
-        timers.schedule(Math.max(0, delayNanos), () -> runOldest(topicId, responses));
+        timers.schedule(stopped ? 0 : Math.max(0, delayNanos), () -> runOldest(topicId, responses));
+    }
+
+    /** Ends all current and future delays, so that a shutdown does not cut off the responses to stored sends. */
+    public void stop() {
+        stopped = true;
+        timers.schedule(
+                0,
+                () -> delayedResponses.forEach((topicId, responses) -> {
+                    while (!responses.isEmpty()) {
+                        runOldest(topicId, responses);
+                    }
+                }));
+    }
+
+    public synchronized long delayedCount() {
+        return delayedCount;
     }
 
     private void runOldest(int topicId, Queue<Runnable> responses) {
-        responses.remove().run();
+        Optional.ofNullable(responses.poll()).ifPresent(Runnable::run);
         synchronized (this) {
             if (responses.isEmpty()) {
                 delayedResponses.remove(topicId, responses);

@@ -54,6 +54,19 @@ class SendThrottleTest {
     }
 
     @Test
+    void shutdownReleasesEachDelayedResponseOnce() {
+        produce(6, 2);
+        assertThat(throttle.delayedCount()).isGreaterThan(16);
+
+        throttle.stop();
+        timers.advance(Duration.ofMillis(1));
+        assertThat(inFlight).isZero();
+
+        timers.advance(Duration.ofSeconds(1));
+        assertThat(inFlight).isZero();
+    }
+
+    @Test
     void moderateRateIsNotDelayed() {
         produce(5, 50);
 
