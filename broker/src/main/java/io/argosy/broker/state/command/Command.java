@@ -109,6 +109,8 @@ public interface Command {
         /** Records that a salvage could not read log entries from a damaged backup. */
         LOST(36);
 
+        private static final Kind[] VALUES = values();
+
         private final byte code;
 
         Kind(int code) {
@@ -121,7 +123,7 @@ public interface Command {
 
         /** @throws IllegalArgumentException if no kind has this code */
         public static Kind ofCode(byte code) {
-            for (Kind kind : values()) {
+            for (Kind kind : VALUES) {
                 if (kind.code == code) {
                     return kind;
                 }

@@ -1,5 +1,8 @@
 package io.argosy.broker.state.queue;
 
+import static io.argosy.broker.state.queue.TopicOffsets.BLOCK_QUEUES;
+import static io.argosy.broker.state.queue.TopicOffsets.UNKNOWN;
+
 import io.argosy.broker.state.command.Command;
 import io.argosy.broker.state.command.ReleaseSavedMessages;
 import io.argosy.broker.state.command.SaveMessages;
@@ -24,9 +27,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicLongArray;
-import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongBinaryOperator;
@@ -49,13 +49,9 @@ import org.jspecify.annotations.Nullable;
 public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     private static final byte[] TRIM_KEY = "trim".getBytes(StandardCharsets.US_ASCII);
-    private static final long UNKNOWN = -1;
 
     /** The number of index rows that are scanned for a queue's new minimum offset before a binary search is cheaper. */
     private static final int SCANNED_ROWS_MAX = 32;
-
-    /** The number of neighboring queues whose new minimum offsets are read with one scan. */
-    private static final int BLOCK_QUEUES = 64;
 
     private final StateStore store;
     private final TopicTable topics;
@@ -66,12 +62,13 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     private volatile TrimPoint trim;
     private volatile ExpiryFloors expiryFloors;
     private final QueueIndexWriteBuffer.Limits bufferLimits;
-    private volatile QueueIndexWriteBuffer buffer;
+    private volatile QueueIndexReader reader;
     private final LongAdder appendedCount = new LongAdder();
     private final TopicLogBytes logBytes;
 
     // Only the applier thread uses the following fields.
     private final StoreWriteBuffer pendingWrites = new StoreWriteBuffer(Family.QUEUE_INDEX);
+    private QueueIndexWriteBuffer buffer;
     private boolean trimChanged;
     private LongBinaryOperator trimLimiter = (trimmedIndex, wantedIndex) -> wantedIndex;
     private TrimListener trimListener = (previousIndex, upToIndex, entryTimeMillis) -> {};
@@ -106,6 +103,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         this.saved = new SavedMessageTable(store);
         this.bufferLimits = bufferLimits;
         this.buffer = loadWriteBuffer(store, topics, bufferLimits, pendingWrites);
+        this.reader = new QueueIndexReader(store, buffer);
         this.trim = loadTrimPoint(store, 1);
         this.appliedTrim = trim;
         this.logBytes = new TopicLogBytes(store);
@@ -194,8 +192,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * snapshot is installed, so only differences are meaningful. Does not block.
      */
     public long appendedBytes(int topicId) {
-        TopicOffsets slots = offsets(topicId, 0);
-        return slots == null ? 0 : slots.appendedBytes.get();
+        TopicOffsets cache = offsets(topicId, 0);
+        return cache == null ? 0 : cache.appendedBytes.get();
     }
 
     /** Returns the topic's part of the untrimmed log in bytes; see {@link TopicLogBytes}. Does not block. */
@@ -208,33 +206,33 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * {@link ConsecutiveMessageRange#bytesBefore} to get the size of the messages from there on.
      */
     public long endBytes(int topicId, int queueId) {
-        TopicOffsets slots = offsets(topicId, queueId);
-        if (slots == null) {
+        TopicOffsets cache = offsets(topicId, queueId);
+        if (cache == null) {
             return 0;
         }
-        loadEndOffset(slots, topicId, queueId);
-        return slots.visibleBytes.get(queueId);
+        loadEndOffset(cache, topicId, queueId);
+        return cache.visibleBytes.get(queueId);
     }
 
     @Override
     public long minOffset(int topicId, int queueId) {
-        TopicOffsets slots = offsets(topicId, queueId);
+        TopicOffsets cache = offsets(topicId, queueId);
         TrimPoint point = trim;
-        if (slots == null || point.generation == 0) {
+        if (cache == null || point.generation == 0) {
             return 0;
         }
-        if (slots.floorGeneration.get(queueId) == point.generation) {
-            return slots.minOffsets.get(queueId);
+        if (cache.minOffsetGeneration.get(queueId) == point.generation) {
+            return cache.minOffsets.get(queueId);
         }
         long max = maxOffset(topicId, queueId);
-        Optional<MessagePosition> first = firstRetained(topicId, queueId, slots.minOffsets.get(queueId), max, point);
-        first.ifPresent(position -> slots.firstMessages.set(queueId, position));
+        Optional<MessagePosition> first = firstRetained(topicId, queueId, cache.minOffsets.get(queueId), max, point);
+        first.ifPresent(position -> cache.firstMessages.set(queueId, position));
         long found = first.map(MessagePosition::offset).orElse(max);
         // Two threads may cache the queue's minimum offset concurrently, before and after retention has deleted more
         // messages. Both results are lower bounds of the true minimum, so keep the higher one.
-        slots.minOffsets.accumulateAndGet(queueId, found, Math::max);
-        slots.floorGeneration.accumulateAndGet(queueId, point.generation, Math::max);
-        return slots.minOffsets.get(queueId);
+        cache.minOffsets.accumulateAndGet(queueId, found, Math::max);
+        cache.minOffsetGeneration.accumulateAndGet(queueId, point.generation, Math::max);
+        return cache.minOffsets.get(queueId);
     }
 
     /**
@@ -256,25 +254,25 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     @Override
     public long maxOffset(int topicId, int queueId) {
-        TopicOffsets slots = offsets(topicId, queueId);
-        if (slots == null) {
+        TopicOffsets cache = offsets(topicId, queueId);
+        if (cache == null) {
             return 0;
         }
-        loadEndOffset(slots, topicId, queueId);
-        return slots.visibleEnds.get(queueId);
+        loadEndOffset(cache, topicId, queueId);
+        return cache.visibleEnds.get(queueId);
     }
 
     /** Reads the queue's end offset and end bytes from the store, unless they are cached. */
-    private void loadEndOffset(TopicOffsets slots, int topicId, int queueId) {
-        if (slots.visibleEnds.get(queueId) != UNKNOWN) {
+    private void loadEndOffset(TopicOffsets cache, int topicId, int queueId) {
+        if (cache.visibleEnds.get(queueId) != UNKNOWN) {
             return;
         }
-        Optional<ConsecutiveMessageRange> last = lastRangeBelow(topicId, queueId, Long.MAX_VALUE);
+        Optional<ConsecutiveMessageRange> last = reader.lastRangeBelow(topicId, queueId, Long.MAX_VALUE);
         // Cache the values, unless the applier thread has set newer ones in the meantime. The bytes come first, because
         // a known offset tells other threads that both are known.
-        slots.visibleBytes.compareAndSet(
+        cache.visibleBytes.compareAndSet(
                 queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endBytes).orElse(0L));
-        slots.visibleEnds.compareAndSet(
+        cache.visibleEnds.compareAndSet(
                 queueId, UNKNOWN, last.map(ConsecutiveMessageRange::endOffset).orElse(0L));
     }
 
@@ -287,10 +285,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     /**
-     * Locates messages as {@link #locate(int, int, long, int)} does, but returns at most {@code runsMax} message
+     * Locates messages as {@link #locate(int, int, long, int)} does, but returns at most {@code rangesMax} message
      * ranges.
      */
-    public List<ConsecutiveMessageRange> locate(int topicId, int queueId, long offset, int messagesMax, int runsMax) {
+    public List<ConsecutiveMessageRange> locate(int topicId, int queueId, long offset, int messagesMax, int rangesMax) {
         long from = Math.max(offset, minOffset(topicId, queueId));
         long to = Math.min(maxOffset(topicId, queueId), from + messagesMax);
         List<ConsecutiveMessageRange> ranges = new ArrayList<>();
@@ -301,7 +299,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             for (ConsecutiveMessageRange range : row.ranges()) {
                 if (range.endOffset() > from && range.baseOffset() < to) {
                     ranges.add(range.subRange(from, to));
-                    if (range.endOffset() >= to || ranges.size() >= runsMax) {
+                    if (range.endOffset() >= to || ranges.size() >= rangesMax) {
                         return false;
                     }
                 }
@@ -309,9 +307,9 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
             return true;
         };
         // Index rows may be missing, because retention or a topic deletion can remove them concurrently.
-        Optional<QueueIndexRow> first = lastRowBelow(topicId, queueId, from + 1);
+        Optional<QueueIndexRow> first = reader.lastRowBelow(topicId, queueId, from + 1);
         if (first.isEmpty() || collect.test(first.get())) {
-            scanRows(topicId, queueId, from + 1, to, collect);
+            reader.scanRows(topicId, queueId, from + 1, to, collect);
         }
         return ranges;
     }
@@ -322,7 +320,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     public long offsetAt(int topicId, int queueId, long timestampMillis) {
         long low = minOffset(topicId, queueId);
         long high = maxOffset(topicId, queueId);
-        return search(topicId, queueId, low, high, range -> range.timestampMillis() >= timestampMillis);
+        return reader.search(topicId, queueId, low, high, range -> range.timestampMillis() >= timestampMillis);
     }
 
     /** Returns the store time of the first retained message at or after the offset; empty if there is none. */
@@ -337,22 +335,11 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         long from = Math.max(offset, minOffset(topicId, queueId));
         return cachedFirstMessage(topicId, queueId)
                 .filter(first -> first.offset() == from)
-                .or(() -> readPosition(topicId, queueId, from, maxOffset(topicId, queueId)));
+                .or(() -> reader.readPosition(topicId, queueId, from, maxOffset(topicId, queueId)));
     }
 
     private Optional<MessagePosition> cachedFirstMessage(int topicId, int queueId) {
-        return Optional.ofNullable(offsets(topicId, queueId)).map(slots -> slots.firstMessages.get(queueId));
-    }
-
-    /** Reads the first message in [from, to) whose index row still exists. */
-    private Optional<MessagePosition> readPosition(int topicId, int queueId, long from, long to) {
-        if (from >= to) {
-            return Optional.empty();
-        }
-        return lastRowBelow(topicId, queueId, from + 1)
-                .flatMap(row -> row.firstMatching(from, to, range -> true))
-                .or(() -> firstRowFrom(topicId, queueId, from)
-                        .flatMap(row -> row.firstMatching(from, to, range -> true)));
+        return Optional.ofNullable(offsets(topicId, queueId)).map(cache -> cache.firstMessages.get(queueId));
     }
 
     /** Returns the store time of the queue's newest message; empty if the queue is empty. */
@@ -367,17 +354,18 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      */
     public OptionalLong offsetOf(int topicId, int queueId, long logIndex, int ordinal) {
         long end = maxOffset(topicId, queueId);
-        long from = search(topicId, queueId, minOffset(topicId, queueId), end, range -> range.logIndex() >= logIndex);
+        long from = reader.search(
+                topicId, queueId, minOffset(topicId, queueId), end, range -> range.logIndex() >= logIndex);
         while (from < end) {
-            Optional<ConsecutiveMessageRange> run = runAtOrAfter(topicId, queueId, from);
-            if (run.isEmpty() || run.get().logIndex() != logIndex) {
+            Optional<ConsecutiveMessageRange> located = reader.rangeAtOrAfter(topicId, queueId, from);
+            if (located.isEmpty() || located.get().logIndex() != logIndex) {
                 return OptionalLong.empty();
             }
-            int place = ordinal - run.get().firstOrdinal();
-            if (place >= 0 && place < run.get().count()) {
-                return OptionalLong.of(run.get().baseOffset() + place);
+            int place = ordinal - located.get().firstOrdinal();
+            if (place >= 0 && place < located.get().count()) {
+                return OptionalLong.of(located.get().baseOffset() + place);
             }
-            from = run.get().endOffset();
+            from = located.get().endOffset();
         }
         return OptionalLong.empty();
     }
@@ -390,12 +378,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         long high = maxOffset(topicId, queueId);
         // Fast path: a client that tails a topic polls all of its queues, and most have no new messages.
         if (low == high
-                || lastRangeBelow(topicId, queueId, high)
+                || reader.lastRangeBelow(topicId, queueId, high)
                         .filter(range -> range.logIndex() < logIndex)
                         .isPresent()) {
             return high;
         }
-        return search(topicId, queueId, low, high, range -> range.logIndex() >= logIndex);
+        return reader.search(topicId, queueId, low, high, range -> range.logIndex() >= logIndex);
     }
 
     /**
@@ -404,7 +392,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      */
     public Optional<ConsecutiveMessageRange> rangeBefore(int topicId, int queueId, long offset) {
         long first = minOffset(topicId, queueId);
-        return lastRangeBelow(topicId, queueId, offset)
+        return reader.lastRangeBelow(topicId, queueId, offset)
                 .filter(range -> range.endOffset() > first && offset > first)
                 .map(range -> range.subRange(first, offset));
     }
@@ -419,7 +407,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the whole message range that contains the offset, even if part of it is deleted. */
     public Optional<ConsecutiveMessageRange> rangeAt(int topicId, int queueId, long offset) {
-        return findRange(topicId, queueId, offset);
+        return reader.findRange(topicId, queueId, offset);
     }
 
     /** Returns the log index up to which entries are deleted on all replicas; 0 before the first trim. */
@@ -430,62 +418,6 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     /** Returns a counter that changes whenever retention may have deleted messages; 0 if retention has never run. */
     public long trimCount() {
         return trim.generation;
-    }
-
-    private Optional<ConsecutiveMessageRange> findRange(int topicId, int queueId, long offset) {
-        return lastRangeBelow(topicId, queueId, offset + 1).filter(range -> range.endOffset() > offset);
-    }
-
-    private Optional<ConsecutiveMessageRange> runAtOrAfter(int topicId, int queueId, long offset) {
-        return findRange(topicId, queueId, offset)
-                .or(() -> firstRowFrom(topicId, queueId, offset)
-                        .map(row -> row.ranges().get(0)));
-    }
-
-    private Optional<ConsecutiveMessageRange> lastRangeBelow(int topicId, int queueId, long offset) {
-        return lastRowBelow(topicId, queueId, offset).map(row -> row.lastRangeBelow(offset));
-    }
-
-    /** Returns the first index row that starts at or after the offset. */
-    private Optional<QueueIndexRow> firstRowFrom(int topicId, int queueId, long offset) {
-        List<QueueIndexRow> found = new ArrayList<>(1);
-        scanRows(topicId, queueId, offset, Long.MAX_VALUE, row -> {
-            found.add(row);
-            return false;
-        });
-        return found.stream().findFirst();
-    }
-
-    /** Returns the last index row that starts below the offset. */
-    private Optional<QueueIndexRow> lastRowBelow(int topicId, int queueId, long offset) {
-        Optional<QueueIndexRow> open = buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() < offset);
-        if (open.isPresent()) {
-            return open;
-        }
-        List<QueueIndexRow> found = new ArrayList<>(1);
-        store.scanBackwards(
-                Family.QUEUE_INDEX, key(topicId, queueId, 0), key(topicId, queueId, offset), (key, value) -> {
-                    found.add(QueueIndexRow.of(key, value));
-                    return false;
-                });
-        return found.stream().findFirst();
-    }
-
-    /** Visits the rows that start in [from, to), until the visitor returns false. */
-    private void scanRows(int topicId, int queueId, long from, long to, Predicate<QueueIndexRow> visitor) {
-        // The queue's newest index row may still be buffered in memory. Read that buffer before scanning the store, or
-        // a row that is concurrently moved from the buffer to the store could be missed.
-        Optional<QueueIndexRow> open =
-                buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() >= from && row.baseOffset() < to);
-        long storedTo = open.map(QueueIndexRow::baseOffset).orElse(to);
-        boolean[] wantsMore = {true};
-        store.scan(Family.QUEUE_INDEX, key(topicId, queueId, from), key(topicId, queueId, storedTo), (key, value) -> {
-            wantsMore[0] = visitor.test(QueueIndexRow.of(key, value));
-            return wantsMore[0];
-        });
-        if (wantsMore[0] && open.isPresent()) {
-            var unused = visitor.test(open.get());
-        }
     }
 
     /**
@@ -503,30 +435,32 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         if (previous.isPresent() && previous.get().offset() == floor && boundary.retains(previous.get())) {
             return previous;
         }
-        TopicOffsets slots = offsets(topicId, queueId);
+        TopicOffsets cache = offsets(topicId, queueId);
         int block = queueId / BLOCK_QUEUES;
-        if (slots != null
-                && slots.blockGeneration.getAndAccumulate(block, point.generation, Math::max) < point.generation) {
-            cacheFirstMessages(slots, topicId, block * BLOCK_QUEUES, point);
-            return firstRetained(topicId, queueId, slots.minOffsets.get(queueId), max, point);
+        if (cache != null
+                && cache.blockGeneration.getAndAccumulate(block, point.generation, Math::max) < point.generation) {
+            cacheFirstMessages(cache, topicId, block * BLOCK_QUEUES, point);
+            return firstRetained(topicId, queueId, cache.minOffsets.get(queueId), max, point);
         }
         List<MessagePosition> found = new ArrayList<>(1);
         int[] rowsLeft = {SCANNED_ROWS_MAX};
-        scanRows(topicId, queueId, previous.map(MessagePosition::rowOffset).orElse(0L), max, row -> {
-            row.firstMatching(floor, max, boundary::retains).ifPresent(found::add);
-            return found.isEmpty() && --rowsLeft[0] > 0;
-        });
+        reader.scanRows(
+                topicId, queueId, previous.map(MessagePosition::rowOffset).orElse(0L), max, row -> {
+                    row.firstMatching(floor, max, boundary::retains).ifPresent(found::add);
+                    return found.isEmpty() && --rowsLeft[0] > 0;
+                });
         return rowsLeft[0] > 0
                 ? found.stream().findFirst()
-                : readPosition(topicId, queueId, search(topicId, queueId, floor, max, boundary::retains), max);
+                : reader.readPosition(
+                        topicId, queueId, reader.search(topicId, queueId, floor, max, boundary::retains), max);
     }
 
     /**
      * Caches the first retained messages of a block of queues. A seek costs about as much as reading
      * {@link #SCANNED_ROWS_MAX} rows, so the scan ends at the first queue that has more.
      */
-    private void cacheFirstMessages(TopicOffsets slots, int topicId, int firstQueueId, TrimPoint point) {
-        int endQueueId = Math.min(firstQueueId + BLOCK_QUEUES, slots.minOffsets.length());
+    private void cacheFirstMessages(TopicOffsets cache, int topicId, int firstQueueId, TrimPoint point) {
+        int endQueueId = Math.min(firstQueueId + BLOCK_QUEUES, cache.minOffsets.length());
         Map<Integer, List<QueueIndexRow>> rowsByQueue = new HashMap<>();
         store.scan(Family.QUEUE_INDEX, key(topicId, firstQueueId, 0), key(topicId, endQueueId, 0), (key, value) -> {
             List<QueueIndexRow> rows =
@@ -536,7 +470,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         });
         rowsByQueue.forEach((queueId, rows) -> {
             RetentionBoundary boundary = boundary(topicId, queueId, point);
-            long floor = slots.minOffsets.get(queueId);
+            long floor = cache.minOffsets.get(queueId);
             long max = maxOffset(topicId, queueId);
             Optional<MessagePosition> first = Optional.empty();
             for (int i = 0; floor < max && first.isEmpty() && i < rows.size(); i++) {
@@ -545,35 +479,10 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
                 }
             }
             first.ifPresent(position -> {
-                slots.firstMessages.set(queueId, position);
-                slots.minOffsets.accumulateAndGet(queueId, position.offset(), Math::max);
+                cache.firstMessages.set(queueId, position);
+                cache.minOffsets.accumulateAndGet(queueId, position.offset(), Math::max);
             });
         });
-    }
-
-    /**
-     * Binary-searches for the first offset in [low, high) whose message range satisfies the monotonic predicate, and
-     * returns {@code high} if there is none. Offsets whose index rows retention has concurrently deleted are skipped.
-     */
-    private long search(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
-        long from = low;
-        long to = high;
-        while (from < to) {
-            long middle = from + (to - from) / 2;
-            Optional<ConsecutiveMessageRange> run = runAtOrAfter(topicId, queueId, middle);
-            if (run.isEmpty() || run.get().baseOffset() >= to || passes.test(run.get())) {
-                to = run.isPresent() && run.get().baseOffset() < middle
-                        ? Math.max(from, run.get().baseOffset())
-                        : middle;
-            } else {
-                from = run.get().endOffset();
-            }
-        }
-        long found = from;
-        return runAtOrAfter(topicId, queueId, found)
-                .map(range -> Math.max(found, range.baseOffset()))
-                .filter(offset -> offset < high)
-                .orElse(high);
     }
 
     /**
@@ -670,23 +579,23 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private long assignOffsets(TopicView topic, int queueId, int count) {
-        TopicOffsets slots = offsetsOf(topic);
+        TopicOffsets cache = offsetsOf(topic);
         long base = nextOffset(topic, queueId);
-        if (!slots.dirty[queueId]) {
-            slots.dirty[queueId] = true;
+        if (!cache.dirty[queueId]) {
+            cache.dirty[queueId] = true;
             markDirty(topic.topicId(), queueId);
         }
-        slots.nextOffsets[queueId] = Math.addExact(base, count);
+        cache.nextOffsets[queueId] = Math.addExact(base, count);
         appendedCount.add(count);
         return base;
     }
 
     /** Counts a range that has just got its offsets, and returns the total size of the queue's earlier ranges. */
     private long addBytes(TopicView topic, int queueId, long logIndex, int sizeBytes) {
-        TopicOffsets slots = offsetsOf(topic);
-        long before = slots.nextBytes[queueId];
-        slots.nextBytes[queueId] = before + sizeBytes;
-        slots.appendedBytes.setRelease(slots.appendedBytes.getPlain() + sizeBytes);
+        TopicOffsets cache = offsetsOf(topic);
+        long before = cache.nextBytes[queueId];
+        cache.nextBytes[queueId] = before + sizeBytes;
+        cache.appendedBytes.setRelease(cache.appendedBytes.getPlain() + sizeBytes);
         logBytes.add(topic.topicId(), logIndex, sizeBytes);
         return before;
     }
@@ -702,12 +611,12 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     /** Returns the offset that the next message appended to the queue will get. */
     public long nextOffset(TopicView topic, int queueId) {
-        TopicOffsets slots = offsetsOf(topic);
-        if (slots.nextOffsets[queueId] == UNKNOWN) {
-            slots.nextOffsets[queueId] = maxOffset(topic.topicId(), queueId);
-            slots.nextBytes[queueId] = endBytes(topic.topicId(), queueId);
+        TopicOffsets cache = offsetsOf(topic);
+        if (cache.nextOffsets[queueId] == UNKNOWN) {
+            cache.nextOffsets[queueId] = maxOffset(topic.topicId(), queueId);
+            cache.nextBytes[queueId] = endBytes(topic.topicId(), queueId);
         }
-        return slots.nextOffsets[queueId];
+        return cache.nextOffsets[queueId];
     }
 
     @Override
@@ -720,6 +629,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         saved.reload();
         expiryFloors = new ExpiryFloors(source);
         buffer = loadWriteBuffer(source, topics, bufferLimits, pendingWrites);
+        reader = new QueueIndexReader(store, buffer);
         TrimPoint stored = loadTrimPoint(source, trim.generation + 1);
         synchronized (this) {
             byTopicId = new @Nullable TopicOffsets[16];
@@ -806,7 +716,7 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         }
         logBytes.writeTo(batch);
         expiryFloors.writeTo(batch);
-        cleaner.run(store, batch);
+        cleaner.run(store, batch, dirtyCount / 2);
     }
 
     @Override
@@ -816,14 +726,14 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
         for (int i = 0; i < dirtyCount; i += 2) {
             int topicId = dirtyQueues[i];
             int queueId = dirtyQueues[i + 1];
-            TopicOffsets slots = byTopicId[topicId];
-            if (slots == null) {
+            TopicOffsets cache = byTopicId[topicId];
+            if (cache == null) {
                 continue; // A later log entry in the batch being applied has deleted this topic.
             }
-            slots.dirty[queueId] = false;
-            long end = slots.nextOffsets[queueId];
-            slots.visibleBytes.setRelease(queueId, slots.nextBytes[queueId]);
-            slots.visibleEnds.set(queueId, end);
+            cache.dirty[queueId] = false;
+            long end = cache.nextOffsets[queueId];
+            cache.visibleBytes.setRelease(queueId, cache.nextBytes[queueId]);
+            cache.visibleEnds.set(queueId, end);
             for (QueueAppendListener listener : listeners) {
                 listener.onAppended(topicId, queueId, end);
             }
@@ -850,89 +760,6 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
 
     // The following code maintains the in-memory cache of each queue's first and end offsets.
 
-    /** The cached offsets of all queues of one topic, indexed by queue id. */
-    private static final class TopicOffsets {
-
-        /**
-         * For each queue, the offset after the last message that readers can see; {@link #UNKNOWN} until it is first
-         * needed.
-         */
-        final AtomicLongArray visibleEnds;
-
-        /** For each queue, the total size of the messages below {@link #publishChanges}; known whenever that offset is. */
-        final AtomicLongArray visibleBytes;
-
-        final AtomicLong appendedBytes = new AtomicLong();
-
-        /**
-         * For each queue, the cached minimum offset. If retention has deleted messages since the value was computed, it
-         * is only a lower bound; {@code floorGeneration} detects that case.
-         */
-        final AtomicLongArray minOffsets;
-
-        final AtomicLongArray floorGeneration;
-
-        /** For each block of {@link #BLOCK_QUEUES} queues, the generation of the last trim after which it was scanned. */
-        final AtomicLongArray blockGeneration;
-
-        /** For each queue, a message that is or was the first retained one; null if none is known. */
-        final AtomicReferenceArray<@Nullable MessagePosition> firstMessages;
-
-        /**
-         * The offset after the last applied message, including messages that readers cannot see yet; applier thread
-         * only. Invariant: {@code next >= visible}.
-         */
-        final long[] nextOffsets;
-
-        /** For each queue, the total size of the messages below {@link #nextOffsets}; valid whenever that offset is known. */
-        final long[] nextBytes;
-
-        /** For each queue, whether the batch of log entries that is being applied has appended to it. */
-        final boolean[] dirty;
-
-        /**
-         * Creates the offset cache for a topic with the given number of queues.
-         *
-         * @param end 0 if every queue is empty, or {@link #UNKNOWN} to load each end from the store on
-         *     first use
-         */
-        TopicOffsets(int queueCount, long end) {
-            visibleEnds = new AtomicLongArray(queueCount);
-            minOffsets = new AtomicLongArray(queueCount);
-            floorGeneration = new AtomicLongArray(queueCount);
-            blockGeneration = new AtomicLongArray(queueCount / BLOCK_QUEUES + 1);
-            firstMessages = new AtomicReferenceArray<>(queueCount);
-            visibleBytes = new AtomicLongArray(queueCount);
-            nextOffsets = new long[queueCount];
-            nextBytes = new long[queueCount];
-            dirty = new boolean[queueCount];
-            Arrays.fill(nextOffsets, end);
-            for (int i = 0; i < queueCount; i++) {
-                visibleEnds.set(i, end);
-                visibleBytes.set(i, end);
-            }
-        }
-
-        /**
-         * Returns a copy of these cached offsets with room for more queues. Applier thread only. Concurrent updates by
-         * other threads may be lost, which is harmless because those values can be reloaded from the store.
-         */
-        TopicOffsets resizedCopy(int queueCount) {
-            TopicOffsets more = new TopicOffsets(queueCount, UNKNOWN);
-            for (int i = 0; i < nextOffsets.length; i++) {
-                more.visibleEnds.set(i, visibleEnds.get(i));
-                more.visibleBytes.set(i, visibleBytes.get(i));
-                more.nextBytes[i] = nextBytes[i];
-                more.minOffsets.set(i, minOffsets.get(i));
-                more.floorGeneration.set(i, floorGeneration.get(i));
-                more.nextOffsets[i] = nextOffsets[i];
-                more.dirty[i] = dirty[i];
-            }
-            more.appendedBytes.set(appendedBytes.get());
-            return more;
-        }
-    }
-
     /** Returns the cached offsets of the queue's topic, or null if the queue does not exist. */
     private @Nullable TopicOffsets offsets(int topicId, int queueId) {
         Optional<TopicView> topic = topics.topicOrDeleted(topicId);
@@ -943,8 +770,8 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
     }
 
     private TopicOffsets offsetsOf(TopicView topic) {
-        @Nullable TopicOffsets[] slots = byTopicId;
-        TopicOffsets known = topic.topicId() < slots.length ? slots[topic.topicId()] : null;
+        @Nullable TopicOffsets[] cache = byTopicId;
+        TopicOffsets known = topic.topicId() < cache.length ? cache[topic.topicId()] : null;
         return known == null ? newOffsets(topic) : known;
     }
 
@@ -953,19 +780,19 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * has not touched since startup.
      */
     private synchronized TopicOffsets newOffsets(TopicView topic) {
-        @Nullable TopicOffsets[] slots = byTopicId;
-        if (topic.topicId() >= slots.length) {
-            slots = Arrays.copyOf(slots, Math.max(topic.topicId() + 1, slots.length * 2));
+        @Nullable TopicOffsets[] cache = byTopicId;
+        if (topic.topicId() >= cache.length) {
+            cache = Arrays.copyOf(cache, Math.max(topic.topicId() + 1, cache.length * 2));
         }
-        TopicOffsets known = slots[topic.topicId()];
+        TopicOffsets known = cache[topic.topicId()];
         if (known == null) {
             // The queues of a new topic are empty, so do not look up their end offsets in the store. That lookup could
             // be slow: it would scan all RocksDB tombstones of a deleted topic whose keys sort just before the new
             // topic's.
             known = new TopicOffsets(topic.queueCount(), topics.isNew(topic) ? 0 : UNKNOWN);
-            slots[topic.topicId()] = known;
+            cache[topic.topicId()] = known;
         }
-        byTopicId = slots;
+        byTopicId = cache;
         return known;
     }
 
@@ -974,20 +801,20 @@ public final class QueueIndex implements CommandApplier, QueueOffsetRanges {
      * holds only values that are also in the store.
      */
     private synchronized void onQueuesAdded(TopicView topic) {
-        @Nullable TopicOffsets[] slots = byTopicId;
-        TopicOffsets known = topic.topicId() < slots.length ? slots[topic.topicId()] : null;
+        @Nullable TopicOffsets[] cache = byTopicId;
+        TopicOffsets known = topic.topicId() < cache.length ? cache[topic.topicId()] : null;
         if (known == null) {
             newOffsets(topic);
         } else {
-            slots[topic.topicId()] = known.resizedCopy(topic.queueCount());
-            byTopicId = slots;
+            cache[topic.topicId()] = known.resizedCopy(topic.queueCount());
+            byTopicId = cache;
         }
     }
 
     private synchronized void dropOffsets(int topicId) {
-        @Nullable TopicOffsets[] slots = byTopicId;
-        if (topicId < slots.length) {
-            slots[topicId] = null;
+        @Nullable TopicOffsets[] cache = byTopicId;
+        if (topicId < cache.length) {
+            cache[topicId] = null;
         }
     }
 

@@ -19,6 +19,9 @@ final class QueueIndexCleaner {
 
     private static final int VISITS_PER_BATCH = 8;
     private static final int KEYS_PER_VISIT = 128;
+
+    /** Batches grow and become fewer under load, so a large batch gets additional visits. */
+    private static final int APPENDS_PER_VISIT = 32;
     /**
      * The maximum number of a queue's keys that are deleted one by one; more are deleted with one RocksDB range
      * deletion. Many single tombstones slow down scans. Range tombstones are costly too, because RocksDB re-sorts all
@@ -70,14 +73,16 @@ final class QueueIndexCleaner {
      * cleanup pass over all queues is in progress.
      *
      * @param store the store to scan, to which the write batch has not been written yet
+     * @param appendedQueues the number of queues to which the batch has appended
      */
-    void run(StateStore store, StateStore.Batch batch) {
-        for (int looksLeft = VISITS_PER_BATCH; looksLeft > 0 && position.isPresent(); ) {
-            Scan scan = new Scan(looksLeft);
+    void run(StateStore store, StateStore.Batch batch, int appendedQueues) {
+        for (int visitsLeft = VISITS_PER_BATCH + appendedQueues / APPENDS_PER_VISIT;
+                visitsLeft > 0 && position.isPresent(); ) {
+            Scan scan = new Scan(visitsLeft);
             store.scan(Family.QUEUE_INDEX, position.get(), END_KEY, scan);
-            scan.finishedVisits.forEach(look -> look.removeKeys(batch));
+            scan.finishedVisits.forEach(visit -> visit.removeKeys(batch));
             scan.visit.removeKeys(batch);
-            looksLeft = scan.visitsLeft;
+            visitsLeft = scan.visitsLeft;
             position = scan.visit.nextKey.or(() -> anotherPassDue ? Optional.of(FIRST_KEY) : Optional.empty());
             anotherPassDue &= scan.visit.nextKey.isPresent();
         }
@@ -94,8 +99,8 @@ final class QueueIndexCleaner {
         private boolean visitEnded;
         private int skippedKeys;
 
-        Scan(int looks) {
-            this.visitsLeft = looks - 1;
+        Scan(int visits) {
+            this.visitsLeft = visits - 1;
         }
 
         @Override

@@ -22,42 +22,39 @@ record QueueIndexRow(long baseOffset, byte[] value) {
     /** Returns the row's message ranges in offset order; never empty. */
     List<ConsecutiveMessageRange> ranges() {
         List<ConsecutiveMessageRange> ranges = new ArrayList<>();
-        long offset = baseOffset;
-        long bytes = 0;
-        int position = 0;
-        do {
-            int end = position + ConsecutiveMessageRange.encodedBytes(value, position);
-            boolean isOnly = position == 0 && end == value.length;
-            ConsecutiveMessageRange range = ConsecutiveMessageRange.decode(
-                    offset, bytes, isOnly ? value : Arrays.copyOfRange(value, position, end));
-            ranges.add(range);
-            offset = range.endOffset();
-            bytes = range.endBytes();
-            position = end;
-        } while (position < value.length);
+        decodeWhile(ranges::add);
         return ranges;
     }
 
     /** Returns the row's first message in [from, to) whose range passes the test. The interval must not be empty. */
     Optional<MessagePosition> firstMatching(long from, long to, Predicate<ConsecutiveMessageRange> passes) {
-        for (ConsecutiveMessageRange range : ranges()) {
-            if (range.endOffset() > from && range.baseOffset() < to && passes.test(range)) {
-                return Optional.of(MessagePosition.of(this, range.subRange(from, to)));
-            }
-        }
-        return Optional.empty();
+        Predicate<ConsecutiveMessageRange> matches =
+                range -> range.endOffset() > from && range.baseOffset() < to && passes.test(range);
+        return Optional.of(decodeWhile(matches.negate()))
+                .filter(matches)
+                .map(range -> MessagePosition.of(this, range.subRange(from, to)));
     }
 
-    /**
-     * Returns the row's last message range that starts below the given offset. That offset must be greater than the
-     * row's first offset.
-     */
+    /** Returns the last message range that starts below the offset, which must exceed the row's first offset. */
     ConsecutiveMessageRange lastRangeBelow(long offset) {
-        List<ConsecutiveMessageRange> ranges = ranges();
-        int last = ranges.size() - 1;
-        while (ranges.get(last).baseOffset() >= offset) {
-            last--;
+        return decodeWhile(range -> range.endOffset() < offset);
+    }
+
+    /** Visits the ranges in order until the visitor returns false, and returns the last one visited. */
+    private ConsecutiveMessageRange decodeWhile(Predicate<ConsecutiveMessageRange> visitor) {
+        long offset = baseOffset;
+        long bytes = 0;
+        for (int position = 0; ; ) {
+            int end = position + ConsecutiveMessageRange.encodedBytes(value, position);
+            boolean isOnly = position == 0 && end == value.length;
+            ConsecutiveMessageRange range = ConsecutiveMessageRange.decode(
+                    offset, bytes, isOnly ? value : Arrays.copyOfRange(value, position, end));
+            if (!visitor.test(range) || end >= value.length) {
+                return range;
+            }
+            offset = range.endOffset();
+            bytes = range.endBytes();
+            position = end;
         }
-        return ranges.get(last);
     }
 }

@@ -34,9 +34,13 @@ class QueueIndexCleanerTest {
     }
 
     private void runCleaner(int times) {
+        runCleaner(times, 0);
+    }
+
+    private void runCleaner(int times, int appendedQueues) {
         for (int i = 0; i < times; i++) {
             try (StateStore.Batch batch = store.newBatch()) {
-                cleaner.run(store, batch);
+                cleaner.run(store, batch, appendedQueues);
                 store.write(batch, ++appliedIndex);
             }
         }
@@ -55,6 +59,17 @@ class QueueIndexCleanerTest {
             return true;
         });
         return left;
+    }
+
+    @Test
+    void largeBatchCleansMoreQueues() {
+        IntStream.range(0, 100).forEach(queueId -> fillQueue(1, queueId, 2));
+        trimIndex = 1;
+
+        cleaner.schedulePass();
+        runCleaner(1, 3_200);
+
+        assertThat(remainingOffsets().values()).containsOnly(List.of(1L));
     }
 
     @Test

@@ -421,7 +421,7 @@ public final class ProduceStreams implements AutoCloseable {
          */
         boolean isUnresponsive(long now, long timeoutNanos) {
             return (watchedCall.isPresent() && now - waitStartNanos >= timeoutNanos)
-                    || inFlight.values().stream().anyMatch(delivery -> now - delivery.sentNanos >= timeoutNanos);
+                    || inFlight.values().stream().limit(1).anyMatch(oldest -> now - oldest.sentNanos >= timeoutNanos);
         }
 
         /** Abandons the stream, because the server is unresponsive and another replica has become the leader. */

@@ -1,0 +1,106 @@
+package io.argosy.broker.state.queue;
+
+import static io.argosy.broker.state.queue.QueueIndex.key;
+
+import io.argosy.broker.state.store.StateStore;
+import io.argosy.broker.state.store.StateStore.Family;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** Reads the rows of the {@link QueueIndex} from the store and the write buffer, ignoring retention. Thread-safe. */
+record QueueIndexReader(StateStore store, QueueIndexWriteBuffer buffer) {
+
+    Optional<ConsecutiveMessageRange> findRange(int topicId, int queueId, long offset) {
+        return lastRangeBelow(topicId, queueId, offset + 1).filter(range -> range.endOffset() > offset);
+    }
+
+    Optional<ConsecutiveMessageRange> rangeAtOrAfter(int topicId, int queueId, long offset) {
+        return findRange(topicId, queueId, offset)
+                .or(() -> firstRowFrom(topicId, queueId, offset)
+                        .map(row -> row.ranges().get(0)));
+    }
+
+    Optional<ConsecutiveMessageRange> lastRangeBelow(int topicId, int queueId, long offset) {
+        return lastRowBelow(topicId, queueId, offset).map(row -> row.lastRangeBelow(offset));
+    }
+
+    /** Reads the first message in [from, to) whose index row still exists. */
+    Optional<MessagePosition> readPosition(int topicId, int queueId, long from, long to) {
+        if (from >= to) {
+            return Optional.empty();
+        }
+        return lastRowBelow(topicId, queueId, from + 1)
+                .flatMap(row -> row.firstMatching(from, to, range -> true))
+                .or(() -> firstRowFrom(topicId, queueId, from)
+                        .flatMap(row -> row.firstMatching(from, to, range -> true)));
+    }
+
+    /**
+     * Binary-searches for the first offset in [low, high) whose message range satisfies the monotonic predicate, and
+     * returns {@code high} if there is none. Offsets whose index rows retention has concurrently deleted are skipped.
+     */
+    long search(int topicId, int queueId, long low, long high, Predicate<ConsecutiveMessageRange> passes) {
+        long from = low;
+        long to = high;
+        while (from < to) {
+            long middle = from + (to - from) / 2;
+            Optional<ConsecutiveMessageRange> located = rangeAtOrAfter(topicId, queueId, middle);
+            if (located.isEmpty() || located.get().baseOffset() >= to || passes.test(located.get())) {
+                to = located.isPresent() && located.get().baseOffset() < middle
+                        ? Math.max(from, located.get().baseOffset())
+                        : middle;
+            } else {
+                from = located.get().endOffset();
+            }
+        }
+        long found = from;
+        return rangeAtOrAfter(topicId, queueId, found)
+                .map(range -> Math.max(found, range.baseOffset()))
+                .filter(offset -> offset < high)
+                .orElse(high);
+    }
+
+    /** Returns the first index row that starts at or after the offset. */
+    private Optional<QueueIndexRow> firstRowFrom(int topicId, int queueId, long offset) {
+        List<QueueIndexRow> found = new ArrayList<>(1);
+        scanRows(topicId, queueId, offset, Long.MAX_VALUE, row -> {
+            found.add(row);
+            return false;
+        });
+        return found.stream().findFirst();
+    }
+
+    /** Returns the last index row that starts below the offset. */
+    Optional<QueueIndexRow> lastRowBelow(int topicId, int queueId, long offset) {
+        Optional<QueueIndexRow> open = buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() < offset);
+        if (open.isPresent()) {
+            return open;
+        }
+        List<QueueIndexRow> found = new ArrayList<>(1);
+        store.scanBackwards(
+                Family.QUEUE_INDEX, key(topicId, queueId, 0), key(topicId, queueId, offset), (key, value) -> {
+                    found.add(QueueIndexRow.of(key, value));
+                    return false;
+                });
+        return found.stream().findFirst();
+    }
+
+    /** Visits the rows that start in [from, to), until the visitor returns false. */
+    void scanRows(int topicId, int queueId, long from, long to, Predicate<QueueIndexRow> visitor) {
+        // The queue's newest index row may still be buffered in memory. Read that buffer before scanning the store, or
+        // a row that is concurrently moved from the buffer to the store could be missed.
+        Optional<QueueIndexRow> open =
+                buffer.openRow(topicId, queueId).filter(row -> row.baseOffset() >= from && row.baseOffset() < to);
+        long storedTo = open.map(QueueIndexRow::baseOffset).orElse(to);
+        boolean[] wantsMore = {true};
+        store.scan(Family.QUEUE_INDEX, key(topicId, queueId, from), key(topicId, queueId, storedTo), (key, value) -> {
+            wantsMore[0] = visitor.test(QueueIndexRow.of(key, value));
+            return wantsMore[0];
+        });
+        if (wantsMore[0] && open.isPresent()) {
+            var unused = visitor.test(open.get());
+        }
+    }
+}

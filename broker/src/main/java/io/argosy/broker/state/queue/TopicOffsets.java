@@ -1,0 +1,95 @@
+package io.argosy.broker.state.queue;
+
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/** The cached offsets of all queues of one topic, indexed by queue id. */
+final class TopicOffsets {
+
+    static final long UNKNOWN = -1;
+
+    /** The number of neighboring queues whose new minimum offsets are read with one scan. */
+    static final int BLOCK_QUEUES = 64;
+
+    /**
+     * For each queue, the offset after the last message that readers can see; {@link #UNKNOWN} until it is first
+     * needed.
+     */
+    final AtomicLongArray visibleEnds;
+
+    /** For each queue, the total size of the messages below {@link #visibleEnds}; known whenever that offset is. */
+    final AtomicLongArray visibleBytes;
+
+    final AtomicLong appendedBytes = new AtomicLong();
+
+    /**
+     * For each queue, the cached minimum offset. If retention has deleted messages since the value was computed, it
+     * is only a lower bound; {@code minOffsetGeneration} detects that case.
+     */
+    final AtomicLongArray minOffsets;
+
+    final AtomicLongArray minOffsetGeneration;
+
+    /** For each block of {@link #BLOCK_QUEUES} queues, the generation of the last trim after which it was scanned. */
+    final AtomicLongArray blockGeneration;
+
+    /** For each queue, a message that is or was the first retained one; null if none is known. */
+    final AtomicReferenceArray<@Nullable MessagePosition> firstMessages;
+
+    /**
+     * The offset after the last applied message, including messages that readers cannot see yet; applier thread
+     * only. Invariant: {@code nextOffsets >= visibleEnds}.
+     */
+    final long[] nextOffsets;
+
+    /** For each queue, the total size of the messages below {@link #nextOffsets}; valid whenever that offset is known. */
+    final long[] nextBytes;
+
+    /** For each queue, whether the batch of log entries that is being applied has appended to it. */
+    final boolean[] dirty;
+
+    /**
+     * Creates the offset cache for a topic with the given number of queues.
+     *
+     * @param end 0 if every queue is empty, or {@link #UNKNOWN} to load each end from the store on
+     *     first use
+     */
+    TopicOffsets(int queueCount, long end) {
+        visibleEnds = new AtomicLongArray(queueCount);
+        minOffsets = new AtomicLongArray(queueCount);
+        minOffsetGeneration = new AtomicLongArray(queueCount);
+        blockGeneration = new AtomicLongArray(queueCount / BLOCK_QUEUES + 1);
+        firstMessages = new AtomicReferenceArray<>(queueCount);
+        visibleBytes = new AtomicLongArray(queueCount);
+        nextOffsets = new long[queueCount];
+        nextBytes = new long[queueCount];
+        dirty = new boolean[queueCount];
+        Arrays.fill(nextOffsets, end);
+        for (int i = 0; i < queueCount; i++) {
+            visibleEnds.set(i, end);
+            visibleBytes.set(i, end);
+        }
+    }
+
+    /**
+     * Returns a copy of these cached offsets with room for more queues. Applier thread only. Concurrent updates by
+     * other threads may be lost, which is harmless because those values can be reloaded from the store.
+     */
+    TopicOffsets resizedCopy(int queueCount) {
+        TopicOffsets more = new TopicOffsets(queueCount, UNKNOWN);
+        for (int i = 0; i < nextOffsets.length; i++) {
+            more.visibleEnds.set(i, visibleEnds.get(i));
+            more.visibleBytes.set(i, visibleBytes.get(i));
+            more.nextBytes[i] = nextBytes[i];
+            more.minOffsets.set(i, minOffsets.get(i));
+            more.minOffsetGeneration.set(i, minOffsetGeneration.get(i));
+            more.nextOffsets[i] = nextOffsets[i];
+            more.dirty[i] = dirty[i];
+        }
+        more.appendedBytes.set(appendedBytes.get());
+        return more;
+    }
+}
