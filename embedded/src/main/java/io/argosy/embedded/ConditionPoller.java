@@ -22,9 +22,7 @@ final class ConditionPoller {
         await(what, () -> Optional.of(condition.getAsBoolean()).filter(holds -> holds));
     }
 
-    /**
-     * Polls until {@code check} returns no problem description. After a timeout, the exception names the last problem.
-     */
+    /** Polls until {@code check} returns no problem. After a timeout, the exception names the last problem. */
     static void untilNoProblem(Supplier<Optional<String>> check) {
         AtomicReference<String> last = new AtomicReference<>("");
         await(() -> "the cluster to be ready (" + last.get() + ")", () -> {

@@ -50,9 +50,7 @@ public final class DevCluster implements AutoCloseable, Replicas.Owner {
     /** Shorter than in production, so that the backup has nearly everything when the developer stops the cluster. */
     private static final Duration BACKUP_INTERVAL = Duration.ofSeconds(1);
 
-    /**
-     * Whether the cluster is for development or for tests, which determines its log segment size and election timeouts.
-     */
+    /** Determines the cluster's log segment size and election timeouts. */
     private enum Purpose {
         /**
          * Uses smaller log segments than production, because the logs of three replicas share one disk and default-size

@@ -140,9 +140,7 @@ final class DevRestore {
         return failure.map(reason -> reason + ".");
     }
 
-    /**
-     * Waits until all replicas have replayed the backup, or one has failed. Returns the reason for the failure, if any.
-     */
+    /** Waits until all replicas have replayed the backup, or one has failed. Returns the failure, if any. */
     private static Optional<String> awaitReplay(List<RestoringReplica> replicas, Consumer<String> progress) {
         int shownPercent = 0;
         while (true) {

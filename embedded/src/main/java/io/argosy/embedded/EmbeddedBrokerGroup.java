@@ -34,10 +34,7 @@ public final class EmbeddedBrokerGroup extends Replicas {
      */
     private static final Duration CLOCK_ADVANCE_MAX = Duration.ofDays(50 * 365);
 
-    /**
-     * A running replica. {@code killed} is set when the replica is killed on purpose, so that the errors that follow
-     * are not reported as failures.
-     */
+    /** {@code killed} marks a deliberate kill, so that the errors that follow are not reported as failures. */
     private record RunningReplica(Broker broker, AtomicBoolean killed) {}
 
     private final SortedMap<Integer, BrokerConfig> configs = new TreeMap<>();

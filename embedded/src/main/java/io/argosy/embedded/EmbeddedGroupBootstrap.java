@@ -30,10 +30,7 @@ final class EmbeddedGroupBootstrap {
 
     private EmbeddedGroupBootstrap() {}
 
-    /**
-     * Bootstraps the broker group if its replicas have no data yet, or completes a bootstrap that an earlier start left
-     * unfinished.
-     */
+    /** Bootstraps the broker group if its replicas have no data yet, or completes an interrupted bootstrap. */
     static void create(List<RaftNode> replicas) {
         long without = replicas.stream()
                 .filter(replica -> replica.status().groupUuid().isEmpty())

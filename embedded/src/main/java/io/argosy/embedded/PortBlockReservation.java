@@ -17,10 +17,7 @@ import java.util.List;
  */
 public final class PortBlockReservation implements AutoCloseable {
 
-    /**
-     * The lowest port that is tried when searching for a free block. The whole search range lies below the operating
-     * system's ephemeral ports.
-     */
+    /** Where the search for a free block starts. The whole search range is below the ephemeral ports. */
     private static final int SEARCH_FROM = 18081;
 
     private static final int SEARCH_TO = 32000;

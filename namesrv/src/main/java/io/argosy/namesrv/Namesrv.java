@@ -37,18 +37,12 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A running name server, which tells clients which broker groups host each topic. One process can run several
- * instances.
- */
+/** A name server, which tells clients which broker groups host each topic. One process can run several. */
 public final class Namesrv implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Namesrv.class);
 
-    /**
-     * The maximum size of a registration message from a broker. It is large enough to list several hundred thousand
-     * topics.
-     */
+    /** Large enough for a registration that lists several hundred thousand topics. */
     private static final int REGISTRATION_BYTES_MAX = 64 << 20;
 
     /** Estimated heap bytes per client connection. Connections account for most of a name server's heap. */
@@ -235,24 +229,17 @@ public final class Namesrv implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the address for client connections. Its port is the one actually bound, even if port 0 was configured.
-     */
+    /** Returns the address for clients, with the bound port even if port 0 was configured. */
     public HostPort clientAddress() {
         return clientAddress;
     }
 
-    /**
-     * Returns the address at which brokers register. Its port is the one actually bound, even if port 0 was configured.
-     */
+    /** Returns the address at which brokers register, with the bound port even if port 0 was configured. */
     public HostPort registrationAddress() {
         return registrationAddress;
     }
 
-    /**
-     * Returns the address of the metrics and health endpoints. Its port is the one actually bound, even if port 0 was
-     * configured.
-     */
+    /** Returns the address for metrics and health checks, with the bound port even if port 0 was configured. */
     public HostPort opsAddress() {
         return opsAddress;
     }

@@ -4,10 +4,7 @@ package io.argosy.raft;
 public enum EntryType {
     /** The empty entry that a leader appends at the start of its term (R15). */
     NOOP(1),
-    /**
-     * An entry that holds a new {@link Membership}. The membership takes effect as soon as the entry is appended (Raft
-     * dissertation, 4.1).
-     */
+    /** A new {@link Membership}, which takes effect as soon as it is appended (Raft dissertation, 4.1). */
     CONFIG(2),
     /** An entry that holds a command for the {@link StateMachine}. Raft does not interpret its bytes. */
     COMMAND(3);

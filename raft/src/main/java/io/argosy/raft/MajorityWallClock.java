@@ -77,10 +77,7 @@ public final class MajorityWallClock implements InstantSource {
             return Math.abs(aheadMillis) > SKEW_MILLIS_MAX;
         }
 
-        /**
-         * Returns whether at least three replicas' clocks were compared, which is necessary to tell which clock is
-         * wrong.
-         */
+        /** Returns whether at least three clocks were compared, which is necessary to tell which one is wrong. */
         public boolean hasEnoughSamples() {
             return replicas > 2;
         }
@@ -90,20 +87,14 @@ public final class MajorityWallClock implements InstantSource {
 
     private final InstantSource localClock;
     private final LongSupplier nanoClock;
-    /**
-     * The current offset from the monotonic clock to the Raft group's time. Written only while holding this object's
-     * monitor.
-     */
+    /** The offset from the monotonic clock to the Raft group's time. Written only under this object's monitor. */
     private volatile ClockOffset offset;
 
     private volatile ClockSkew skew = new ClockSkew(0, 1);
 
     private volatile boolean comparedWithPeers;
 
-    /**
-     * The total time by which tests have moved this clock forward with {@link #advance}. Written only while holding
-     * this object's monitor.
-     */
+    /** The total that tests have passed to {@link #advance}. Written only under this object's monitor. */
     private volatile long advancedMillis;
 
     // The latest clock reading from each other replica. Guarded by this.
@@ -187,10 +178,7 @@ public final class MajorityWallClock implements InstantSource {
         }
     }
 
-    /**
-     * Replaces the offset from the monotonic clock to the Raft group's time, unless another thread has changed it since
-     * the caller read it.
-     */
+    /** Replaces the offset, unless another thread has changed it since the caller read it. */
     private synchronized void replaceOffset(ClockOffset known, ClockOffset next) {
         if (offset.equals(known)) {
             offset = next;

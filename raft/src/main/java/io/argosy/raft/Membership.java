@@ -112,10 +112,7 @@ public record Membership(
         return members;
     }
 
-    /**
-     * Returns whether this replica ID belongs to a member with a different data directory. Each data directory is
-     * identified by its store UUID.
-     */
+    /** Returns whether this replica ID belongs to a member with another store UUID (another data directory). */
     public boolean hasStoreMismatch(ReplicaId id, UUID storeUuid) {
         return member(id).filter(m -> !m.hasStoreUuid(storeUuid)).isPresent();
     }
@@ -136,10 +133,7 @@ public record Membership(
         return new Membership(groupUuid, more, without(learners, id), retiredIds, flush);
     }
 
-    /**
-     * Returns a copy without the given voter or learner. The removed ID is recorded as retired, so that it is never
-     * reused.
-     */
+    /** Returns a copy without the voter or learner. Its ID is recorded as retired, so that it is never reused. */
     public Membership without(ReplicaId id) {
         List<ReplicaId> more = new ArrayList<>(retiredIds);
         more.add(id);

@@ -74,10 +74,7 @@ public final class Archive {
         return groups;
     }
 
-    /**
-     * Returns the backup's timelines (continuous histories of the Raft log) that have been created and not deleted,
-     * oldest first.
-     */
+    /** Returns the timelines that have been created and not deleted, oldest first. */
     public List<Timeline> timelines() throws IOException {
         List<Timeline> timelines = new ArrayList<>();
         for (UUID id : timelineIds()) {

@@ -5,10 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * Lists the files of one backed-up checkpoint (state machine snapshot). Each file is split into pieces, which are
- * stored as separate objects.
- */
+/** Lists the files of one checkpoint. Each file is split into pieces, which are stored as separate objects. */
 record CheckpointManifest(List<StateFile> files) {
 
     /** Allows only plain file names, which cannot leave the directory of a download. */

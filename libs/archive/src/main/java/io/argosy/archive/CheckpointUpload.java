@@ -76,10 +76,7 @@ public final class CheckpointUpload {
         }
     }
 
-    /**
-     * Uploads the next piece of a file or, after the last piece, the manifest that lists them. Returns false when the
-     * upload is complete.
-     */
+    /** Uploads the next piece of a file, and finally the manifest. Returns false when the upload is complete. */
     public boolean uploadNext() throws IOException {
         Path file = remainingFiles.peekFirst();
         if (file == null) {

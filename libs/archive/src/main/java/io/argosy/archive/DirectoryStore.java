@@ -34,10 +34,7 @@ public final class DirectoryStore implements ObjectStore {
     /** The age at which a temporary file is taken to be left over from a crash. */
     private static final Duration TEMP_FILE_AGE_MAX = Duration.ofDays(1);
 
-    /**
-     * The valid object keys. No path segment may start with a dot, so a key cannot leave the root directory or name a
-     * temporary file.
-     */
+    /** No path segment may start with a dot, so a key cannot leave the root directory or name a temporary file. */
     private static final Pattern VALID_KEY = Pattern.compile("([^./\\\\][^/\\\\]*(/|$))*");
 
     /** Opens a file or directory for reading. */
@@ -235,9 +232,7 @@ public final class DirectoryStore implements ObjectStore {
         }
     }
 
-    /**
-     * Adds "permission denied" to the error, because the message of an {@code AccessDeniedException} is only a path.
-     */
+    /** Adds "permission denied", because the message of the cause is only a path. */
     private static IOException permissionDenied(AccessDeniedException cause) {
         return new IOException("permission denied: " + cause.getFile(), cause);
     }

@@ -66,10 +66,7 @@ final class Envelope {
                         header, content, contentBytes, new BlockCipher(key, header, contentBytes, master)));
     }
 
-    /**
-     * Verifies and decrypts a stored object, and returns its content. This works in place: the content overwrites the
-     * start of the given array.
-     */
+    /** Verifies and decrypts a stored object in place: the returned content overwrites the start of the array. */
     static ByteBuffer unwrap(String key, byte[] stored, ArchiveKeys keys) throws ArchiveException {
         Blocks blocks = unwrapBlocks(key, stored, keys);
         if (!blocks.corruptBlocks.isEmpty()) {
@@ -145,10 +142,7 @@ final class Envelope {
         return (int) crc.getValue();
     }
 
-    /**
-     * A stream of one stored object: its header, followed by its encrypted blocks. Only one block is in memory at a
-     * time.
-     */
+    /** Streams an object's header, followed by its encrypted blocks. Only one block is in memory at a time. */
     private static final class EncryptingStream extends InputStream {
         private final Iterator<ByteBuffer> parts;
         private final long contentBytes;

@@ -99,9 +99,7 @@ final class Expiry {
             this.objectsMax = objectsMax;
         }
 
-        /**
-         * Deletes the objects of one kind whose key has a number up to {@code numberMax}, except those in {@code live}.
-         */
+        /** Deletes the objects of one kind numbered up to {@code numberMax}, except those in {@code live}. */
         void deleteUpTo(String kind, long numberMax, Set<String> live) throws IOException {
             VerifiedStore.Listing listing =
                     journal.store().list(journal.layout().directory(kind));

@@ -124,10 +124,7 @@ final class Journal {
                 .orElseThrow(() -> new DamagedObjectException(layout.record(number), DamagedObjectException.MISSING));
     }
 
-    /**
-     * Throws unless {@code next} contains the hash of {@code previous}, which proves that it was written as its
-     * successor.
-     */
+    /** Throws unless {@code next} contains the hash of {@code previous}, which proves that it is the successor. */
     void checkHashChain(JournalRecord previous, JournalRecord next) throws DamagedObjectException {
         if (!next.previousHash().equals(previous.hash())) {
             throw chainBroken(previous.number(), next.number());

@@ -7,10 +7,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/**
- * The state of a backup timeline (log history) as of its newest known journal record: which log entries and checkpoints
- * it contains. Immutable.
- */
+/** The log entries and checkpoints that a timeline contains as of its newest known journal record. Immutable. */
 public final class JournalHead {
 
     private final UUID timeline;
@@ -125,10 +122,7 @@ public final class JournalHead {
         return "timeline " + timeline + " at record " + number() + ", entry " + last().index();
     }
 
-    /**
-     * Returns the periods that can be restored from the given checkpoints, if the log entries in the given gaps are
-     * missing.
-     */
+    /** Returns the periods that can be restored from the checkpoints, given the gaps in the log. */
     List<RestorablePeriod> restorablePeriods(List<Checkpoint> checkpoints, List<Gap> gaps) {
         List<RestorablePeriod> periods = new ArrayList<>();
         long coveredIndex = -1;
@@ -161,10 +155,7 @@ public final class JournalHead {
                 .orElse(last());
     }
 
-    /**
-     * Returns the ranges of journal records that make up this timeline: first those of the timelines that it branched
-     * off, then its own.
-     */
+    /** Returns the ranges of journal records of this timeline: first those of its ancestors, then its own. */
     List<JournalSection> sections() {
         List<JournalSection> sections = new ArrayList<>(catalog.retained().ancestors());
         sections.add(new JournalSection(timeline, catalog.retained().firstRecord(), number(), last().index()));

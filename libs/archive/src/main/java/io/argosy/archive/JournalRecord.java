@@ -41,10 +41,7 @@ record JournalRecord(
         return next(newLast, List.of(), Optional.of(newCatalog), nowMillis);
     }
 
-    /**
-     * Returns the position just before the first log entry that this record adds to the backup, or {@code last} if it
-     * adds none.
-     */
+    /** Returns the position just before the first log entry that this record adds, or {@code last} if none. */
     LogPosition start() {
         return chunks.isEmpty() ? last : chunks.get(0).previous();
     }

@@ -36,9 +36,7 @@ public final class JournalWriter {
      */
     private OptionalLong headCheckedMillis = OptionalLong.empty();
 
-    /**
-     * The record number in the head marker (the pointer to the newest record) that this writer created last; 0 if none.
-     */
+    /** The record number in the head marker that this writer created last, or 0 if it created none. */
     private long headMarkerNumber;
 
     JournalWriter(Timeline timeline) {

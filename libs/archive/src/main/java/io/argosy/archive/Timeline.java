@@ -143,10 +143,7 @@ public final class Timeline {
         }
     }
 
-    /**
-     * Returns the newest backed-up copy of the cluster's user accounts. A restore uses it even when it restores an
-     * earlier time.
-     */
+    /** Returns the newest copy of the user accounts. A restore uses it even when it restores an earlier time. */
     public Optional<ByteBuffer> newestUsers() throws IOException {
         Optional<Catalog.UserTable> users = refresh().catalog().users();
         while (users.isPresent()) {

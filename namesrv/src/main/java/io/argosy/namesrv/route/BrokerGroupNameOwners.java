@@ -56,10 +56,7 @@ final class BrokerGroupNameOwners {
     private static final class NameReservation {
         final UUID groupUuid;
         final long ownedSinceNanos;
-        /**
-         * How long the broker group had owned its name before this name server process started, as reported by the
-         * group's replicas.
-         */
+        /** How long the broker group had owned its name before this process started, according to its replicas. */
         long heldBeforeNanos;
 
         long lastSeenNanos;
@@ -151,9 +148,7 @@ final class BrokerGroupNameOwners {
         owner.endpoints = clientEndpoints(state.replicas());
     }
 
-    /**
-     * Records a heartbeat from the broker group that owns the given group name, which extends the name's reservation.
-     */
+    /** Records a heartbeat from the broker group that owns the name, which extends the name's reservation. */
     void recordHeartbeat(String name, long nowNanos) {
         NameReservation owner = owners.get(name);
         if (owner != null) {
@@ -166,10 +161,7 @@ final class BrokerGroupNameOwners {
         return owners.containsKey(name);
     }
 
-    /**
-     * Ends the reservation of a broker group name immediately, because the group that owned it was removed from the
-     * cluster.
-     */
+    /** Ends the name's reservation immediately, because its broker group was removed from the cluster. */
     void release(String name, UUID groupUuid) {
         NameReservation owner = owners.get(name);
         if (owner != null && owner.groupUuid.equals(groupUuid)) {

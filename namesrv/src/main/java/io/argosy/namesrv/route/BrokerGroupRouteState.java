@@ -16,10 +16,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/**
- * The name server's mutable record of one broker group: its replicas, leader and topics. Guarded by the monitor of the
- * route table.
- */
+/** The mutable replicas, leader and topics of one broker group. Guarded by the monitor of the route table. */
 final class BrokerGroupRouteState {
 
     /**

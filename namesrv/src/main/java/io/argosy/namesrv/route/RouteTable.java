@@ -304,9 +304,7 @@ public final class RouteTable {
         updateNamespaces();
     }
 
-    /**
-     * Returns the number of broker groups in which at least one replica has sent a heartbeat within the expiry time.
-     */
+    /** Returns the number of broker groups in which a replica has sent a heartbeat within the expiry time. */
     public synchronized long groupsWithRoutes() {
         return groups.values().stream().filter(group -> !group.isExpired()).count();
     }
@@ -342,10 +340,7 @@ public final class RouteTable {
         return accessControlOn;
     }
 
-    /**
-     * Returns the client namespaces that have their own topics and consumer groups, according to the newest list that
-     * any replica has reported.
-     */
+    /** Returns the isolated namespaces, according to the newest list that any replica has reported. */
     public Namespaces namespaces() {
         return namespaces;
     }

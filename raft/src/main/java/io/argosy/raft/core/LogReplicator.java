@@ -105,10 +105,7 @@ final class LogReplicator {
         return peer;
     }
 
-    /**
-     * Sets the time at which the leader stops replicating to peers that were removed from the membership. Called when
-     * their removal is committed.
-     */
+    /** Sets when replication to removed peers stops. Called when their removal is committed. */
     void setRemovalDeadline(long untilNanos) {
         for (PeerProgress peer : peers) {
             if (peer.removed && peer.removalDeadlineNanos == Long.MAX_VALUE) {
@@ -166,10 +163,7 @@ final class LogReplicator {
         peer.becomeProbe(peer.matchIndex > 0 ? peer.matchIndex + 1 : peer.nextIndex, nowNanos);
     }
 
-    /**
-     * Schedules a call of {@link #sendAppends}, because there are new entries or a peer has room for more requests in
-     * flight.
-     */
+    /** Schedules {@link #sendAppends}, because there are new entries or a peer can take more requests. */
     void scheduleSend() {
         sendDue = true;
     }
@@ -463,10 +457,7 @@ final class LogReplicator {
         return quorum.quorumValue();
     }
 
-    /**
-     * Returns the newest round of leadership-confirming heartbeats (Raft's ReadIndex protocol) that a majority of the
-     * voters has acknowledged.
-     */
+    /** Returns the newest round of ReadIndex heartbeats that a majority of the voters has acknowledged. */
     long majorityReadRound() {
         long[] slots = quorum.inputBuffer();
         int count = 0;

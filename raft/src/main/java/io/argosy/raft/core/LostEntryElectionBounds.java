@@ -19,10 +19,7 @@ final class LostEntryElectionBounds {
 
     /** The term at startup, which is an upper bound for the terms of the entries that were in the log then. */
     private final long restoredTerm;
-    /**
-     * The term and index at which the log ended before corrupt or missing entries were discarded. This value is
-     * persisted with the term and vote.
-     */
+    /** Where the log ended before corrupt or missing entries were discarded. Persisted with the term and vote. */
     private LogEnd highestLogEnd;
 
     /**

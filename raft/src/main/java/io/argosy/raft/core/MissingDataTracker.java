@@ -17,17 +17,11 @@ final class MissingDataTracker {
     /** The lowest log index whose entry the state machine still needs to read. */
     private long firstNeededIndex = Long.MAX_VALUE;
 
-    /**
-     * The time at which this replica's first election timeout expired after it lost contact with the leader. Empty
-     * while it has a leader.
-     */
+    /** When the first election timeout expired after the leader was lost. Empty while there is a leader. */
     private OptionalLong leaderlessSince = OptionalLong.empty();
 
     private boolean installingSnapshot;
-    /**
-     * The lowest log index that a snapshot must cover for the state machine to continue, or empty if the state machine
-     * needs no snapshot.
-     */
+    /** The lowest index that a snapshot must cover for the state machine to continue. Empty if none is needed. */
     private OptionalLong neededSnapshotIndex = OptionalLong.empty();
     /**
      * Whether the state machine needs a snapshot only because it cannot apply a corrupt or missing local entry.
@@ -114,10 +108,7 @@ final class MissingDataTracker {
         return false;
     }
 
-    /**
-     * Returns the first index after the given one whose term is known, skipping corrupt entries whose terms are
-     * unreadable.
-     */
+    /** Returns the first index after the given one that is not a corrupt entry with an unreadable term. */
     long firstKnownTermAfter(long index) {
         long next = index + 1;
         for (LostEntryRange range : corruptRanges) {

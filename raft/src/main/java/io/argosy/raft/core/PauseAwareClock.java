@@ -7,9 +7,7 @@ package io.argosy.raft.core;
  */
 final class PauseAwareClock {
 
-    /**
-     * The threshold above which a gap between two consecutive readings of this clock counts as a pause of this process.
-     */
+    /** A longer gap between two consecutive readings of this clock counts as a pause of this process. */
     private final long pauseThresholdNanos;
     /** The amount by which this clock advances for a process pause, regardless of how long the pause lasted. */
     private final long tickNanos;
@@ -23,10 +21,7 @@ final class PauseAwareClock {
         this.lastSeenNanos = nowNanos;
     }
 
-    /**
-     * Converts a reading of the system's monotonic clock to a time that excludes all process pauses so far. The result
-     * never decreases.
-     */
+    /** Subtracts all process pauses so far from a reading of the monotonic clock. The result never decreases. */
     long advance(long nowNanos) {
         long passedNanos = nowNanos - lastSeenNanos;
         if (passedNanos > 0) {

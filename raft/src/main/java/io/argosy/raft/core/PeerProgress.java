@@ -16,10 +16,7 @@ final class PeerProgress {
          * limit on the requests and bytes in flight.
          */
         REPLICATE,
-        /**
-         * The peer needs entries that the leader has already trimmed from its log. The leader offers the peer a
-         * snapshot and sends it no entries.
-         */
+        /** The peer needs entries that the leader has trimmed. It is offered a snapshot and gets no entries. */
         SNAPSHOT
     }
 
@@ -29,10 +26,7 @@ final class PeerProgress {
     // Whether the peer is a voter, and its priority for becoming the leader. Both are copied from the membership.
     boolean voter;
     int priority;
-    /**
-     * Whether the peer was removed from the membership. The leader keeps replicating to it for a while, so that it
-     * learns of its removal.
-     */
+    /** The leader keeps replicating to a removed peer for a while, so that the peer learns of its removal. */
     boolean removed;
 
     long removalDeadlineNanos = Long.MAX_VALUE;
@@ -58,18 +52,12 @@ final class PeerProgress {
      * where the peer's log matches its own.
      */
     boolean probeSent;
-    /**
-     * Whether the leader should next send this peer an append without entries, to find out whether its earlier
-     * unanswered appends arrived.
-     */
+    /** Whether to send an append without entries, to find out whether earlier unanswered appends arrived. */
     boolean emptyAppendDue;
     /** Whether the leader should next offer this peer a snapshot, because the peer needs entries that were trimmed. */
     boolean snapshotOfferDue;
 
-    /**
-     * The first index of the entries that the leader is reading from its disk to send to this peer, or 0 if no such
-     * read is in progress.
-     */
+    /** The first index of the disk read in progress for this peer, or 0 if there is none. */
     long diskReadIndex;
     /**
      * Whether the leader failed to read entries for this peer from its disk. The peer is then sent no entries until

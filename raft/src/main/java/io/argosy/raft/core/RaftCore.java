@@ -123,10 +123,7 @@ public final class RaftCore {
     private long heartbeatDueNanos;
     private boolean heartbeatDue;
     private Optional<LeadershipTransfer> transfer = Optional.empty();
-    /**
-     * The time at which this leader next checks whether to transfer leadership to a more suitable replica, such as one
-     * with a higher priority.
-     */
+    /** When this leader next looks for a more suitable leader, such as a replica with a higher priority. */
     private long betterLeaderDueNanos;
     /**
      * Whether this leader's removal from the membership is committed. If so, it steps down at the end of the current
@@ -570,10 +567,7 @@ public final class RaftCore {
         return missing.installingSnapshot();
     }
 
-    /**
-     * Reports that entries before the start of the local log were fetched from a peer, so the log now starts at a lower
-     * index.
-     */
+    /** Reports that entries fetched from a peer were added before the start of the log. */
     public void onPrepended(long firstIndex, List<TermStart> older) {
         log.prepend(firstIndex, older);
     }
@@ -917,9 +911,7 @@ public final class RaftCore {
         return leader;
     }
 
-    /**
-     * Returns the commit index. {@link RaftOutput#commitIndex()} may be lower, because it is capped at the durable index.
-     */
+    /** {@link RaftOutput#commitIndex()} may be lower than this, because it is capped at the durable index. */
     public long commitIndex() {
         return commitIndex;
     }
@@ -945,17 +937,12 @@ public final class RaftCore {
         return replicator.status(catchUp, nowNanos);
     }
 
-    /**
-     * Returns the membership in effect, whether committed or not, or empty while this replica belongs to no Raft group.
-     */
+    /** Returns the membership in effect, committed or not, or empty while this replica belongs to no group. */
     public Optional<IndexedMembership> membership() {
         return memberships.current();
     }
 
-    /**
-     * Returns the membership that was in effect at the given index, which must not be below the last applied index
-     * (R25).
-     */
+    /** Returns the membership in effect at the index, which must not be below the last applied index (R25). */
     public Optional<IndexedMembership> membershipAt(long index) {
         return memberships.at(index);
     }

@@ -12,15 +12,9 @@ import java.util.List;
  */
 final class ReadIndexQueue {
 
-    /**
-     * The maximum number of reads that can wait for a round of leadership-confirming heartbeats to start. Further reads
-     * fail immediately.
-     */
+    /** Limits the reads that wait for a heartbeat round to start. Further reads fail immediately. */
     static final int QUEUED_READS_MAX = 1 << 16;
-    /**
-     * The maximum number of rounds of leadership-confirming heartbeats in flight. Reads that arrive at this limit wait,
-     * and share the next round.
-     */
+    /** Limits the heartbeat rounds in flight. Reads that arrive at this limit wait, and share the next round. */
     private static final int PENDING_ROUNDS_MAX = 4;
 
     private final ArrayDeque<HeartbeatRound> pendingRounds = new ArrayDeque<>();
@@ -49,20 +43,14 @@ final class ReadIndexQueue {
         return waitingCount > 0 && pendingRounds.size() < PENDING_ROUNDS_MAX;
     }
 
-    /**
-     * Starts a new round of heartbeats to confirm leadership for all queued reads. Once confirmed, those reads are
-     * served at the given index.
-     */
+    /** Starts a heartbeat round for all queued reads. Once it is confirmed, they are served at the given index. */
     void startRound(long readIndex) {
         lastRound++;
         pendingRounds.add(new HeartbeatRound(lastRound, readIndex, Arrays.copyOf(queuedContexts, waitingCount)));
         waitingCount = 0;
     }
 
-    /**
-     * Adds the reads of the given heartbeat round and of all earlier rounds to the ready list. Called when a majority
-     * has acknowledged that round.
-     */
+    /** Called when a majority has acknowledged the round. Its reads and those of earlier rounds become ready. */
     void confirm(long round, List<ReadReady> ready) {
         while (!pendingRounds.isEmpty() && pendingRounds.getFirst().number <= round) {
             HeartbeatRound confirmed = pendingRounds.removeFirst();

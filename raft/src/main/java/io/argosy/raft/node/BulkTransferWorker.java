@@ -122,10 +122,7 @@ final class BulkTransferWorker implements SteppedWorker {
         enqueue(() -> logFetch.scheduleCheck(nanoClock.getAsLong()));
     }
 
-    /**
-     * Starts verifying the checksums of all stored data now, reading at the given rate, or at the configured rate if
-     * the argument is 0.
-     */
+    /** Starts verifying all stored checksums now, at the given rate, or at the configured rate if that is 0. */
     void scrub(long bytesPerSecond) {
         enqueue(() -> scrub.startPass(bytesPerSecond, nanoClock.getAsLong()));
     }

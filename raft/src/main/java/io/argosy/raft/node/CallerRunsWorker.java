@@ -32,10 +32,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
      * may not report such leftover work.
      */
     private volatile boolean hasMoreWork;
-    /**
-     * The time at which the worker last finished running. Accessed only by the thread that currently has the right to
-     * run the worker.
-     */
+    /** When the worker last finished running. Accessed only by the thread that may currently run the worker. */
     private long lastTurnNanos;
     /** The time at which the worker's dedicated thread will wake up on its own, if no other thread wakes it earlier. */
     private volatile long wakeupNanos;
@@ -53,10 +50,7 @@ final class CallerRunsWorker implements SteppedWorker, SteppedWorker.WakeupSigna
         this.lastTurnNanos = nanoClock.getAsLong() - BURST_NANOS;
     }
 
-    /**
-     * Sets the worker to run. Must be called before the worker's dedicated thread starts. Work that is submitted before
-     * this call stays queued.
-     */
+    /** Must be called before the worker's dedicated thread starts. Work submitted earlier stays queued. */
     void setWorker(SteppedWorker shared) {
         worker = shared;
         running.set(false);

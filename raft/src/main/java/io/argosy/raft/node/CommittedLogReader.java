@@ -16,10 +16,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.function.LongSupplier;
 
-/**
- * Reads committed log entries from the in-memory cache of the newest entries, or otherwise from the disk on a pool of
- * reader threads (D14).
- */
+/** Reads committed entries from the tail cache, or otherwise from the disk on a pool of reader threads (D14). */
 final class CommittedLogReader implements LogReader {
 
     private static final int WAITING_READS_MAX = 1024;
@@ -27,10 +24,7 @@ final class CommittedLogReader implements LogReader {
     private final LogTailCache tail;
     private final RaftLog raftLog;
     private final Executor readExecutor;
-    /**
-     * Supplies the highest log index that may be read. Later entries are not known to be committed, and may still be
-     * replaced.
-     */
+    /** The highest readable index. Later entries are not known to be committed, and may still be replaced. */
     private final LongSupplier committedIndex;
 
     private final Runnable onCorruption;

@@ -64,9 +64,7 @@ final class DiskScrubber {
      * so that the statistics count each file only once.
      */
     private List<String> degradedFiles = List.of();
-    /**
-     * The state machine's files that were found to be corrupt, as a map from file name to a description of the problem.
-     */
+    /** The problem of each corrupt state machine file, by file name. */
     private final Map<String, String> corruptStateFiles = new TreeMap<>();
 
     private volatile ScrubStatus status = ScrubStatus.NONE;
@@ -231,10 +229,7 @@ final class DiskScrubber {
         }
     }
 
-    /**
-     * Ends the scrub that is in progress, because a snapshot has replaced the log and state files that it was
-     * verifying.
-     */
+    /** Ends the scrub in progress, because a snapshot has replaced the files that it was verifying. */
     void restart(long nowNanos) throws IOException {
         repairedCount += corruptStateFiles.size();
         corruptStateFiles.clear();

@@ -63,20 +63,14 @@ final class LogApplier implements SteppedWorker {
     private volatile boolean draining;
     private volatile boolean stopped;
 
-    /**
-     * The last applied index. It normally does not exceed {@code targetIndex}, but it does while a snapshot is being
-     * installed.
-     */
+    /** Exceeds {@code targetIndex} only while a snapshot is being installed. */
     private volatile long appliedIndex;
 
     /** The applied index at the time when the applier last became idle. */
     private long idleIndex;
 
     private boolean corruptionLogged;
-    /**
-     * The batch of entries that could not be applied because the state machine's disk was full. It is retried before
-     * any other entries.
-     */
+    /** Entries that were not applied because the state machine's disk was full. Retried before any others. */
     private List<LogEntry> retryBatch = List.of();
     /**
      * Whether the applier is blocked until a corrupt entry is repaired or disk space is freed. While it is blocked,

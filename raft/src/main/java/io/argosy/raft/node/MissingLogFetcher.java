@@ -528,10 +528,7 @@ final class MissingLogFetcher {
         });
     }
 
-    /**
-     * Gives up on the segment that is being fetched for now, so that other segments are repaired first. The segment is
-     * retried later.
-     */
+    /** Postpones the segment that is being fetched, so that other segments are repaired first. */
     private void deferSegment(String reason) {
         if (trimmedOnPeer && !prepending) {
             replica.onUnrepairable(new IndexRange(nextIndex(), targetRange.to()));

@@ -16,10 +16,7 @@ import java.util.concurrent.CompletableFuture;
 final class PendingAdminRequests {
 
     private final RaftCore core;
-    /**
-     * How long after the start of a leadership transfer a new leader must be known. After that, the transfer's outcome
-     * is reported as unknown.
-     */
+    /** If no new leader is known this long after a transfer started, its outcome is reported as unknown. */
     private final long transferNanosMax;
 
     private final List<PendingChange> changes = new ArrayList<>();

@@ -32,9 +32,7 @@ final class RaftInputRingBuffer {
 
     private static final List<Kind> KINDS = List.of(Kind.values());
 
-    /**
-     * The type of a recorded event loop input. Each type lists the labels under which its recorded numbers are printed.
-     */
+    /** The type of an event loop input, with the labels under which its recorded numbers are printed. */
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
     private enum Kind {
         /**

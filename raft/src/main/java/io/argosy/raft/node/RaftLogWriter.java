@@ -107,10 +107,7 @@ final class RaftLogWriter implements SteppedWorker {
      */
     private boolean asyncFlushActive;
 
-    /**
-     * The size of the log entries that were acknowledged but are not fsynced yet, which is nonzero only with
-     * asynchronous flush.
-     */
+    /** The size of the entries that were acknowledged but not fsynced. Nonzero only with asynchronous flush. */
     private long unsyncedBytes;
 
     private long nextSyncNanos;
@@ -190,10 +187,7 @@ final class RaftLogWriter implements SteppedWorker {
         maxBytes = logBytesMax > 0 ? logBytesMax : Long.MAX_VALUE;
     }
 
-    /**
-     * Enables or disables asynchronous flush, which acknowledges entries before they are fsynced. Takes effect with the
-     * next batch of writes.
-     */
+    /** Sets whether entries are acknowledged before they are fsynced, from the next batch of writes on. */
     void setAsyncFlush(boolean wanted) {
         asyncFlush = wanted;
     }
@@ -358,10 +352,7 @@ final class RaftLogWriter implements SteppedWorker {
         }
     }
 
-    /**
-     * Combines the given write request with those queued directly after it, so that they share one append and one
-     * fsync.
-     */
+    /** Combines the write with those queued directly after it, so that they share one append and one fsync. */
     private void gatherBatch(WriterTask.Write first) {
         requests = new ArrayList<>();
         batchBytes = first.sizeBytes;

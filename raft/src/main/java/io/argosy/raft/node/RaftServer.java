@@ -276,10 +276,7 @@ public final class RaftServer implements RaftNode {
         close(JOIN_MILLIS);
     }
 
-    /**
-     * Closes the replica, waiting at most the given time for the state machine to finish applying the committed
-     * entries.
-     */
+    /** Closes the replica, waiting at most the given time for the committed entries to be applied. */
     void close(long applierMillis) {
         if (!closed.compareAndSet(false, true)) {
             return;

@@ -158,10 +158,7 @@ final class ReplicaEventLoop implements SteppedWorker {
     private final AtomicBoolean failed = new AtomicBoolean();
     private final AtomicLong trimmedIndex = new AtomicLong();
 
-    /**
-     * An immutable copy of the role, term and indexes in {@code RaftCore}, which the event loop publishes for other
-     * threads.
-     */
+    /** An immutable copy of the role, term and indexes in {@code RaftCore}, published for other threads. */
     private record CoreSnapshot(
             RaftRole role,
             long term,
@@ -462,10 +459,7 @@ final class ReplicaEventLoop implements SteppedWorker {
         drainedUntilNanos = OptionalLong.of(environment.nanoClock().getAsLong() + forNanos);
     }
 
-    /**
-     * Returns the remaining nanoseconds for which this replica avoids leadership on an operator's request, or 0 if it
-     * does not.
-     */
+    /** Returns how much longer this replica avoids leadership on an operator's request, or 0 if it does not. */
     long remainingDrainNanos(long nowNanos) {
         return Math.max(0, drainedUntilNanos.orElse(nowNanos) - nowNanos);
     }

@@ -7,10 +7,7 @@ package io.argosy.raft.node;
  */
 interface SteppedWorker {
 
-    /**
-     * The value that {@link #step} returns, instead of a delay, when the worker has stopped and must not be called
-     * again.
-     */
+    /** Returned by {@link #step}, instead of a delay, when the worker has stopped and must not be called again. */
     long ENDED = -1;
 
     /**

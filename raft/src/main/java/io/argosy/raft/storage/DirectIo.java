@@ -7,10 +7,7 @@ import java.util.Optional;
 /** The option that opens a file for direct I/O ({@code O_DIRECT}). */
 final class DirectIo {
 
-    /**
-     * The open option for direct I/O, or empty on a Java runtime without the module {@code jdk.unsupported}, which
-     * provides it.
-     */
+    /** The open option for direct I/O, or empty on a Java runtime without the module {@code jdk.unsupported}. */
     static final Optional<OpenOption> OPTION = option();
 
     private DirectIo() {}

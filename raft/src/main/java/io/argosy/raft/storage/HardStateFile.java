@@ -121,10 +121,7 @@ final class HardStateFile implements Closeable {
         state = next;
     }
 
-    /**
-     * Verifies both copies of the term and vote in the file, and rewrites them if either is corrupt. Returns whether
-     * they were rewritten.
-     */
+    /** Rewrites both copies of the term and vote if either is corrupt. Returns whether they were rewritten. */
     synchronized boolean repairIfCorrupt() throws IOException {
         if (file.areSlotsIntact()) {
             return false;

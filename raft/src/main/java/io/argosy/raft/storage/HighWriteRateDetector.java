@@ -29,10 +29,7 @@ public final class HighWriteRateDetector {
         this.highUntilNanos = windowStartNanos;
     }
 
-    /**
-     * Records that this many bytes are being written now, and returns whether the write rate is, or recently was, at
-     * least 64 MiB/s.
-     */
+    /** Records a write, and returns whether the write rate is, or recently was, at least 64 MiB/s. */
     public synchronized boolean recordAndCheckRate(long bytes) {
         long nowNanos = nanoClock.getAsLong();
         if (nowNanos - windowStartNanos >= WINDOW_NANOS) {

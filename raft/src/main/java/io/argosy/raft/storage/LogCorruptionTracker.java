@@ -20,15 +20,9 @@ final class LogCorruptionTracker {
     private static final Logger log = LoggerFactory.getLogger(LogCorruptionTracker.class);
 
     private volatile List<CorruptRange> corruptRanges;
-    /**
-     * The ranges of corrupt entries whose Raft terms are still known for certain. A range is removed when the log is
-     * truncated there.
-     */
+    /** The corrupt ranges whose terms are known for certain. A truncation of the log there removes a range. */
     private volatile List<CorruptRange> knownTermRanges;
-    /**
-     * The corrupt ranges that may be torn writes, because there is no evidence that they were ever fsynced. This list
-     * only shrinks.
-     */
+    /** The corrupt ranges without evidence that they were ever fsynced. This list only shrinks. */
     private volatile List<CorruptRange> possiblyTorn;
 
     /**
@@ -52,10 +46,7 @@ final class LogCorruptionTracker {
                 .anyMatch(d -> d.toIndex() >= segment.firstIndex() && d.fromIndex() <= segment.lastIndex);
     }
 
-    /**
-     * Returns whether the term of the entry at this index is known. It is unknown only for a corrupt entry whose term
-     * could not be recovered.
-     */
+    /** Returns false only for a corrupt entry whose term could not be recovered. */
     boolean termKnown(long index) {
         return !CorruptRanges.covers(corruptRanges, index) || CorruptRanges.covers(knownTermRanges, index);
     }
@@ -108,10 +99,7 @@ final class LogCorruptionTracker {
         }
     }
 
-    /**
-     * Forgets the corruption at and after the index at which the log was truncated, because new entries will take those
-     * indexes.
-     */
+    /** Forgets the corruption from the index of a truncation on, because new entries will take those indexes. */
     synchronized void clearFrom(long index) {
         corruptRanges = editedCopy(corruptRanges, list -> CorruptRanges.truncateFrom(list, index));
         knownTermRanges = editedCopy(knownTermRanges, list -> CorruptRanges.truncateFrom(list, index));

@@ -59,10 +59,7 @@ final class LogSegment {
      */
     private volatile Disk.@Nullable DiskFile file;
 
-    /**
-     * A counter value that orders segments by their last use, so that {@link OpenSegmentLimiter} can close the least
-     * recently used files.
-     */
+    /** Orders segments by last use, so that {@link OpenSegmentLimiter} can close the least recently used files. */
     volatile long lastUse = OpenSegmentLimiter.NEVER_USED;
 
     /** Creates a segment whose file is opened when it is first acquired. */
@@ -109,9 +106,7 @@ final class LogSegment {
         return name(firstIndex()) + INDEX_SUFFIX;
     }
 
-    /**
-     * Returns the open segment file. The caller must hold a reference from {@code acquire}, which keeps the file open.
-     */
+    /** The caller must hold a reference from {@code acquire}, which keeps the file open. */
     Disk.DiskFile file() {
         Disk.DiskFile current = file;
         if (current == null) {
@@ -163,10 +158,7 @@ final class LogSegment {
         }
     }
 
-    /**
-     * Closes the segment's file to free its descriptors, unless a thread is using the segment. The next
-     * {@code acquire} reopens the file.
-     */
+    /** Frees the file's descriptors unless a thread is using it. The next {@code acquire} reopens the file. */
     void closeIfIdle() throws IOException {
         if (!refCount.compareAndSet(LOG_REFERENCE, REF_COUNT_LOCKED)) {
             return;

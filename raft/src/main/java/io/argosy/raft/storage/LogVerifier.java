@@ -15,10 +15,7 @@ public final class LogVerifier {
     private final SegmentedLog log;
     private final long totalBytes;
     private long doneBytes;
-    /**
-     * The first log index of the segment that was verified most recently. Verification continues with the segment after
-     * it.
-     */
+    /** The first index of the segment that was verified last. Verification continues with the next segment. */
     private long readFirstIndex;
 
     private boolean done;

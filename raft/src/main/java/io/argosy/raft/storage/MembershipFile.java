@@ -35,10 +35,7 @@ final class MembershipFile implements Closeable {
     private final TwoSlotFile file;
     private final boolean rebuilt;
     private List<IndexedMembership> newest;
-    /**
-     * The list of memberships that was last passed to {@link #save}, kept so that a repeated call with the same list
-     * returns immediately.
-     */
+    /** The last argument of {@link #save}, so that a repeated call with the same list returns immediately. */
     private List<IndexedMembership> lastSaved = List.of();
 
     private MembershipFile(TwoSlotFile file, boolean rebuilt, List<IndexedMembership> newest) {
@@ -104,10 +101,7 @@ final class MembershipFile implements Closeable {
         return rebuilt;
     }
 
-    /**
-     * Returns the stored memberships, at most two, in log index order. A membership whose index is beyond the end of
-     * the log is obsolete.
-     */
+    /** Returns at most two memberships, in index order. One beyond the end of the log is obsolete. */
     List<IndexedMembership> newest() {
         return newest;
     }
@@ -146,10 +140,7 @@ final class MembershipFile implements Closeable {
         return List.copyOf(result);
     }
 
-    /**
-     * Verifies both copies of the memberships in the file, and rewrites them if either is corrupt. Returns whether they
-     * were rewritten.
-     */
+    /** Rewrites both copies of the memberships if either is corrupt. Returns whether they were rewritten. */
     boolean repairIfCorrupt() throws IOException {
         if (file.areSlotsIntact()) {
             return false;

@@ -26,10 +26,7 @@ public final class OutgoingSnapshot implements Closeable {
         this.manifest = manifest;
     }
 
-    /**
-     * Creates a snapshot from the files in the directory. Reads every file to build the manifest, which lists their
-     * names, sizes and checksums.
-     */
+    /** Reads every file in the directory to build the manifest of their names, sizes and checksums. */
     static OutgoingSnapshot of(Disk disk, Path directory, long index, long term, Optional<IndexedMembership> config)
             throws IOException {
         List<SnapshotFile> found = new ArrayList<>();

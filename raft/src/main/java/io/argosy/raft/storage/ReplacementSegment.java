@@ -68,10 +68,7 @@ public final class ReplacementSegment implements Closeable {
         return range;
     }
 
-    /**
-     * Returns the index of the next entry to add. Once the replacement segment is complete, this is the index just
-     * after its range.
-     */
+    /** Returns the index of the next entry to add, or the index just after the range once it is complete. */
     public long nextIndex() {
         return stagingLog.lastIndex() + 1;
     }

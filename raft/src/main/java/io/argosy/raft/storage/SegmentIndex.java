@@ -45,10 +45,7 @@ final class SegmentIndex {
         positions[count++] = position;
     }
 
-    /**
-     * Adds the entry's file position to the sparse index, unless the last indexed position is less than
-     * {@link #INTERVAL_BYTES} away.
-     */
+    /** Adds the position unless the last indexed one is less than {@link #INTERVAL_BYTES} away. */
     synchronized void maybeAdd(long index, long position) {
         if (count == 0 || position - positions[count - 1] >= INTERVAL_BYTES) {
             add(index, position);
@@ -67,10 +64,7 @@ final class SegmentIndex {
         add(index, position);
     }
 
-    /**
-     * Removes the indexed positions at and after the log index, because of a truncation. The next entry will be written
-     * at the given position.
-     */
+    /** Removes the positions from the log index on. The next entry will be written at {@code nextPosition}. */
     synchronized void truncateFrom(long index, long nextPosition) {
         while (count > 0 && indexes[count - 1] >= index) {
             count--;

@@ -34,10 +34,7 @@ final class SegmentPreallocator implements Closeable {
      * ms apart, so that is 10 MiB/s. A writer that fast does not benefit from preallocation.
      */
     private static final int BURST_BYTES = 1 << 20;
-    /**
-     * After a burst of writes, preallocation resumes once the write rate has been low for this many steps of 100 ms
-     * each.
-     */
+    /** After a burst, preallocation resumes once the write rate has been low for this many steps of 100 ms. */
     private static final int COOLDOWN_STEPS = 5;
     /** Preallocation stops when the free disk space falls below this, to leave the remaining space for log entries. */
     private static final long USABLE_BYTES_MIN = 512L << 20;

@@ -37,9 +37,7 @@ final class SegmentRecordWriter {
      */
     private ByteBuffer staging = stagingMemory;
 
-    /**
-     * The block size to which direct I/O must be aligned, or empty if the current append goes through the page cache.
-     */
+    /** The alignment of direct I/O, or empty if the current append goes through the page cache. */
     private OptionalInt directBlockBytes = OptionalInt.empty();
 
     private boolean directIoAllowed = true;
@@ -50,10 +48,7 @@ final class SegmentRecordWriter {
     private LogSegment segment;
     private SegmentPreallocator preallocator;
 
-    /**
-     * The file position at which the next record is written. It is ahead of the end that readers see until
-     * {@link #publish} is called.
-     */
+    /** Where the next record is written. Ahead of the end that readers see until {@link #publish} is called. */
     private long position;
 
     /** The position up to which the segment is durable; {@code syncedPosition <= position}. */
@@ -295,10 +290,7 @@ final class SegmentRecordWriter {
         segment.endPosition = position;
     }
 
-    /**
-     * The entry positions that an append will add to the segment's sparse index. They are buffered until the whole
-     * append is written.
-     */
+    /** The positions that an append will add to the sparse index, buffered until the whole append is written. */
     private static final class PendingIndexPoints {
         private long[] indexes = new long[64];
         private long[] positions = new long[64];

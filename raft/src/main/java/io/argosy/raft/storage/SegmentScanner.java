@@ -50,10 +50,7 @@ final class SegmentScanner {
     final List<TermStart> terms = new ArrayList<>();
     final List<IndexedMembership> memberships = new ArrayList<>();
     final List<CorruptRange> corruptRanges = new ArrayList<>();
-    /**
-     * The ranges of corrupt entries whose Raft term is still known, because the header or trailer of their record is
-     * intact.
-     */
+    /** The corrupt ranges whose term is still known, because the header or trailer of their record is intact. */
     final List<CorruptRange> knownTermRanges = new ArrayList<>();
     /**
      * The corrupt ranges that may be torn writes, because there is no evidence that they were fsynced. They are kept,

@@ -47,10 +47,7 @@ final class SegmentVerifier implements Closeable {
                 0);
     }
 
-    /**
-     * Returns the ranges of corrupt entries that a finished scan found, including entries missing from the segment's
-     * end.
-     */
+    /** Returns the corrupt ranges that a finished scan found, including entries missing from the segment's end. */
     static List<CorruptRange> corruptRanges(LogSegment segment, SegmentScanner scan) {
         List<CorruptRange> found = new ArrayList<>(scan.corruptRanges);
         if (scan.lostTo() > scan.lastIndex()) {
@@ -72,10 +69,7 @@ final class SegmentVerifier implements Closeable {
         return done;
     }
 
-    /**
-     * Returns whether the findings are still valid, which is the case unless the segment was truncated during the
-     * verification.
-     */
+    /** Returns false if the segment was truncated during the verification. */
     boolean isResultValid() {
         return segment.truncations.equals(truncationsAtStart);
     }
@@ -89,10 +83,7 @@ final class SegmentVerifier implements Closeable {
         return scan.position() - before;
     }
 
-    /**
-     * Returns whether the segment's redundant metadata is intact: the two copies of its file header, and the trailer of
-     * each record.
-     */
+    /** Returns whether both copies of the file header, and the trailer of each record, are intact. */
     boolean isRedundancyIntact() {
         try {
             return !scan.trailerLost() && SegmentHeader.copiesIntact(segment.file());

@@ -36,10 +36,7 @@ final class SegmentedLog implements RaftLog {
 
     private static final Logger log = LoggerFactory.getLogger(SegmentedLog.class);
 
-    /**
-     * The maximum bytes written between two fsyncs. The limit exists because each record header stores this count in 31
-     * bits.
-     */
+    /** The maximum bytes written between two fsyncs, because each record header stores this count in 31 bits. */
     private static final int UNSYNCED_BYTES_MAX = 1 << 30;
 
     private final Disk disk;
@@ -209,10 +206,7 @@ final class SegmentedLog implements RaftLog {
         recordMemberships();
     }
 
-    /**
-     * Adds the Raft group's initial membership to the membership history if log entry 1, which normally supplies it, is
-     * corrupt.
-     */
+    /** Adds the initial membership to the history if log entry 1, which normally supplies it, is corrupt. */
     void addInitialMembership(Membership founding) {
         List<IndexedMembership> known = configs;
         if (firstIndex == 1 && lastIndex > 0 && (known.isEmpty() || known.get(0).index() > 1)) {
@@ -885,10 +879,7 @@ final class SegmentedLog implements RaftLog {
         return LogRecovery.configBefore(index, configs);
     }
 
-    /**
-     * Rolls to a new segment if the active one is corrupt, because only a sealed segment can be replaced by a repaired
-     * copy. Writer thread only.
-     */
+    /** Implements {@link ReplicaStore#rollIfCorrupt}. Writer thread only. */
     void rollIfCorrupt() throws IOException {
         requireHealthy();
         LogSegment active = activeSegment();
@@ -1025,9 +1016,7 @@ final class SegmentedLog implements RaftLog {
         return e;
     }
 
-    /**
-     * Sets the listener for the log's first I/O failure. It is called once, on the thread that encountered the failure.
-     */
+    /** Sets the listener for the log's first I/O failure. It is called once, on the thread that failed. */
     void onFailed(Runnable listener) {
         onFailed = listener;
     }
@@ -1173,10 +1162,7 @@ final class SegmentedLog implements RaftLog {
         found.forEach(corrupt -> corruption.report(corrupt, this::firstIndex));
     }
 
-    /**
-     * Starts verifying the checksums of the first segment that begins after the given log index. Returns empty if there
-     * is no such segment.
-     */
+    /** Starts verifying the first segment that begins after the index. Returns empty if there is none. */
     Optional<SegmentVerifier> startVerifierAfter(long firstIndex) throws IOException {
         for (LogSegment segment : segments) {
             if (segment.firstIndex() > firstIndex && acquire(segment)) {
@@ -1260,10 +1246,7 @@ final class SegmentedLog implements RaftLog {
         }
     }
 
-    /**
-     * Repairs the backup file of the Raft membership, if either of the two copies in it is corrupt. Returns whether the
-     * file was rewritten.
-     */
+    /** Rewrites the membership backup file if either of its two copies is corrupt. Returns whether it did. */
     boolean repairMemberships() throws IOException {
         return memberships.repairIfCorrupt();
     }

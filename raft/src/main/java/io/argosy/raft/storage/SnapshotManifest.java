@@ -20,10 +20,7 @@ import java.util.regex.Pattern;
  */
 public record SnapshotManifest(long index, long term, Optional<IndexedMembership> config, List<SnapshotFile> files) {
 
-    /**
-     * The maximum number of files in a snapshot. It limits the memory that a peer's manifest can make this replica
-     * allocate.
-     */
+    /** Limits the memory that a peer's manifest can make this replica allocate. */
     static final int FILES_MAX = 100_000;
 
     private static final int MAGIC = 0x41524750;

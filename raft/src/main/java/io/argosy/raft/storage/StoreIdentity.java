@@ -20,9 +20,7 @@ record StoreIdentity(UUID storeUuid, Optional<JoinedGroup> joinedGroup, long rec
     static final String FILE_NAME = "identity";
     private static final int MAGIC = 0x41524749;
     private static final int FORMAT = 1;
-    /**
-     * The file format version that adds a recovery epoch. It is written only after a forced recovery of the Raft group.
-     */
+    /** Adds a recovery epoch. Written only after a forced recovery of the Raft group. */
     private static final int FORMAT_RECOVERED = 2;
 
     /** The name and initial membership of the Raft group that this replica has joined. */

@@ -74,9 +74,7 @@ final class TwoSlotFile implements Closeable {
                 : Optional.empty();
     }
 
-    /**
-     * Reads the file's two slots back from disk, and returns whether they still contain what was last written to them.
-     */
+    /** Reads both slots back from disk, and returns whether they still contain what was last written. */
     boolean areSlotsIntact() throws IOException {
         for (long expected = Math.max(1, version - 1); expected <= version; expected++) {
             long wanted = expected;
@@ -109,10 +107,7 @@ final class TwoSlotFile implements Closeable {
                 ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip());
     }
 
-    /**
-     * Durably writes the value into both of the file's slots, so that corruption of one slot cannot bring back an older
-     * value.
-     */
+    /** Durably writes both slots, so that corruption of one slot cannot bring back an older value. */
     void saveBoth(ByteBuffer bytes) throws IOException {
         save(bytes);
         save(bytes);

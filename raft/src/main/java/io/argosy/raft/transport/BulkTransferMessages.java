@@ -70,9 +70,7 @@ public final class BulkTransferMessages {
         }
     }
 
-    /**
-     * The response of a peer that cannot provide the requested snapshot or log data. Another peer may still have it.
-     */
+    /** The peer cannot provide the requested snapshot or log data. Another peer may still have it. */
     public record Rejected(Reason reason, String text) implements Response {}
 
     /** The reason why a peer cannot provide the requested snapshot or log data. */

@@ -123,10 +123,7 @@ final class DuplicatePeerDetector {
         return first;
     }
 
-    /**
-     * Returns the reason that a peer gave for rejecting this process as a duplicate of a running replica, or empty if
-     * no peer does so.
-     */
+    /** Returns why a peer rejects this process as a duplicate of a running replica, or empty if none does. */
     Optional<String> rejection() {
         return rejectionsByPeer.values().stream().findFirst();
     }

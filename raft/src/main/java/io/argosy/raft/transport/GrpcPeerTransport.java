@@ -85,9 +85,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private static final long CONTROL_QUEUE_BYTES_MAX = 1 << 20;
     private static final long CLOSE_TIMEOUT_MILLIS = 300;
     private static final long CLOCK_CHECK_MILLIS = 1_000;
-    /**
-     * How long the streams to a replica stay open after it is removed from the group, so that it learns of its removal.
-     */
+    /** How long the streams to a removed replica stay open, so that it learns of its removal. */
     private static final long LINGER_MILLIS = 2_000;
 
     private final RaftConfig config;
@@ -244,10 +242,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         byKind.values().forEach(link -> schedule(link::dial, 0));
     }
 
-    /**
-     * Closes the streams to removed replicas. A replica is skipped if it is a member again, because a log truncation
-     * has reverted its removal.
-     */
+    /** Closes the streams to removed replicas, unless a log truncation has reverted the removal. */
     private void disconnect(List<ReplicaId> gone) {
         List<OutboundPeerStream> ended = new ArrayList<>();
         synchronized (this) {
@@ -358,10 +353,7 @@ public final class GrpcPeerTransport implements PeerTransport {
                 .build();
     }
 
-    /**
-     * Returns this replica's address. It is sent when a stream opens, so that a peer that does not know this replica
-     * yet can connect back.
-     */
+    /** Sent when a stream opens, so that a peer that does not know this replica yet can connect back. */
     private String ownAddress() {
         InetSocketAddress own = Objects.requireNonNull(config.peers().get(config.self()));
         return HostPortFormat.text(own);
@@ -401,10 +393,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    /**
-     * Makes a single request to a peer on a temporary connection. Used for rare requests that may be needed before the
-     * Raft streams exist.
-     */
+    /** Uses a temporary connection, for rare requests that may be needed before the Raft streams exist. */
     private <T> CompletableFuture<T> call(ReplicaId peer, BiConsumer<RaftPeerStub, StreamObserver<T>> call) {
         Optional<InetSocketAddress> address = addressOf(peer);
         if (address.isEmpty()) {
@@ -826,10 +815,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             }
         }
 
-        /**
-         * Closes this stream with an error. May be called on another thread, when the peer opens a stream that replaces
-         * this one.
-         */
+        /** May be called on another thread, when the peer opens a stream that replaces this one. */
         private void closeWithError(Status status) {
             closeWithError(status, new Metadata());
         }

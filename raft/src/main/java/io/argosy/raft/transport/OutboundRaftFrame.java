@@ -19,10 +19,7 @@ import java.util.List;
  */
 final class OutboundRaftFrame {
 
-    /**
-     * The size of the scratch buffer that is used to write entry headers. It is also used for the rare payload that has
-     * no backing array.
-     */
+    /** The size of the buffer for entry headers, and for the rare payload that has no backing array. */
     private static final int SCRATCH_BYTES = 128;
 
     private final byte[] prefix;

@@ -265,9 +265,7 @@ public record ConfigValueType<T>(
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /**
-     * Sorts the units by ascending size, so that formatting a value can pick the largest unit that divides it evenly.
-     */
+    /** Sorts the units by ascending size, so that formatting can pick the largest that divides a value evenly. */
     private static Map<String, Long> units(Map<String, Long> units) {
         Map<String, Long> sorted = new LinkedHashMap<>();
         units.entrySet().stream()

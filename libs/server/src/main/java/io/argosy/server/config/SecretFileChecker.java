@@ -21,9 +21,7 @@ import java.util.zip.Deflater;
  */
 public record SecretFileChecker(Path file, Map<String, String> environment) {
 
-    /**
-     * The files that Docker and Podman create inside a container, whose presence shows that this process runs in one.
-     */
+    /** The files that Docker and Podman create inside a container. */
     private static final List<Path> CONTAINER_MARKER_FILES =
             List.of(Path.of("/.dockerenv"), Path.of("/run/.containerenv"));
 
@@ -49,10 +47,7 @@ public record SecretFileChecker(Path file, Map<String, String> environment) {
         return inContainer ? Optional.empty() : worldReadableError();
     }
 
-    /**
-     * Returns an error if the file is world-readable, or empty if it is not or the file system has no POSIX
-     * permissions.
-     */
+    /** Returns an error if the file is world-readable. Empty on a file system without POSIX permissions. */
     Optional<String> worldReadableError() {
         try {
             Path real = file.toRealPath();

@@ -17,10 +17,7 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
-/**
- * Checks the file system, free space and fsync latency of the disk that holds a data directory, which need not exist
- * yet.
- */
+/** Checks the file system, free space and fsync latency of a data directory, which need not exist yet. */
 public final class DiskChecks {
 
     public static final String FSYNC = "fsync";
@@ -29,10 +26,7 @@ public final class DiskChecks {
     private static final int FSYNC_BYTES = 4 << 10;
     private static final Duration GOOD_FSYNC_LATENCY = Duration.ofMillis(10);
 
-    /**
-     * The time limit for measuring the fsync latency. When it is reached, the result is based on the samples taken so
-     * far.
-     */
+    /** After this time, the fsync latency is computed from the samples taken so far. */
     private static final Duration MEASUREMENT_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Set<String> RECOMMENDED_TYPES = Set.of("ext4", "xfs");

@@ -138,10 +138,7 @@ public final class BrokerGroupForwarder implements AutoCloseable {
                 .shareOf(route ? routePermits : callPermits, call.identity().user());
     }
 
-    /**
-     * Rejects a call after a one-second delay. The delay slows down RocketMQ's Rust clients, which retry a rejected
-     * call after only a millisecond.
-     */
+    /** Rejects a call after one second, to slow down RocketMQ's Rust clients, which retry after a millisecond. */
     public static void reject(IncomingCall call, Code code, String reason) {
         DELAYED_EXECUTOR.execute(() -> call.reject(code, reason));
     }

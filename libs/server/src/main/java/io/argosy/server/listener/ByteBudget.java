@@ -26,10 +26,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class ByteBudget {
 
-    /**
-     * The largest memory reservation that counts as small. A quarter of the memory limit is set aside for small
-     * reservations.
-     */
+    /** The largest reservation that counts as small. A quarter of the limit is set aside for small ones. */
     public static final int SMALL_BYTES_MAX = 64 << 10;
 
     private final Pool pool;
@@ -39,16 +36,10 @@ public final class ByteBudget {
      * that represents the overall limit.
      */
     private final AtomicLong callerBytes = new AtomicLong();
-    /**
-     * The number of memory reservations made through this instance that are waiting for free space. Guarded by
-     * {@code pool.waiting}.
-     */
+    /** The number of this instance's reservations that wait for free space. Guarded by {@code pool.waiting}. */
     private int callerWaiters;
 
-    /**
-     * The overall memory limit and its total usage, shared by the {@code ByteBudget} instances of all users and
-     * connections.
-     */
+    /** The overall memory limit and usage, shared by the budgets of all users and connections. */
     private static final class Pool {
         final long bytesMax;
         final int waitersMax;

@@ -96,10 +96,7 @@ public final class ClientConnection {
         return remote;
     }
 
-    /**
-     * Returns whether a client is on another machine. A local client connects from loopback or from the server's own
-     * address.
-     */
+    /** Returns false if the client connects from loopback or from the server's own address. */
     static boolean isRemote(@Nullable SocketAddress client, @Nullable SocketAddress server) {
         return !(client instanceof InetSocketAddress from
                 && server instanceof InetSocketAddress to

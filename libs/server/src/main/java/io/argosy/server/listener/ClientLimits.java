@@ -17,10 +17,7 @@ public final class ClientLimits {
      */
     private static final int MEMORY_DIVISOR = 8;
 
-    /**
-     * The lower bound of the memory limits for requests and for responses, which is enough for two requests of the
-     * maximum size.
-     */
+    /** The lowest memory limit for requests and for responses: enough for two requests of the maximum size. */
     private static final long BYTES_MIN = 2L * ClientListenerFactory.REQUEST_BYTES_MAX;
 
     /**
@@ -92,18 +89,12 @@ public final class ClientLimits {
                 new PerAddressConnectionLimit(0, System::nanoTime));
     }
 
-    /**
-     * Returns the limit on the memory of client requests. A request counts against it from its first bytes until its
-     * response is sent.
-     */
+    /** A request counts against this memory limit from its first bytes until its response is sent. */
     public ByteBudget requestBudget() {
         return requestBudget;
     }
 
-    /**
-     * Returns the limit on the memory of responses. A response counts against it from before its data is loaded until
-     * the client has read it.
-     */
+    /** A response counts against this memory limit from before its data is loaded until the client has read it. */
     public ByteBudget responses() {
         return responses;
     }
@@ -116,10 +107,7 @@ public final class ClientLimits {
         return unauthenticatedBudget;
     }
 
-    /**
-     * Returns the limit on the memory for the long-lived state of clients: subscriptions, open streams and fetch
-     * requests that wait for messages.
-     */
+    /** Returns the memory limit for long-lived client state: subscriptions, open streams and waiting fetches. */
     public ByteBudget sessionBudget() {
         return sessionBudget;
     }
@@ -140,10 +128,7 @@ public final class ClientLimits {
         return endedStreamBudget;
     }
 
-    /**
-     * Returns the limit on the memory for partly received HTTP/2 frames, on connections whose maximum frame size was
-     * raised.
-     */
+    /** Returns the memory limit for partly received HTTP/2 frames on connections with a raised frame size. */
     ByteBudget largeFrameBudget() {
         return largeFrameBudget;
     }

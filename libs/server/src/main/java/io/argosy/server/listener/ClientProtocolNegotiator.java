@@ -188,10 +188,7 @@ final class ClientProtocolNegotiator implements ProtocolNegotiator {
             return connection;
         }
 
-        /**
-         * Selects the protocol of a TLS connection from its ClientHello: gRPC clients send ALPN, and remoting clients
-         * do not.
-         */
+        /** Selects the protocol from the TLS ClientHello: gRPC clients send ALPN, and remoting clients do not. */
         private final class ClientHelloInspector extends SslClientHelloHandler<Boolean> {
 
             private final ProtocolNegotiator grpcNegotiator;

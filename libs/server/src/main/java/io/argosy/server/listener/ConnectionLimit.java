@@ -83,10 +83,7 @@ final class ConnectionLimit {
         checkedCount.incrementAndGet();
     }
 
-    /**
-     * Returns the number of connections that have been checked against the connection limits so far, including rejected
-     * ones.
-     */
+    /** Returns how many connections have been checked against the limits, including rejected ones. */
     long checkedCount() {
         return checkedCount.get();
     }

@@ -14,10 +14,7 @@ import java.util.function.LongSupplier;
  */
 public final class DecompressionRateLimiter {
 
-    /**
-     * The rate limit of one user or connection, in decompressed bytes per second. Only unusually compressible requests
-     * count against it.
-     */
+    /** Decompressed bytes per user or connection. Only unusually compressible requests count against the limit. */
     public static final int BYTES_PER_SECOND = 128 << 20;
 
     /** The error message for a request that exceeds the decompression rate limit. The client can retry the request. */

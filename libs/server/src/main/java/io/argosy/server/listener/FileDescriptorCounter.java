@@ -41,10 +41,7 @@ interface FileDescriptorCounter {
         };
     }
 
-    /**
-     * Returns the file descriptor counter for this process. On non-Unix systems, it reports 0 open descriptors and an
-     * unlimited maximum.
-     */
+    /** On non-Unix systems, the counter reports 0 open descriptors and an unlimited maximum. */
     static FileDescriptorCounter ofProcess() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             return of(system::getOpenFileDescriptorCount, system::getMaxFileDescriptorCount);

@@ -14,10 +14,7 @@ import java.util.stream.Stream;
 /** Tracks the accepted connections and how long each has been idle. Not thread-safe. */
 final class IdleConnectionTracker {
 
-    /**
-     * How long a connection must have had no calls before it may be closed to make room for a new client at the
-     * connection limit.
-     */
+    /** After this time without calls, a connection may be closed to admit a new client at the connection limit. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** A client connection that any thread can query or close. */

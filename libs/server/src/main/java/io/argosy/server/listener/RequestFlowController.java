@@ -38,10 +38,7 @@ final class RequestFlowController implements Http2LocalFlowController {
      */
     static final int WINDOW_BYTES = 65_535;
 
-    /**
-     * The HTTP/2 flow-control window of the whole connection. It is replenished even while individual streams wait for
-     * memory.
-     */
+    /** The connection's HTTP/2 flow-control window. It is replenished even while streams wait for memory. */
     private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
 
     /** The size of a gRPC message header: a compression flag (1 byte) and the length (4 bytes). */
@@ -139,10 +136,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         flow.incrementWindowSize(connection.connectionStream(), CONNECTION_WINDOW_BYTES - WINDOW_BYTES);
     }
 
-    /**
-     * Registers a listener for the request size of the unary call that is currently starting, and returns that call's
-     * HTTP/2 stream ID.
-     */
+    /** Registers the listener for the unary call that is starting, and returns that call's HTTP/2 stream ID. */
     int watchRequestSize(RequestSizeListener request) {
         Http2Stream stream = newestStream();
         stream.setProperty(key, request);
@@ -158,26 +152,17 @@ final class RequestFlowController implements Http2LocalFlowController {
         var unused = startAbortTimer(newestStream(), lifetime);
     }
 
-    /**
-     * Makes the partly received messages of the call that is currently starting count against the given user's memory
-     * limit.
-     */
+    /** Counts the partly received messages of the call that is starting against the given user's memory limit. */
     void chargeMemoryTo(ByteBudget share) {
         newestStream().setProperty(key, share);
     }
 
-    /**
-     * Aborts the stream after the given time unless the returned action runs first; see
-     * {@link ClientConnection#startAbortTimer}.
-     */
+    /** Implements {@link ClientConnection#startAbortTimer}. */
     Runnable startAbortTimer(int stream, Duration time) {
         return startAbortTimer(connection.stream(stream), time);
     }
 
-    /**
-     * Aborts the call that is starting if one of its messages stays incomplete for too long; see
-     * {@link ClientConnection#enableMessageTimeout}.
-     */
+    /** Implements {@link ClientConnection#enableMessageTimeout} for the call that is starting. */
     void enableMessageTimeout() {
         newestStream().setProperty(key, TIME_LIMITED);
     }
@@ -194,9 +179,7 @@ final class RequestFlowController implements Http2LocalFlowController {
         return end;
     }
 
-    /**
-     * Aborts a call with an HTTP/2 stream error, so that the call's handler is notified. Can be called on any thread.
-     */
+    /** Aborts a call with an HTTP/2 stream error, so that its handler is notified. Can be called on any thread. */
     private void abort(Http2Stream stream, String reason) {
         ChannelHandlerContext current = context();
         current.executor().execute(() -> {

@@ -11,9 +11,6 @@ public interface RequestSizeListener {
      */
     void onSizeAnnounced(int sizeBytes, Runnable letIn);
 
-    /**
-     * Reports that the client has sent data beyond the single request that a unary call allows. The server stops
-     * reading the call's stream.
-     */
+    /** Reports data beyond the single request of a unary call. The server stops reading the call's stream. */
     void onExcessData();
 }

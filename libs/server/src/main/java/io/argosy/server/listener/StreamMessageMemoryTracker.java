@@ -12,10 +12,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class StreamMessageMemoryTracker {
 
-    /**
-     * How long an incoming message may wait for memory. After that, its gRPC stream is aborted, and the client opens a
-     * new stream.
-     */
+    /** How long a message may wait for memory before its stream is aborted. The client then opens a new stream. */
     private static final long TIMEOUT_SECONDS = 10;
 
     private static final int HEADER_BYTES = RequestFlowController.MESSAGE_HEADER_BYTES;
@@ -171,10 +168,7 @@ final class StreamMessageMemoryTracker {
         }
     }
 
-    /**
-     * Releases the stream's reserved memory and cancels any wait for memory. Called when the stream has closed for any
-     * reason.
-     */
+    /** Releases the reserved memory and cancels any wait for memory when the stream closes for any reason. */
     void closed() {
         closed = true;
         timeout.ifPresent(timer -> timer.cancel(false));

@@ -19,19 +19,14 @@ public final class SecretRedactor {
     /** The length of the shortest secret that is searched for. Shorter ones would match ordinary words and numbers. */
     private static final int CHARS_MIN = 6;
 
-    /**
-     * The patterns of text that looks like a credential. Capture group 1 is kept, and the rest of the match is masked.
-     */
+    /** Text that looks like a credential. Capture group 1 is kept, and the rest of the match is masked. */
     private static final List<Pattern> CREDENTIALS = List.of(
             Pattern.compile("(?s)(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----).*?(?:-----END [A-Z ]{0,40}-----|\\z)"),
             Pattern.compile("(://)[^/\\s@\"]{1,1000}(?=@)"),
             Pattern.compile("(?i)((?:secret|password|token|signature|(?:secret|private|api|access)[._-]?key)"
                     + "(?:=[\"']?|\": ?\"))[^\\s\"',&\\\\]+"));
 
-    /**
-     * The secrets, indexed by their first characters so that the search stays fast with many secrets. Each list has the
-     * longest secret first.
-     */
+    /** Indexed by prefix so that the search stays fast with many secrets. Each list has the longest first. */
     private final Map<String, List<String>> secretsByPrefix;
 
     public SecretRedactor(Collection<String> secrets) {

@@ -20,10 +20,7 @@ public final class ServerLogLayout extends PatternLayout {
 
     private LogFormat format = LogFormat.TEXT;
 
-    /**
-     * Sets the log format; called by Logback. An unknown name falls back to text, and the server's launcher reports the
-     * mistake.
-     */
+    /** Called by Logback. An unknown name falls back to text, and the server's launcher reports the mistake. */
     public void setFormat(String name) {
         format = LogFormat.parse(name).orElse(LogFormat.TEXT);
     }

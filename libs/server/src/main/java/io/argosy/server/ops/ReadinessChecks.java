@@ -25,17 +25,12 @@ public final class ReadinessChecks {
         checks.add(new Check(name, problem));
     }
 
-    /**
-     * Adds a source of informational text for the readiness endpoint's response. Unlike a {@link #addCheck}, it does not
-     * affect readiness.
-     */
+    /** Adds text to the readiness response. Unlike {@link #addCheck}, it does not affect readiness. */
     public void addInfo(String name, Supplier<Optional<String>> note) {
         infoChecks.add(new Check(name, note));
     }
 
-    /**
-     * Marks the server's startup as complete. From now on, the process is ready whenever all registered checks pass.
-     */
+    /** From now on, the process is ready whenever all registered checks pass. */
     public void markStarted() {
         closed = Optional.empty();
     }

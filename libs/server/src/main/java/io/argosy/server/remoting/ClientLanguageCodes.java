@@ -51,9 +51,7 @@ public final class ClientLanguageCodes {
         return name(number).equals("JAVA") && version >= VERSION_4_6_0;
     }
 
-    /**
-     * Returns whether the language number is that of RocketMQ's C++ client, on which its Python client is also built.
-     */
+    /** Returns whether the number is that of RocketMQ's C++ client, on which its Python client is also built. */
     public static boolean isCpp(int number) {
         return name(number).equals("CPP");
     }

@@ -69,18 +69,12 @@ public interface RemotingAccessControl {
         return false;
     }
 
-    /**
-     * Returns whether the user is allowed to send requests at all. The user name is empty for a client without a valid
-     * access key.
-     */
+    /** Returns whether the user may send requests at all. The name is empty without a valid access key. */
     default boolean isUserAllowed(String user) {
         return true;
     }
 
-    /**
-     * Returns whether the user may administer the consumer group. This permission is enforced even while access control
-     * is off.
-     */
+    /** Returns whether the user may administer the consumer group. Enforced even while access control is off. */
     default boolean mayManage(String user, String group) {
         return false;
     }

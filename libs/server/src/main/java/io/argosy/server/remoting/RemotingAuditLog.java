@@ -1,8 +1,6 @@
 package io.argosy.server.remoting;
 
-/**
- * Records requests of remoting clients in the audit log. Implementations are called on any thread and must not block.
- */
+/** Records requests of remoting clients. Implementations are called on any thread and must not block. */
 @FunctionalInterface
 public interface RemotingAuditLog {
 

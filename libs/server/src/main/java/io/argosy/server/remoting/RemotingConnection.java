@@ -46,10 +46,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     /** The idle time after which the connection is closed. Clients send a heartbeat every 30 s. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(120);
 
-    /**
-     * How long a connection stays open during a graceful close, so that the responses to its requests in flight can
-     * still be written.
-     */
+    /** How long a graceful close waits for the responses to requests in flight to be written. */
     private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
@@ -58,10 +55,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
      */
     private static final long SLOW_READER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /**
-     * How long a large request may wait for memory before it is rejected. This is shorter than the clients' request
-     * timeout of 3 s.
-     */
+    /** How long a large request may wait for memory before it is rejected. Clients time out after 3 s. */
     private static final long MEMORY_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** How long the client may take to respond to a request of this server. */
@@ -83,17 +77,12 @@ public final class RemotingConnection extends ByteToMessageDecoder
     private final Optional<String> rejection;
     private final RemotingClientState state;
 
-    /**
-     * The in-process gRPC calls that are running on behalf of this connection's requests. They are cancelled when the
-     * connection closes.
-     */
+    /** The running in-process gRPC calls of this connection's requests. Cancelled when the connection closes. */
     final Set<InProcessServerCall> calls = ConcurrentHashMap.newKeySet();
     /** The response callbacks of the requests that this server has sent to the client, by request ID. */
     private final Map<Integer, Consumer<RemotingFrame>> responseCallbacks = new ConcurrentHashMap<>();
 
-    /**
-     * The actions that answer this connection's long-polling requests early when the connection is closed gracefully.
-     */
+    /** The actions that answer long-polling requests early during a graceful close. */
     private final Set<Runnable> closeActions = ConcurrentHashMap.newKeySet();
 
     private final AtomicInteger requestIds = new AtomicInteger();
@@ -106,15 +95,9 @@ public final class RemotingConnection extends ByteToMessageDecoder
     // These fields are used on the connection's thread.
     private long lastFrameNanos;
     private long reservedBytes;
-    /**
-     * The memory limit within which space is reserved for the large frame that is currently arriving, or empty if no
-     * space is reserved.
-     */
+    /** The budget in which space is reserved for the large frame that is arriving, if any. */
     private Optional<ByteBudget> frameMemory = Optional.empty();
-    /**
-     * The user who signed the connection's most recent request with a valid access key, or empty if there has been no
-     * such request.
-     */
+    /** The user of the most recent validly signed request, or empty if there has been none. */
     private volatile String verifiedUser = "";
 
     private boolean awaitsMemory;
@@ -126,10 +109,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
     /** The reader that is skipping an oversized frame header, or empty if no such header is arriving. */
     private Optional<OversizedHeaderReader> oversized = Optional.empty();
 
-    /**
-     * The promise of the graceful close, once the server has begun to close this connection. Volatile because other
-     * threads read it too.
-     */
+    /** Present once a graceful close has begun. Volatile because other threads read it too. */
     private volatile Optional<ChannelPromise> closePromise = Optional.empty();
 
     RemotingConnection(RemotingDispatcher clients, ClientConnection connection, Optional<String> rejection) {
@@ -565,10 +545,7 @@ public final class RemotingConnection extends ByteToMessageDecoder
                 clients.method(method), attributes, context().executor(), responses);
     }
 
-    /**
-     * Returns whether the server has begun to close this connection gracefully. The connection closes once all its
-     * requests are answered.
-     */
+    /** Returns whether a graceful close has begun. The connection closes once all its requests are answered. */
     public boolean isClosing() {
         return closePromise.isPresent();
     }

@@ -45,10 +45,7 @@ public record RemotingFrame(
     /** The size of the two numbers that begin a frame: its length and the length of its header. */
     static final int PREFIX_BYTES = 8;
 
-    /**
-     * The size of the fixed-length fields of a binary header, including the two length fields for the remark and for
-     * the named fields.
-     */
+    /** The fixed-length part of a binary header, including the lengths of the remark and of the named fields. */
     private static final int BINARY_FIXED_BYTES = 21;
 
     private static final int HELD_BYTES_MIN = 500;
@@ -110,10 +107,7 @@ public record RemotingFrame(
         return new RemotingFrame(binary, result, 0, SERVER_VERSION, opaque, RESPONSE_FLAG, reason, results, content);
     }
 
-    /**
-     * Returns a copy of this frame without its body and error text, which keeps only the header fields listed in
-     * {@code names}.
-     */
+    /** Returns a copy without the body and error text, and with only the header fields in {@code names}. */
     RemotingFrame withoutContent(Set<String> names) {
         Map<String, String> kept = new HashMap<>(fields);
         kept.keySet().retainAll(names);
@@ -212,10 +206,7 @@ public record RemotingFrame(
         return new RemotingFrame(binary, code, language, version, opaque, flag, remark, fields, content);
     }
 
-    /**
-     * Encodes everything that precedes the frame's body on the wire: the frame length, the header length and the
-     * header.
-     */
+    /** Encodes everything that precedes the body: the frame length, the header length and the header. */
     public byte[] encodeHead() {
         byte[] header = binary ? encodeBinary() : encodeJson().getBytes(UTF_8);
         return ByteBuffer.allocate(PREFIX_BYTES + header.length)

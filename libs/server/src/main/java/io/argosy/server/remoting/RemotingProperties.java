@@ -5,10 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * The names of the special properties of remoting messages, and their encoding: name, 0x01, value, 0x02 for each
- * property.
- */
+/** The special properties of remoting messages. Each property is encoded as name, 0x01, value, 0x02. */
 public final class RemotingProperties {
 
     public static final String TAGS = "TAGS";
@@ -37,10 +34,7 @@ public final class RemotingProperties {
     public static final String DELAY_MILLIS = "TIMER_DELAY_MS";
     public static final String DELIVER_MILLIS = "TIMER_DELIVER_MS";
 
-    /**
-     * The property with which, on Apache RocketMQ, one delayed message cancels another. Its value is the ID of the
-     * message to cancel.
-     */
+    /** On Apache RocketMQ, the ID of another delayed message that this delayed message cancels. */
     public static final String CANCEL_TARGET = "TIMER_DEL_UNIQKEY";
 
     private static final char VALUE_SEPARATOR = 1;

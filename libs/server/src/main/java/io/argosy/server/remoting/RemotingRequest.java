@@ -52,9 +52,7 @@ public final class RemotingRequest {
     /** The header fields of the request, with one-letter field names expanded to their full names. */
     public final Map<String, String> fields;
 
-    /**
-     * The estimated memory of this request, which counts against its connection's limit until the response is written.
-     */
+    /** This request's estimated memory. Counts against the connection's limit until the response is written. */
     final long retainedBytes;
 
     /** The user of the request's access key or of the connection's certificate; empty if there is none. */
@@ -72,9 +70,7 @@ public final class RemotingRequest {
 
     private final AtomicBoolean answered = new AtomicBoolean();
 
-    /**
-     * The action to run if an in-process gRPC call for this request ends without a response. It receives the reason.
-     */
+    /** Receives the reason if an in-process gRPC call for this request ends without a response. */
     private volatile Consumer<String> failure = reason -> respond(RemotingResponseCode.ERROR, reason);
 
     /**
@@ -246,10 +242,7 @@ public final class RemotingRequest {
         respond(RemotingResponseCode.of(status), status.getMessage());
     }
 
-    /**
-     * Cancels the most recent in-process call that was made to handle this request, because its result is no longer
-     * needed.
-     */
+    /** Cancels the most recent in-process call for this request, because its result is no longer needed. */
     public void cancel() {
         cancelled = true;
         cancelAction.run();
@@ -259,10 +252,7 @@ public final class RemotingRequest {
         return cancelled;
     }
 
-    /**
-     * Sets the action with which {@code cancel()} stops the work in progress for this request. The action must tolerate
-     * being run twice.
-     */
+    /** Sets the action with which {@code cancel()} stops the work in progress. It must tolerate running twice. */
     public void onCancel(Runnable action) {
         cancelAction = action;
         if (cancelled) {
@@ -270,10 +260,7 @@ public final class RemotingRequest {
         }
     }
 
-    /**
-     * Fails this request with the given reason, because an in-process call that was made to handle it returned no
-     * usable response.
-     */
+    /** Fails this request because one of its in-process calls returned no usable response. */
     public void fail(String reason) {
         failure.accept(reason);
     }
@@ -395,10 +382,7 @@ public final class RemotingRequest {
         connection.schedule(0, () -> runOrFail(action));
     }
 
-    /**
-     * Counts the given bytes against the server's memory limit for responses until this request's response has been
-     * written to the client.
-     */
+    /** Counts the bytes against the memory limit for responses until this request's response has been written. */
     public void chargeMemory(long bytes) {
         ByteBudget responses = connection.responseMemory();
         responses.forceReserve(bytes);

@@ -23,18 +23,13 @@ public final class RemotingResponseCode {
     /** The request is invalid. Clients do not retry it. */
     public static final int ILLEGAL = 13;
 
-    /**
-     * The service is unavailable. Producers of all RocketMQ versions retry the send on another broker after this code.
-     */
+    /** Producers of all RocketMQ versions retry the send on another broker after this code. */
     public static final int UNAVAILABLE = 14;
 
     public static final int NO_PERMISSION = 16;
     public static final int NO_TOPIC = 17;
 
-    /**
-     * A pull request found no new message. After this code, as after {@link #FILTERED}, the consumer pulls again from
-     * the offset in the response.
-     */
+    /** After this code, as after {@link #FILTERED}, the consumer pulls again from the offset in the response. */
     public static final int NO_MESSAGE = 19;
 
     public static final int FILTERED = 20;

@@ -46,10 +46,7 @@ public final class RemotingRouteHandler {
      */
     private static final String CREATE_TOPIC_KEY = "TBW102";
 
-    /**
-     * The timeout for checking whether a client may see a topic's route. It is shorter than the client's request
-     * timeout of 3 s.
-     */
+    /** The timeout for authorizing a route lookup. It is shorter than the client's request timeout of 3 s. */
     private static final Duration TIMEOUT = Duration.ofMillis(2500);
 
     private static final int FIELD_CHARS_MAX = 2000;

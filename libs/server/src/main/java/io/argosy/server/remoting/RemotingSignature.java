@@ -41,10 +41,7 @@ public record RemotingSignature(String accessKey, byte[] signedBytes, String sig
                 .find();
     }
 
-    /**
-     * Returns the remoting signature that a name server forwarded in the gRPC headers, or empty if the headers contain
-     * none.
-     */
+    /** Returns the remoting signature that a name server forwarded in the gRPC headers, if any. */
     public static Optional<RemotingSignature> of(ClientHeaders headers) {
         String[] parts = headers.authorization().split(" ", -1);
         if (parts.length != 3 || !parts[0].equals(AUTH_SCHEME)) {

@@ -19,10 +19,7 @@ public final class ReplyTopicRouting {
 
     private ReplyTopicRouting() {}
 
-    /**
-     * Returns the broker groups to which replies on the given reply topic must be sent. Returns an empty list if the
-     * topic is not a reply topic.
-     */
+    /** Returns the broker groups to which replies on the topic must be sent. Empty unless it is a reply topic. */
     public static List<BrokerGroup> groupsOf(String topic, RouteSource routes) {
         if (!topic.endsWith(SUFFIX)) {
             return List.of();

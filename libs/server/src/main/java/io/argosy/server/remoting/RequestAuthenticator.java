@@ -26,18 +26,12 @@ final class RequestAuthenticator {
     private static final String ACCESS_KEY = "AccessKey";
     private static final String SIGNATURE = "Signature";
 
-    /**
-     * A header field of message search requests that RocketMQ's Java clients up to 4.9.3 send but leave out of the
-     * signature.
-     */
+    /** A header field of message searches that RocketMQ's Java clients up to 4.9.3 send but do not sign. */
     private static final String UNIQUE_KEY_QUERY = "_UNIQUE_KEY_QUERY";
 
     private static final long WRONG_SECRET_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /**
-     * The connections that sent a wrong signature and whose rejection is still being delayed, to slow down the guessing
-     * of secrets.
-     */
+    /** The connections whose rejection for a wrong signature is being delayed, to slow down secret guessing. */
     private final Set<RemotingConnection> throttledConnections = ConcurrentHashMap.newKeySet();
 
     private final RemotingAccessControl keys;

@@ -92,10 +92,7 @@ public enum RequestCode {
         return BY_NUMBER.get(frame.code()) == this;
     }
 
-    /**
-     * Returns whether this kind of request comes from admin tools. The access key of such a request is checked even
-     * while access control is off.
-     */
+    /** Returns whether admin tools send this request. Its key is checked even while access control is off. */
     boolean isAdmin() {
         return compareTo(LIST_TOPICS) >= 0;
     }

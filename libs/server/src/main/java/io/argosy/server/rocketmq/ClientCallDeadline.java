@@ -28,9 +28,7 @@ record ClientCallDeadline(long deadlineNanos, long responseNanos, boolean unlimi
 
     private static final long RESPONSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /**
-     * Returns the deadline of the gRPC call that is currently starting, which is read from the current gRPC context.
-     */
+    /** Reads the deadline of the call that is starting from the current gRPC context. */
     static ClientCallDeadline now(LongSupplier nanoClock) {
         Deadline deadline = Context.current().getDeadline();
         long leftNanos = deadline == null ? DEFAULT_NANOS : deadline.timeRemaining(TimeUnit.NANOSECONDS);

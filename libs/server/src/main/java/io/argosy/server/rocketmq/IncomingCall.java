@@ -72,10 +72,7 @@ public final class IncomingCall implements RequestSizeListener {
     private List<Runnable> cancelCallbacks = List.of();
     private List<Runnable> readyCallbacks = List.of();
     private List<Runnable> readCallbacks = List.of();
-    /**
-     * The memory limit against which this call's request counts. It is replaced only while the call has no memory
-     * reserved.
-     */
+    /** The memory limit for this call's request. It is replaced only while the call has no memory reserved. */
     private volatile ByteBudget requestBudget;
 
     private boolean admitted;
@@ -127,9 +124,7 @@ public final class IncomingCall implements RequestSizeListener {
         return authResult.identity();
     }
 
-    /**
-     * Returns the object through which this call's user reserves memory for responses, within the server-wide limit.
-     */
+    /** Returns the user's share of the server-wide memory limit for responses. */
     public ByteBudget responseMemory() {
         return responses;
     }

@@ -49,10 +49,7 @@ public final class RouteAndHeartbeatHandler {
         this.telemetry = telemetry;
     }
 
-    /**
-     * Handles the call and returns true if it is a route, assignment, heartbeat or termination request. Returns false
-     * for any other RPC method.
-     */
+    /** Handles a route, assignment, heartbeat or termination request. Returns false for any other RPC method. */
     public boolean tryHandle(IncomingCall call) {
         ClientRpcMethod method = call.method();
         try {
@@ -193,10 +190,7 @@ public final class RouteAndHeartbeatHandler {
                         .build());
     }
 
-    /**
-     * Rejects the call and returns true if the client lacks a permission for the consumer group or topics in
-     * {@code claim}.
-     */
+    /** Rejects the call and returns true if the client lacks a permission for {@code claim}. */
     private boolean rejectIfDenied(IncomingCall call, AccessClaim claim) {
         Optional<Status> problem = telemetry.problem(call.headers(), call.connection(), claim);
         problem.ifPresent(call::respond);

@@ -98,9 +98,6 @@ public interface ClientSessionAuthorizer {
     /** Returns the error to send if the connection exceeds its user's connection quota. */
     Optional<Status> connectionProblem(ClientHeaders headers, ClientConnection connection);
 
-    /**
-     * Returns whether access control is off, so that access keys are ignored. The server then logs a warning for each
-     * client that sends a key.
-     */
+    /** If true, access keys are ignored, and the server logs a warning for each client that sends one. */
     boolean isAccessControlOff();
 }

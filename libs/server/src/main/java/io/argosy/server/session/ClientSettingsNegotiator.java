@@ -152,10 +152,7 @@ public final class ClientSettingsNegotiator {
                         + ": divide its subscriptions among several consumers");
     }
 
-    /**
-     * Builds the result for accepted settings. It turns off client metrics, which clients would otherwise export over
-     * gRPC.
-     */
+    /** Accepts the settings with client metrics turned off, which clients would otherwise export over gRPC. */
     private static Outcome accepted(Settings.Builder settings) {
         return new Outcome.Accepted(
                 settings.setMetric(Metric.newBuilder().setOn(false)).build());

@@ -8,16 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/**
- * Detects clients that send an access key while access control is off, so that the server warns once per client.
- * Thread-safe.
- */
+/** Detects clients that send an access key while access control is off, to warn once per client. Thread-safe. */
 final class IgnoredAccessKeyDetector {
 
-    /**
-     * The maximum number of client IDs to remember as already warned about. A client that has been evicted causes
-     * another warning.
-     */
+    /** The maximum number of remembered client IDs. An evicted client causes another warning. */
     private static final int CLIENTS_MAX = 10_000;
 
     /**
@@ -34,10 +28,7 @@ final class IgnoredAccessKeyDetector {
                 }
             }));
 
-    /**
-     * Returns whether to log a warning for this client: it sends an access key, and no warning has been logged for it
-     * yet.
-     */
+    /** Returns whether the client sends an access key and no warning has been logged for it yet. */
     boolean shouldWarn(String clientId, Metadata headers) {
         String signed = headers.get(ClientHeaders.AUTHORIZATION);
         return signed != null && ACCESS_KEY_HEADER.matcher(signed).find() && reportedClients.add(clientId);

@@ -33,10 +33,7 @@ final class TelemetryMemoryReservation {
         this.budget = budget;
     }
 
-    /**
-     * Increases the reservation to cover the group and topic names that the client declares. Returns false if the
-     * memory is not available.
-     */
+    /** Grows the reservation to cover the names in the claim. Returns false if the memory is not available. */
     synchronized boolean reserve(ClientSessionAuthorizer.AccessClaim claim) {
         long bytes = STREAM_BYTES
                 + Stream.concat(claim.readTopics().stream(), claim.writeTopics().stream())

@@ -60,10 +60,7 @@ public final class TelemetryStreamHandler
      */
     static final Duration REGISTRATION_TIMEOUT = Duration.ofSeconds(30);
 
-    /**
-     * The maximum number of Telemetry streams per client. A client that opens more is misbehaving, and its oldest
-     * stream is closed.
-     */
+    /** A client that opens more streams is misbehaving, and its oldest stream is closed. */
     private static final int STREAMS_PER_CLIENT_MAX = 8;
 
     /**
@@ -82,9 +79,7 @@ public final class TelemetryStreamHandler
     private final Supplier<Namespaces> namespaces;
     private final ClientRejectionCache rejections;
     private final IgnoredAccessKeyDetector accessKeys = new IgnoredAccessKeyDetector();
-    /**
-     * The Telemetry streams whose settings were accepted, by {@link ClientKey}, newest stream last. No list is empty.
-     */
+    /** The streams whose settings were accepted, by {@link ClientKey}, newest last. No list is empty. */
     private final ConcurrentHashMap<String, List<ClientStream>> streams = new ConcurrentHashMap<>();
 
     /** All open Telemetry streams, including those whose settings have not been accepted. */
@@ -358,17 +353,11 @@ public final class TelemetryStreamHandler
         private final ClientConnection connection;
         // Guarded by this, as are all writes to the call, because commands and responses come from different threads.
         private boolean closed;
-        /**
-         * The client key (client ID and user) under which this stream can be sent commands, or empty while the client's
-         * settings are not accepted.
-         */
+        /** The {@link ClientKey} under which this stream gets commands. Empty unless its settings are accepted. */
         private String registeredKey = "";
 
         private boolean readWhenReady;
-        /**
-         * The consumer group and topics that the client declared in its settings, or empty until those settings are
-         * accepted.
-         */
+        /** The consumer group and topics in the client's settings, or empty until those settings are accepted. */
         private volatile Optional<AccessClaim> claim = Optional.empty();
         /**
          * The namespace that the client declared in its settings. The next field, {@code isolatedNamespace}, has the same value if
@@ -394,10 +383,7 @@ public final class TelemetryStreamHandler
             this.connection = ClientConnection.of(call);
         }
 
-        /**
-         * Reserves memory for this stream within the user's limit for client sessions. If that limit is reached, closes
-         * the stream and returns false.
-         */
+        /** Reserves session memory for this stream. At the user's limit, closes the stream and returns false. */
         boolean chargeTo(String user) {
             if (connection.isGrpc()) {
                 memory = Optional.of(new TelemetryMemoryReservation(
@@ -462,10 +448,7 @@ public final class TelemetryStreamHandler
             registerAs("");
         }
 
-        /**
-         * Makes this stream available for commands to the client with the given key (client ID and user). An empty key
-         * makes the stream unavailable.
-         */
+        /** Makes this stream available for commands to the given {@link ClientKey}, or to none if it is empty. */
         private void registerAs(String client) {
             String before;
             synchronized (this) {

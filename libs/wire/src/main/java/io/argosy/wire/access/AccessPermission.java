@@ -60,10 +60,7 @@ public record AccessPermission(Action action, Resource resource, String name, bo
     public static final AccessPermission MANAGE_CLUSTER =
             new AccessPermission(Action.MANAGE, Resource.CLUSTER, "", false);
 
-    /**
-     * Returns the permission for an action on one resource. Dead-letter and retry topics count as part of their
-     * consumer group.
-     */
+    /** Dead-letter and retry topics count as part of their consumer group. */
     public static AccessPermission to(Action action, Resource resource, String name) {
         if (resource == Resource.TOPIC && ResourceNames.isRetryTopic(name)) {
             // Consumers publish failed messages to their consumer group's retry topic. So the permission to consume as

@@ -143,10 +143,7 @@ public final class AccessTable {
                 olderSecrets);
     }
 
-    /**
-     * Converts a grant from the cluster settings to a permission. Returns empty for a grant that only a newer Argosy
-     * version understands.
-     */
+    /** Returns empty for a grant that only a newer Argosy version understands. */
     private static Optional<AccessPermission> toPermission(Grant grant) {
         try {
             return AccessPermission.Action.of(grant.getAction())
@@ -156,10 +153,7 @@ public final class AccessTable {
         }
     }
 
-    /**
-     * Returns whether access control is off. An access mode that only a newer Argosy version knows is treated like
-     * {@code ON}.
-     */
+    /** An access mode that only a newer Argosy version knows is treated like {@code ON}. */
     public boolean isOff() {
         return mode == AccessMode.ACCESS_MODE_OFF;
     }
@@ -177,10 +171,7 @@ public final class AccessTable {
         return signaturesExpire;
     }
 
-    /**
-     * Returns whether this table can verify request signatures, which requires that the users' secrets could be
-     * decrypted with the cluster secret.
-     */
+    /** Returns whether the users' secrets could be decrypted with the cluster secret. */
     public boolean canVerifySignatures() {
         return canVerifySignatures;
     }
@@ -210,10 +201,7 @@ public final class AccessTable {
         return authenticateSigner(user, secret -> signature.get().matches(secret, signed));
     }
 
-    /**
-     * Returns the access key that the client claims, or empty if it sent none. The value is unverified and can be any
-     * text.
-     */
+    /** Returns the access key that the client claims, or empty if none. It is unverified and can be any text. */
     public static String accessKey(String authorization) {
         return RequestSignature.parse(authorization)
                 .map(RequestSignature::accessKey)

@@ -15,9 +15,7 @@ public record AuthenticationResult(String user, String problem) {
     private static final String UNKNOWN_KEY_PREFIX = "there is no user '";
     private static final String UNKNOWN_KEY_SUFFIX = "' with this secret";
 
-    /**
-     * The maximum length of a user name in an error message. An unauthenticated client can send a name of any length.
-     */
+    /** Limits a user name in an error message. An unauthenticated client can send a name of any length. */
     private static final int NAME_CHARS_MAX = 127;
 
     /**

@@ -13,18 +13,13 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * Validates the cluster settings. Both the tool that makes a change and the broker that receives it run these checks.
- */
+/** The checks of cluster settings, run both by the tool that makes a change and by the broker that receives it. */
 public final class ClusterSettingsValidator {
 
     /** The maximum serialized size of the settings, slightly below the size limit of an admin request. */
     public static final int BYTES_MAX = 1_000_000;
 
-    /**
-     * The pattern of valid user names. Commas and slashes are excluded, because some clients use them as delimiters in
-     * the authorization header.
-     */
+    /** Excludes commas and slashes, because some clients use them as delimiters in the authorization header. */
     private static final Pattern USER_NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._:@+=-]{0,126}");
 
     private ClusterSettingsValidator() {}

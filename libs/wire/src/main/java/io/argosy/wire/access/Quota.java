@@ -32,9 +32,7 @@ public enum Quota {
         return label;
     }
 
-    /**
-     * Returns whether this quota limits an amount per second, such as bytes, rather than a count, such as connections.
-     */
+    /** Returns whether this quota limits an amount per second rather than a count, such as connections. */
     public boolean isRate() {
         return switch (this) {
             case BYTES_IN, MESSAGES_IN, BYTES_OUT, MESSAGES_OUT -> true;

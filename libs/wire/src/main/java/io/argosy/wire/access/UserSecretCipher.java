@@ -45,10 +45,7 @@ public final class UserSecretCipher {
         return new UserSecretCipher(key);
     }
 
-    /**
-     * Returns this cipher's key in encrypted form, once for each accepted cluster secret. There are two cluster secrets
-     * during a rotation.
-     */
+    /** Returns this cipher's key, encrypted once for each accepted cluster secret (two during a rotation). */
     public List<ByteString> wrapKey(ClusterSecret secret, SecureRandom random) {
         return secret.deriveKeys(KEY_DERIVATION_LABEL).stream()
                 .map(lock -> ByteString.copyFrom(AesGcmCipher.encrypt(lock, key, random)))

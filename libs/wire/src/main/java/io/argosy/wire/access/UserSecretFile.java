@@ -6,10 +6,7 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Reads a user's secret from a file that holds either the secret alone or the full output of {@code argosy user
- * create}.
- */
+/** Reads a file that holds either a user's secret alone or the full output of {@code argosy user create}. */
 public final class UserSecretFile {
 
     private static final Pattern CLI_OUTPUT =

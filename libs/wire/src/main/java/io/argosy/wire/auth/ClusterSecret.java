@@ -182,10 +182,7 @@ public final class ClusterSecret {
         listeners.add(action);
     }
 
-    /**
-     * Returns a copy that does not change when the secret file is reloaded, for a multi-step handshake that must use
-     * the same secrets throughout.
-     */
+    /** Returns a copy that is never reloaded, for a handshake that must use the same secrets in all its steps. */
     ClusterSecret snapshot() {
         return new ClusterSecret(Optional.empty(), keys);
     }

@@ -5,10 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/**
- * The state of cluster-secret authentication on one inbound connection. Synchronized, because calls on one connection
- * can overlap.
- */
+/** The authentication state of one inbound connection. Synchronized, because its calls can overlap. */
 final class PeerAuthSession {
 
     /** The action that closes this session's connection. */
@@ -23,10 +20,7 @@ final class PeerAuthSession {
     private Optional<Challenge> challenge = Optional.empty();
     private volatile Optional<Proof> proof = Optional.empty();
 
-    /**
-     * The two nonces and the caller's name, over which the caller must compute an HMAC with the cluster secret to
-     * finish authentication.
-     */
+    /** The values over which the caller must compute an HMAC with the cluster secret to finish authentication. */
     record Challenge(ByteString clientNonce, ByteString serverNonce, String principal) {}
 
     /**

@@ -10,10 +10,7 @@ import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
-/**
- * The credentials that a process presents to the other servers of its cluster: the cluster secret and a TLS
- * certificate.
- */
+/** The cluster secret and TLS certificate that a process presents to the other servers of its cluster. */
 public final class PeerCredentials {
 
     private static final String KEY_DERIVATION_LABEL = "certificates of servers";
@@ -27,10 +24,7 @@ public final class PeerCredentials {
         this.tls = tls;
     }
 
-    /**
-     * Creates credentials with a self-signed certificate, which is regenerated whenever the secret changes. Call this
-     * once per process.
-     */
+    /** Uses a self-signed certificate that is regenerated when the secret changes. Call this once per process. */
     public static PeerCredentials of(ClusterSecret secret, SecureRandom random) {
         return create(secret, PeerTls.of(secret.deriveKeys(KEY_DERIVATION_LABEL), random));
     }

@@ -10,9 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Logs rejected peers with the reason, at most once a second, so that a caller in a retry loop cannot fill the disk.
- */
+/** Logs rejected peers at most once a second, so that a caller in a retry loop cannot fill the disk. */
 final class PeerRejectionLog {
 
     private static final Logger log = LoggerFactory.getLogger(PeerRejectionLog.class);

@@ -13,10 +13,7 @@ final class BatchDueTimeEncoder {
 
     private static final long[] NONE = new long[0];
 
-    /**
-     * The delivery time of each delayed message in the batch. Stays empty for a batch of transactional messages, which
-     * have no delivery time.
-     */
+    /** The delivery time of each delayed message. Stays empty for a batch of transactional messages. */
     private long[] millis = NONE;
 
     private int count;

@@ -70,9 +70,7 @@ public enum BodyCompressionCodec {
         this.code = (byte) code;
     }
 
-    /**
-     * Holds the pure Java LZ4 implementation, which needs no native library and checks all bounds on untrusted input.
-     */
+    /** The pure Java implementation, which needs no native library and checks all bounds on untrusted input. */
     private static final class Lz4 {
         static final LZ4Factory FACTORY = LZ4Factory.safeInstance();
     }

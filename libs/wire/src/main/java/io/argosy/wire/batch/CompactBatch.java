@@ -125,10 +125,7 @@ public final class CompactBatch {
                 : Math.max(0, Math.min(COUNT_MAX, ByteBuffer.wrap(bytes).getInt(at + COUNT_POS)));
     }
 
-    /**
-     * Returns the uncompressed size of the message bodies according to the header of a batch that has not been
-     * validated yet.
-     */
+    /** Returns the uncompressed size of the bodies according to the header of a batch not yet validated. */
     public static int declaredBodiesBytes(byte[] bytes, int at, int sizeBytes) {
         return sizeBytes < HEADER_BYTES ? 0 : Math.max(0, ByteBuffer.wrap(bytes).getInt(at + BODIES_BYTES_POS));
     }
@@ -369,10 +366,7 @@ public final class CompactBatch {
         return copy.putInt(CRC_POS, new CompactBatch(copy).crc());
     }
 
-    /**
-     * Returns whether the messages have message groups (FIFO ordering keys). Either all messages of a batch have a
-     * message group, or none does.
-     */
+    /** Either all messages of a batch have a message group, or none does. */
     public boolean hasMessageGroups() {
         return (bytes.get(start + FLAGS_POS) & FLAG_GROUPS) != 0;
     }
@@ -402,10 +396,7 @@ public final class CompactBatch {
         return endPosition - start;
     }
 
-    /**
-     * Returns the whole encoded batch. The positions of properties, tags and keys that a {@link CompactBatchCursor}
-     * reports refer to this buffer.
-     */
+    /** Returns the encoded batch, to which a {@link CompactBatchCursor}'s property, tag and key positions refer. */
     public ByteBuffer bytes() {
         return bytes.duplicate();
     }

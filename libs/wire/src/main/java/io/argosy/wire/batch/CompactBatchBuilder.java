@@ -28,10 +28,7 @@ public final class CompactBatchBuilder {
     private int bodiesBytes;
     private int count;
 
-    /**
-     * The length that all message bodies added so far have in common, or -1 before the first message. Unused once two
-     * bodies differ in length.
-     */
+    /** The common length of all bodies so far, or -1 before the first. Unused once two lengths differ. */
     private int uniformLength = -1;
 
     private boolean lengthsDiffer;
@@ -175,10 +172,7 @@ public final class CompactBatchBuilder {
         return count;
     }
 
-    /**
-     * Returns the array that holds the message bodies. The encoded batch shares this array unless its bodies were
-     * compressed.
-     */
+    /** The encoded batch shares this array unless its bodies were compressed. */
     public byte[] bodiesArray() {
         return bodies;
     }

@@ -22,10 +22,7 @@ public final class RecallHandleCodec {
 
     private RecallHandleCodec() {}
 
-    /**
-     * Extracts the ticket, the number by which the broker identifies a delayed message, from a recall handle that a
-     * broker created.
-     */
+    /** Extracts the number by which the broker identifies a delayed message from a broker's recall handle. */
     public static long ticket(String text) {
         return ByteBuffer.wrap(Base64.getUrlDecoder().decode(text)).getLong(TICKET_POSITION);
     }
@@ -46,10 +43,7 @@ public final class RecallHandleCodec {
                 .encodeToString(bytes.putInt(checksum(bytes.array())).array());
     }
 
-    /**
-     * Computes the checksum of a binary recall handle: the CRC-32C of all but the last four bytes, which hold the
-     * checksum itself.
-     */
+    /** Computes the CRC-32C of all but the last four bytes of a handle, which hold the checksum itself. */
     public static int checksum(byte[] bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, bytes.length - 4);

@@ -4,9 +4,7 @@ import io.grpc.Server;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Shuts down a gRPC server gracefully: rejects new calls, waits for in-flight calls, and then closes the connections.
- */
+/** Shuts down a gRPC server: rejects new calls, waits for in-flight calls, and then closes the connections. */
 public final class GracefulGrpcShutdown {
 
     private GracefulGrpcShutdown() {}

@@ -28,19 +28,13 @@ public final class MarshallerOverrides {
                 .build();
     }
 
-    /**
-     * Returns a copy of the gRPC method whose requests and responses are unparsed bytes. Callers should cache the
-     * result.
-     */
+    /** Returns a copy of the method whose requests and responses are unparsed bytes. Callers should cache it. */
     public static MethodDescriptor<ByteString, ByteString> raw(MethodDescriptor<?, ?> method) {
         return method.toBuilder(RawBytesMarshaller.INSTANCE, RawBytesMarshaller.INSTANCE)
                 .build();
     }
 
-    /**
-     * Returns a copy of the gRPC service whose methods parse messages without copying their bytes fields
-     * ({@link AliasingMarshaller}).
-     */
+    /** Returns a copy of the service that parses without copying bytes fields ({@link AliasingMarshaller}). */
     public static ServerServiceDefinition aliasing(ServerServiceDefinition service) {
         return withRawMethods(service, Map.of());
     }

@@ -17,9 +17,7 @@ public final class NetworkBuffers {
 
     private static final int PAGE_BYTES = 8 << 10;
 
-    /**
-     * The base-2 logarithm of the number of pages in one chunk of Netty's buffer pool, which gives chunks of 16 MiB.
-     */
+    /** The base-2 logarithm of the pages per chunk of Netty's buffer pool, which gives chunks of 16 MiB. */
     private static final int CHUNK_ORDER = 11;
 
     /**

@@ -33,10 +33,7 @@ public final class ProtobufFieldLimit {
     /** Requests up to this size are not checked, because they are too small to exceed the field limit. */
     private static final int UNCHECKED_BYTES_MAX = 64 << 10;
 
-    /**
-     * An unknown field counts as this many fields, because the protobuf parser creates a map entry and five lists for
-     * it.
-     */
+    /** An unknown field counts this many times, because the parser creates a map entry and five lists for it. */
     private static final int UNKNOWN_FIELD_WEIGHT = 8;
 
     private static final int DEPTH_MAX = 100;

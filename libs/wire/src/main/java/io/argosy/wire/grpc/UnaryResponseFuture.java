@@ -9,10 +9,7 @@ public final class UnaryResponseFuture<T> implements StreamObserver<T> {
 
     private final CompletableFuture<T> future = new CompletableFuture<>();
 
-    /**
-     * Returns the future response. It fails with a {@link io.grpc.StatusRuntimeException} if the call fails or ends
-     * without a response.
-     */
+    /** Fails with a {@link io.grpc.StatusRuntimeException} if the call fails or ends without a response. */
     public CompletableFuture<T> future() {
         return future;
     }

@@ -12,18 +12,12 @@ import java.util.regex.Pattern;
  */
 public final class Namespaces {
 
-    /**
-     * The instance for a cluster that isolates no namespace, so that all clients share the same topic and consumer
-     * group names.
-     */
+    /** Isolates no namespace, so that all clients share the same topic and consumer group names. */
     public static final Namespaces NONE = new Namespaces(Set.of());
 
     private static final char SEPARATOR = '%';
 
-    /**
-     * The pattern of valid namespace names. A namespace and a topic together must fit in
-     * {@link ResourceNames#TOPIC_CHARS_MAX} characters.
-     */
+    /** A namespace and a topic together must fit in {@link ResourceNames#TOPIC_CHARS_MAX} characters. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]{1,100}");
 
     private final Set<String> isolated;
@@ -48,10 +42,7 @@ public final class Namespaces {
         return isolated.isEmpty();
     }
 
-    /**
-     * Returns the given namespace if it is isolated, which means that it has its own topics and consumer groups.
-     * Otherwise returns an empty string.
-     */
+    /** Returns the namespace if it has its own topics and consumer groups, and otherwise an empty string. */
     public String isolated(String namespace) {
         return isolated.contains(namespace) ? namespace : "";
     }
@@ -77,10 +68,7 @@ public final class Namespaces {
                 : name.substring(0, at) + namespace + SEPARATOR + name.substring(at);
     }
 
-    /**
-     * Removes the prefix of the namespace {@code namespace} from a topic or consumer group name, which reverses
-     * {@link #join}.
-     */
+    /** Removes the namespace's prefix from a topic or consumer group name, which reverses {@link #join}. */
     public static String stripPrefix(String namespace, String full) {
         int at = prefixStart(full);
         return !namespace.isEmpty() && hasPrefixAt(namespace, full, at)

@@ -4,9 +4,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * Validates and classifies the names of topics and consumer groups. Brokers, name servers and tools share these rules.
- */
+/** The rules for names of topics and consumer groups, shared by brokers, name servers and tools. */
 public final class ResourceNames {
 
     public static final int TOPIC_CHARS_MAX = 127;
@@ -14,10 +12,7 @@ public final class ResourceNames {
 
     public static final String DEAD_LETTER_PREFIX = "%DLQ%";
 
-    /**
-     * The name prefix of the internal consumer group that tracks which dead-letter messages have been redriven
-     * (republished for another delivery).
-     */
+    /** The prefix of the internal consumer group that tracks which dead-letter messages have been redriven. */
     public static final String REDRIVE_PREFIX = "%REDRIVE%";
 
     /**
@@ -49,10 +44,7 @@ public final class ResourceNames {
         return problem;
     }
 
-    /**
-     * Returns why the consumer group name is invalid, as the text of an ILLEGAL_CONSUMER_GROUP status, or empty if it
-     * is valid.
-     */
+    /** Returns the text of an ILLEGAL_CONSUMER_GROUP status, or empty if the name is valid. */
     public static Optional<String> groupProblem(String name) {
         Optional<String> problem = problem("consumer group", name, GROUP_CHARS_MAX);
         if (problem.isEmpty() && name.startsWith("CID_RMQ_SYS_")) {
@@ -69,10 +61,7 @@ public final class ResourceNames {
         return creatableBySend(topic) || isDlqTopic(topic);
     }
 
-    /**
-     * Returns whether a client's send may auto-create a topic with this valid name. Dead-letter and retry topics are
-     * excluded.
-     */
+    /** Returns whether a send may auto-create this validly named topic. False for dead-letter and retry topics. */
     public static boolean creatableBySend(String topic) {
         return !topic.startsWith(DEAD_LETTER_PREFIX) && !topic.startsWith(RETRY_PREFIX);
     }

@@ -38,9 +38,7 @@ public record ClientHeaders(
         boolean plaintext,
         boolean remote) {
 
-    /**
-     * The maximum length of a client ID. Clients build it from a host name of up to 253 characters and a few numbers.
-     */
+    /** Clients build their ID from a host name of up to 253 characters and a few numbers. */
     public static final int CLIENT_ID_CHARS_MAX = 512;
 
     public static final Metadata.Key<String> CLIENT_ID = key("x-mq-client-id");
@@ -61,10 +59,7 @@ public record ClientHeaders(
     public static final Metadata.Key<Long> CERT_ISSUED_MILLIS =
             Metadata.Key.of("x-argosy-certified-since", new MillisMarshaller());
 
-    /**
-     * The header with the time at which the call arrived at this server. The server sets it, replacing any value that
-     * the client sent.
-     */
+    /** When the call arrived at this server. The server replaces any value that the client sent. */
     public static final Metadata.Key<Long> ARRIVAL_MILLIS = Metadata.Key.of("x-argosy-began", new MillisMarshaller());
 
     /** Encodes a timestamp header. A malformed value, which a client may have sent, is read as 0. */
@@ -173,10 +168,7 @@ public record ClientHeaders(
                                 + CLIENT_ID_CHARS_MAX));
     }
 
-    /**
-     * Returns whether the caller is RocketMQ's Node.js client. It is recognized by its user agent, because its language
-     * header is not usable.
-     */
+    /** Recognizes RocketMQ's Node.js client by its user agent, because its language header is not usable. */
     public boolean node() {
         return userAgent.startsWith("grpc-node-js");
     }

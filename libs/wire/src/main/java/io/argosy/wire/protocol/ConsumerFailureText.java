@@ -105,10 +105,7 @@ public final class ConsumerFailureText {
                 bytes.substring(0, Math.min(bytes.size(), 4 * (CHARS_MAX + 1))).toStringUtf8());
     }
 
-    /**
-     * Returns the failure text with numbers, IDs and addresses replaced by {@code #}, so that similar failures compare
-     * equal.
-     */
+    /** Replaces numbers, IDs and addresses by {@code #}, so that similar failures compare equal. */
     public static String kind(String failure) {
         String general = ADDRESS.matcher(failure).replaceAll("$1#");
         return truncate(VARIABLE_PARTS.matcher(general).replaceAll(ConsumerFailureText::maskMatch), KIND_CHARS_MAX);

@@ -13,10 +13,7 @@ import java.time.Duration;
  */
 public final class LeaseRenewalTerms {
 
-    /**
-     * How long a delivered message stays invisible to other consumers, counted from the delivery or from the last
-     * renewal.
-     */
+    /** How long a message stays invisible to other consumers after its delivery or last renewal. */
     public static final Duration LEASE = Duration.ofSeconds(30);
 
     /**
@@ -31,9 +28,7 @@ public final class LeaseRenewalTerms {
      */
     public static final Duration TOTAL_LEASE_MAX = Duration.ofHours(3);
 
-    /**
-     * The maximum number of leases that one renewal request can extend. Each lease is identified by its receipt handle.
-     */
+    /** The maximum number of receipt handles in one renewal request. */
     public static final int HANDLES_MAX = 4096;
 
     private static final int FIELD_NUMBER = 7002;

@@ -32,10 +32,7 @@ public final class RequestNamespaceResolver {
      */
     private static final Set<String> NAME_FIELDS = Set.of("topic", "group");
 
-    /**
-     * A cache that lists, for each protobuf message type, the fields that hold a topic or consumer group name, directly
-     * or in a nested message.
-     */
+    /** Caches the fields of each message type that hold a topic or consumer group name, directly or nested. */
     private static final Map<Descriptor, List<FieldDescriptor>> FIELDS = new ConcurrentHashMap<>();
 
     private RequestNamespaceResolver() {}

@@ -15,10 +15,7 @@ import io.grpc.stub.StreamObserver;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/**
- * Serves DescribeCluster, which reports the replicas and the leader of each broker group to tools and the Argosy Java
- * client.
- */
+/** Reports the replicas and the leader of each broker group to tools and the Argosy Java client. */
 public final class DescribeClusterService extends ClusterGrpc.ClusterImplBase {
 
     private final RouteSource source;

@@ -110,18 +110,12 @@ public enum GrpcClientType {
                 || (multiAddress == MultiAddressSupport.LITERALS && literalsOfOneFamily);
     }
 
-    /**
-     * Returns whether routes for this client must list only live replicas, because an unresponsive address delays the
-     * client for a long time.
-     */
+    /** Returns whether routes must omit unresponsive replicas, which would delay this client for a long time. */
     boolean liveReplicasOnly() {
         return liveReplicasOnly;
     }
 
-    /**
-     * Returns whether routes must put IPv6 addresses in brackets, because the client appends the port to an address
-     * without adding brackets itself.
-     */
+    /** Returns whether routes must bracket IPv6 addresses, because the client only appends the port. */
     boolean bracketsIpv6() {
         return bracketsIpv6;
     }

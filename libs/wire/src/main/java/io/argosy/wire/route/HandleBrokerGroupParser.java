@@ -41,10 +41,7 @@ public final class HandleBrokerGroupParser {
         return hash;
     }
 
-    /**
-     * Returns the nonzero hash of a broker group's name, which receipt handles carry to identify the group that issued
-     * them.
-     */
+    /** Returns the nonzero hash by which receipt handles identify the broker group that issued them. */
     public static int groupHash(String brokerGroup) {
         return 1 + (int) Long.remainderUnsigned(hashOf(brokerGroup), HASH_VALUES);
     }

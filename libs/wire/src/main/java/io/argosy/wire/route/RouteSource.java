@@ -56,16 +56,10 @@ public interface RouteSource {
         return 0;
     }
 
-    /**
-     * Returns the topic's queues in each broker group that hosts it, sorted by group name. The list is empty for an
-     * unknown topic.
-     */
+    /** Returns the topic's queues in each broker group, sorted by group name. Empty for an unknown topic. */
     List<TopicQueues> placements(String topic);
 
-    /**
-     * Returns whether the topic is a FIFO topic in any broker group. Called for each send request that arrives over
-     * RocketMQ's remoting protocol.
-     */
+    /** Returns whether the topic is a FIFO topic in any broker group. Called for each remoting send request. */
     default boolean isFifo(String topic) {
         for (TopicQueues place : placements(topic)) {
             if (place.isFifo()) {
@@ -225,10 +219,7 @@ public interface RouteSource {
             return acceptTypes.equals(List.of(MessageType.FIFO));
         }
 
-        /**
-         * Returns whether these queues can accept the new messages that would otherwise go to a broker group that is
-         * being drained.
-         */
+        /** Returns whether these queues can accept new messages in place of a broker group being drained. */
         public boolean canTakeOverSends() {
             return !group.draining && isReplaceable() && group.available();
         }
@@ -242,10 +233,7 @@ public interface RouteSource {
                     && !acceptTypes.contains(MessageType.FIFO);
         }
 
-        /**
-         * Converts the topic metadata that a broker registered with a name server to the topic's queues in that
-         * broker's group.
-         */
+        /** Converts the topic metadata that a broker of the group registered with a name server. */
         public static TopicQueues of(BrokerGroup group, TopicRoute route) {
             return new TopicQueues(
                     group,

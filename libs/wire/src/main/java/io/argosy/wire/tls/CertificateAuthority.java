@@ -112,10 +112,7 @@ public record CertificateAuthority(PrivateKey key, X509Certificate certificate) 
                 random);
     }
 
-    /**
-     * Returns whether {@link #forServer} issued the certificate, in which case its common name is a host and not a
-     * user.
-     */
+    /** Returns whether {@link #forServer} issued the certificate, so that its common name is a host, not a user. */
     static boolean isForServer(X509Certificate certificate) {
         try {
             List<String> purposes = certificate.getExtendedKeyUsage();

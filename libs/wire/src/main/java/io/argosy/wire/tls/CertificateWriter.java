@@ -43,10 +43,7 @@ record CertificateWriter(
         return DerEncoder.sequence(DerEncoder.identifier(identifier), DerEncoder.octets(content));
     }
 
-    /**
-     * Encodes an X.509 extension that is marked as critical, which makes a verifier reject the certificate if it does
-     * not understand the extension.
-     */
+    /** Encodes a critical X.509 extension: a verifier that does not understand it rejects the certificate. */
     static byte[] criticalExtension(String identifier, byte[] content) {
         return DerEncoder.sequence(
                 DerEncoder.identifier(identifier), DerEncoder.booleanTrue(), DerEncoder.octets(content));

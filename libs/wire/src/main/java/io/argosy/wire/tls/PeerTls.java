@@ -148,10 +148,7 @@ public final class PeerTls {
         }
     }
 
-    /**
-     * Returns the fingerprints of the cluster secrets that this server accepts, with the newest last. The fingerprints
-     * are safe to disclose.
-     */
+    /** Returns the fingerprints of the accepted cluster secrets, newest last. They are safe to disclose. */
     public List<ByteString> secretFingerprints() {
         return keys.secretBinding.fingerprints();
     }
@@ -280,10 +277,7 @@ public final class PeerTls {
                 .flatMap(UserCertTrustManager::commonName);
     }
 
-    /**
-     * Returns whether the caller is a server of this cluster, which it shows by presenting a certificate derived from
-     * the cluster secret.
-     */
+    /** Returns whether the caller presented a certificate derived from the cluster secret, as servers do. */
     public boolean isServer(SSLSession session) {
         return UserCertTrustManager.clientCertificate(session)
                 .filter(this::isServer)

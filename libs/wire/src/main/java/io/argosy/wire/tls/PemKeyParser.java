@@ -20,10 +20,7 @@ import java.util.regex.Pattern;
  */
 final class PemKeyParser {
 
-    /**
-     * Matches a PEM private key block. Capture group 1 is the key type, and capture group 2 holds the headers and
-     * content.
-     */
+    /** A PEM private key. Capture group 1 is the key type, and group 2 holds the headers and content. */
     private static final Pattern BLOCK =
             Pattern.compile("-BEGIN ([^-\\r\\n]*)PRIVATE KEY-+\\s(.*?)-+END ", Pattern.DOTALL);
 

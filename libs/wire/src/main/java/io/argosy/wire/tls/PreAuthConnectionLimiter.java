@@ -20,10 +20,7 @@ final class PreAuthConnectionLimiter {
 
     static final int CONNECTIONS_MAX = 200;
 
-    /**
-     * The maximum number of bytes accepted before authentication. A handshake with a long certificate chain needs about
-     * a third of this.
-     */
+    /** The limit before authentication. A handshake with a long certificate chain needs about a third of it. */
     static final int BYTES_MAX = 16 << 10;
 
     /**

@@ -36,10 +36,7 @@ final class SecretBoundCertificates {
             "2.25.70934215821370920908657397692670479291",
             "2.25.70934215821370920908657397692670479292");
 
-    /**
-     * The issue date of the generated certificates. The value is arbitrary, because the dates of these certificates are
-     * never checked.
-     */
+    /** An arbitrary date, because the dates of these certificates are never checked. */
     private static final Instant ISSUED_AT = Instant.parse("2026-01-01T00:00:00Z");
 
     private static final int FINGERPRINT_BYTES = 8;

@@ -13,10 +13,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/**
- * The trust manager of a client port. It accepts user certificates from the configured CA, and the certificates of this
- * cluster's servers.
- */
+/** Accepts, on a client port, user certificates from the configured CA and those of this cluster's servers. */
 final class UserCertTrustManager extends BaseTrustManager {
 
     private final X509ExtendedTrustManager caTrust;
