@@ -72,21 +72,12 @@ final class NamesrvTest {
     @Test
     void clientPortPresentsTheConfiguredCertificate() throws Exception {
         SelfSignedCertificate own = SelfSignedCertificate.create("names.test", Instant.now(), new SecureRandom());
-        NamesrvConfig local = NamesrvConfig.local(secretFile());
-        NamesrvConfig config = new NamesrvConfig(
-                local.client(),
-                local.registrationAddress(),
-                local.opsAddress(),
-                local.secretFile(),
-                local.scanInterval(),
-                local.routeExpiry(),
-                tlsConfig(
-                        writePem("CERTIFICATE", own.certificate().getEncoded()),
-                        writePem("PRIVATE KEY", own.key().getEncoded())),
-                true);
+        NamesrvConfig config = configWithTls(
+                writePem("CERTIFICATE", own.certificate().getEncoded()),
+                writePem("PRIVATE KEY", own.key().getEncoded()));
 
         try (Namesrv namesrv = Namesrv.start(config);
-                SSLSocket client = socketsTrusting(own.certificate()).createSocket()) {
+                SSLSocket client = socketTrusting(own.certificate())) {
             client.connect(namesrv.clientAddress().resolve());
             SSLParameters http2 = client.getSSLParameters();
             http2.setApplicationProtocols(new String[] {"h2"});
@@ -99,24 +90,24 @@ final class NamesrvTest {
 
     @Test
     void certificateThatCannotBeReadIsReported() throws Exception {
-        NamesrvConfig local = NamesrvConfig.local(secretFile());
-        NamesrvConfig config = new NamesrvConfig(
-                local.client(),
-                local.registrationAddress(),
-                local.opsAddress(),
-                local.secretFile(),
-                local.scanInterval(),
-                local.routeExpiry(),
-                tlsConfig(directory.resolve("none.pem"), directory.resolve("none.key")),
-                true);
+        NamesrvConfig config = configWithTls(directory.resolve("none.pem"), directory.resolve("none.key"));
 
         assertThatThrownBy(() -> Namesrv.start(config))
                 .hasMessageContaining("certificate and key for clients")
                 .hasMessageContaining("none");
     }
 
-    private static ServerTlsConfig tlsConfig(Path certificate, Path key) {
-        return new ServerTlsConfig(Optional.of(new PemFiles(certificate, key)), TlsUse.PREFERRED);
+    private NamesrvConfig configWithTls(Path certificate, Path key) throws Exception {
+        NamesrvConfig local = NamesrvConfig.local(secretFile());
+        return new NamesrvConfig(
+                local.client(),
+                local.registrationAddress(),
+                local.opsAddress(),
+                local.secretFile(),
+                local.scanInterval(),
+                local.routeExpiry(),
+                new ServerTlsConfig(Optional.of(new PemFiles(certificate, key)), TlsUse.PREFERRED),
+                true);
     }
 
     private Path writePem(String type, byte[] content) throws Exception {
@@ -125,7 +116,7 @@ final class NamesrvTest {
                 directory.resolve(type), "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n");
     }
 
-    private static TrustingSockets socketsTrusting(X509Certificate certificate) throws Exception {
+    private static SSLSocket socketTrusting(X509Certificate certificate) throws Exception {
         KeyStore known = KeyStore.getInstance(KeyStore.getDefaultType());
         known.load(null, null);
         known.setCertificateEntry("own", certificate);
@@ -133,11 +124,7 @@ final class NamesrvTest {
         trust.init(known);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, trust.getTrustManagers(), null);
-        return () -> (SSLSocket) context.getSocketFactory().createSocket();
-    }
-
-    private interface TrustingSockets {
-        SSLSocket createSocket() throws Exception;
+        return (SSLSocket) context.getSocketFactory().createSocket();
     }
 
     @Test

@@ -129,10 +129,7 @@ class MajorityWallClockTest {
         assertThat(clock.isSkewed()).isTrue();
     }
 
-    /**
-     * Which of the two clocks is wrong can't be known: the time goes on, both replicas report it, and this one may
-     * lead.
-     */
+    /** Either clock could be wrong: time advances, both replicas report the skew, and this one may lead. */
     @Test
     void timeAdvancesWithTwoReplicasLeft() {
         skewMillisByPeer.putAll(Map.of(2, 0L, 3, 0L));

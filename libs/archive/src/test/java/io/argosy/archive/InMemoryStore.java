@@ -44,9 +44,7 @@ public final class InMemoryStore implements ObjectStore {
         T run();
     }
 
-    /**
-     * The stored objects, shared with all views of this store. This map is also the lock that guards {@link #delayedRequests}.
-     */
+    /** Shared with all views of this store. Also the lock that guards {@link #delayedRequests}. */
     private final NavigableMap<String, byte[]> objects;
 
     private final Deque<Runnable> delayedRequests;

@@ -101,15 +101,7 @@ class JournalWriterTest {
 
     @Test
     void pausedWriterDoesNotReuseAnExpiredRecordNumber() throws IOException {
-        JournalWriter paused = secondWriter();
-        commit(paused, "a", 2, timeOf(2));
-        sample.writer.refresh();
-        sample.append(10)
-                .commitCheckpoint(5, 1)
-                .append(50)
-                .append(100)
-                .commitCheckpoint(100, 90)
-                .expire(100);
+        JournalWriter paused = writerWhoseRecordsExpired();
         List<String> records = keys("/journal/");
 
         assertThat(commit(paused, "a", 4, timeOf(100))).isEqualTo(CommitResult.CONFLICT);
@@ -119,15 +111,7 @@ class JournalWriterTest {
 
     @Test
     void recordsExpiredByAnotherWriterAreNotReportedAsLost() throws IOException {
-        JournalWriter deposed = secondWriter();
-        commit(deposed, "a", 2, timeOf(2));
-        sample.writer.refresh();
-        sample.append(10)
-                .commitCheckpoint(5, 1)
-                .append(50)
-                .append(100)
-                .commitCheckpoint(100, 90)
-                .expire(100);
+        JournalWriter deposed = writerWhoseRecordsExpired();
 
         assertThat(deposed.findMissingFirstRecord()).isEmpty();
         assertThat(commit(deposed, "a", 4, timeOf(3))).isEqualTo(CommitResult.CONFLICT);
@@ -297,6 +281,15 @@ class JournalWriterTest {
             case 3 -> writer.commitUsers(last, StandardCharsets.UTF_8.encode("users " + last / 20), nowMillis);
             default -> commit(writer, "a", last + 1 + random.nextInt(5), nowMillis);
         }
+    }
+
+    private JournalWriter writerWhoseRecordsExpired() throws IOException {
+        JournalWriter outdated = secondWriter();
+        commit(outdated, "a", 2, timeOf(2));
+        sample.writer.refresh();
+        sample.append(10).commitCheckpoint(5, 1).append(50).append(100).commitCheckpoint(100, 90);
+        sample.expire(100);
+        return outdated;
     }
 
     private JournalWriter secondWriter() throws IOException {

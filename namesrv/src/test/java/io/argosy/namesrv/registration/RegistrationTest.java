@@ -75,11 +75,8 @@ final class RegistrationTest {
     @Test
     void registrationCreatesARouteAndStreamCloseDisconnectsTheReplica() throws Exception {
         authenticate(SECRET);
-        Responses responses = new Responses();
-        StreamObserver<RegistrationUpdate> updates =
-                RegistrationGrpc.newStub(channel).register(responses);
 
-        updates.onNext(fullUpdate());
+        Responses responses = register(fullUpdate());
         assertThat(responses.next().getOk()).isTrue();
         assertThat(table.placements("orders")).hasSize(1);
         assertThat(table.groups().get(0).replicas().get(0).connected()).isTrue();
@@ -93,13 +90,10 @@ final class RegistrationTest {
     @Test
     void heartbeatOfAnUnknownReplicaRequestsFullState() throws Exception {
         authenticate(SECRET);
-        Responses responses = new Responses();
 
-        RegistrationGrpc.newStub(channel)
-                .register(responses)
-                .onNext(RegistrationUpdate.newBuilder()
-                        .setHeartbeat(RegistrationHeartbeat.newBuilder().setFence(FENCE))
-                        .build());
+        Responses responses = register(RegistrationUpdate.newBuilder()
+                .setHeartbeat(RegistrationHeartbeat.newBuilder().setFence(FENCE))
+                .build());
 
         assertThat(responses.next().getSendFull()).isTrue();
     }
@@ -108,9 +102,8 @@ final class RegistrationTest {
     void wrongSecretIsRejectedAndStoresNothing() throws Exception {
         assertThatThrownBy(() -> authenticate(secret("another secret, quite long")))
                 .hasRootCauseMessage("UNAUTHENTICATED: the cluster secrets of the two sides differ");
-        Responses responses = new Responses();
 
-        RegistrationGrpc.newStub(channel).register(responses).onNext(fullUpdate());
+        Responses responses = register(fullUpdate());
 
         assertThat(responses.end().getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
         assertThat(table.groups()).isEmpty();
@@ -119,17 +112,20 @@ final class RegistrationTest {
     @Test
     void malformedUpdateClosesTheStreamAndStoresNothing() throws Exception {
         authenticate(SECRET);
-        Responses responses = new Responses();
 
-        RegistrationGrpc.newStub(channel)
-                .register(responses)
-                .onNext(RegistrationUpdate.newBuilder()
-                        .setFull(FullState.newBuilder().setReplicaId(1).setFence(FENCE))
-                        .build());
+        Responses responses = register(RegistrationUpdate.newBuilder()
+                .setFull(FullState.newBuilder().setReplicaId(1).setFence(FENCE))
+                .build());
 
         assertThat(responses.end().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         assertThat(responses.end().getDescription()).isEqualTo("replica 1 is not among the group's replicas");
         assertThat(table.groups()).isEmpty();
+    }
+
+    private Responses register(RegistrationUpdate update) {
+        Responses responses = new Responses();
+        RegistrationGrpc.newStub(channel).register(responses).onNext(update);
+        return responses;
     }
 
     private void authenticate(ClusterSecret secret) throws Exception {

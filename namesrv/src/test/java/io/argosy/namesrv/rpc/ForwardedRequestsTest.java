@@ -56,7 +56,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the Rust push consumer does: it receives and acknowledges at the address that it was started with. */
+/** The Rust push consumer receives and acknowledges at its configured endpoint, which may be a name server. */
 class ForwardedRequestsTest {
 
     private static final Metadata.Key<String> CLIENT_ID =
@@ -210,7 +210,7 @@ class ForwardedRequestsTest {
                 .isTrue();
     }
 
-    /** Else a client without rights would need no more than a short deadline. */
+    /** Otherwise a client without permissions could bypass the check with a short deadline. */
     @Test
     void routeLookupFailsWhileNoBrokerCanAuthorizeIt() {
         accessControlOn = true;

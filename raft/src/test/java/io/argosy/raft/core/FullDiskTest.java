@@ -65,8 +65,8 @@ class FullDiskTest {
         MembershipChange higher = new MembershipChange.SetPriority(TWO, 200);
         assertThat(node.core.changeMembership(higher, node.now())).isInstanceOf(RaftAdminDecision.Appended.class);
         node.runUntilIdle();
-        node.ackAppend(TWO, 12, node.core.lastIndex());
-        node.ackAppend(THREE, 13, node.core.lastIndex());
+        node.ackLastEntry(TWO);
+        node.ackLastEntry(THREE);
         node.core.setDiskFull(true);
         tickWithResponses(node, 5_000, true);
 

@@ -35,9 +35,9 @@ class LostEntriesTest {
 
     /** Entries 4 and 5 of term 2 are lost, and may never have been durable. */
     private static final LostEntryRange TORN = new LostEntryRange(4, 5, true, true);
-    /** They were durable once. */
+    /** The lost entries were durable once. */
     private static final LostEntryRange CORRUPT = new LostEntryRange(4, 5, true, false);
-    /** They were durable once, and nothing tells what they were. */
+    /** The lost entries were durable once, and their terms are unknown. */
     private static final LostEntryRange UNKNOWN = new LostEntryRange(4, 5, false, false);
 
     private static RaftCoreFixture replicaWithLostEntries(int voters, LostEntryRange lost) {
@@ -57,8 +57,7 @@ class LostEntriesTest {
         void replicaVotesAsIfItStillHadItsLostEntries() {
             RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
 
-            node.receive(TWO, vote(3, 4, 2));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, vote(3, 4, 2));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class))
                     .isEqualTo(new VoteResponse(3, false, false, VoteRejection.LOG_BEHIND));
@@ -68,8 +67,7 @@ class LostEntriesTest {
         void voterReportsThatAllEntriesBeyondTheCandidatesLogAreLost() {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
 
-            node.receive(TWO, vote(3, 3, 1));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, vote(3, 3, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class))
                     .isEqualTo(new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
@@ -79,8 +77,7 @@ class LostEntriesTest {
         void readableEntryIsNotAbandoned() {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
 
-            node.receive(TWO, abandoningVoteRequest(3, 2, 1));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, abandoningVoteRequest(3, 2, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
@@ -89,8 +86,7 @@ class LostEntriesTest {
         void durableEntryIsNeverAbandoned() {
             RaftCoreFixture node = replicaWithLostEntries(3, CORRUPT);
 
-            node.receive(TWO, abandoningVoteRequest(3, 3, 1));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, abandoningVoteRequest(3, 3, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
@@ -99,21 +95,19 @@ class LostEntriesTest {
         void tornEntriesAreAbandonedIfNoReplicaHasThem() {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
 
-            node.receive(TWO, abandoningVoteRequest(3, 3, 1));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, abandoningVoteRequest(3, 3, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).granted()).isTrue();
         }
 
-        /** It may have been repaired meanwhile. */
+        /** The entry may have been repaired in the meantime. */
         @Test
         void noEntryIsAbandonedDuringSnapshotInstall() {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             node.core.requestSnapshot(2);
             assertThat(node.core.beginSnapshotInstall(2, 1)).isEqualTo(RaftCore.SnapshotAction.STATE_ONLY);
 
-            node.receive(TWO, abandoningVoteRequest(3, 3, 1));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, abandoningVoteRequest(3, 3, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
@@ -121,12 +115,10 @@ class LostEntriesTest {
         @Test
         void nothingIsCommittedDuringSnapshotInstall() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1);
-            node.receive(TWO, append(2, 3, 1, 1, List.of()));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(2, 3, 1, 1, List.of()));
             assertThat(node.core.beginSnapshotInstall(9, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
 
-            node.receive(TWO, new Heartbeat(2, 3, 0, 77));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, new Heartbeat(2, 3, 0, 77));
             assertThat(node.core.commitIndex()).isEqualTo(1);
             node.core.onSnapshotInstalled(9, 2, Optional.empty());
             node.receive(TWO, new Heartbeat(2, 9, 0, 77));
@@ -139,8 +131,7 @@ class LostEntriesTest {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             node.receive(THREE, vote(3, 5, 2));
 
-            node.receive(TWO, abandoningVoteRequest(3, 3, 1));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, abandoningVoteRequest(3, 3, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.ALREADY_VOTED);
         }
@@ -183,16 +174,13 @@ class LostEntriesTest {
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             assertThat(node.core.role()).isEqualTo(RaftRole.PRE_CANDIDATE);
-            node.receive(THREE, new VoteResponse(3, true, true, VoteRejection.NONE));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, new VoteResponse(3, true, true, VoteRejection.NONE));
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
 
-            node.receive(TWO, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
             assertThat(node.lastSentTo(TWO, VoteRequest.class)).isEqualTo(vote(3, 3, 1));
-            node.receive(THREE, new VoteResponse(3, true, false, VoteRejection.NONE));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, new VoteResponse(3, true, false, VoteRejection.NONE));
 
             assertThat(node.lastSentTo(TWO, VoteRequest.class)).isEqualTo(abandoningVoteRequest(3, 3, 1));
             // Its own vote and that of 3 are enough by now.
@@ -204,11 +192,9 @@ class LostEntriesTest {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
-            node.receive(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
             node.receive(TWO, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
-            node.receive(THREE, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, new VoteResponse(3, false, false, VoteRejection.LOST_MORE));
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
             assertThat(node.lastSentTo(THREE, VoteRequest.class)).isEqualTo(abandoningVoteRequest(3, 3, 1));
 
@@ -222,12 +208,10 @@ class LostEntriesTest {
             RaftCoreFixture node = replicaWithLostEntries(3, TORN);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
-            node.receive(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
 
             node.receive(TWO, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
-            node.receive(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, new VoteResponse(2, false, true, VoteRejection.LOST_MORE));
 
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
             assertThat(node.sentTo(THREE, VoteRequest.class)).noneMatch(VoteRequest::discardsLostEntries);
@@ -267,14 +251,10 @@ class LostEntriesTest {
         @Test
         void candidateThatDetectsCorruptionStepsDown() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
-            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            node.receive(TWO, new VoteResponse(3, true, true, VoteRejection.NONE));
-            node.runUntilIdle();
-            assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
+            node.winPreVote(TWO);
 
             node.core.onCorruption(List.of(CORRUPT));
-            node.receive(TWO, new VoteResponse(3, true, false, VoteRejection.NONE));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, new VoteResponse(3, true, false, VoteRejection.NONE));
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
         }
@@ -304,12 +284,11 @@ class LostEntriesTest {
     class Following {
 
         private AppendResponse responseTo(RaftCoreFixture node, AppendRequest request) {
-            node.receive(TWO, request);
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, request);
             return node.lastSentTo(TWO, AppendResponse.class);
         }
 
-        /** For the time in which others may commit the entries. */
+        /** Waits for the time in which other replicas may still commit the lost entries. */
         private RaftCoreFixture followerWhoWaitedLongEnough(LostEntryRange lost) {
             RaftCoreFixture node = replicaWithLostEntries(3, lost);
             waitLongEnough(node, 3);
@@ -392,22 +371,16 @@ class LostEntriesTest {
             node.runUntilIdle();
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
-            node.receive(THREE, vote(4, 4, 2));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, vote(4, 4, 2));
             assertThat(node.lastSentTo(THREE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
 
-            node.receive(TWO, append(5, 4, 2, 3, entries(5, 3)));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(5, 4, 2, 3, entries(5, 3)));
             node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
-            node.receive(THREE, vote(9, 5, 3));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, vote(9, 5, 3));
             assertThat(node.lastSentTo(THREE, VoteResponse.class).granted()).isTrue();
         }
 
-        /**
-         * As {@code LogRecovery} restores a log that begins after a snapshot of index 5 and whose only file has lost
-         * its header.
-         */
+        /** The recovered state of a log that begins after a snapshot at 5 and whose only file lost its header. */
         private static RaftCoreFixture replicaThatLostItsOnlyFile() {
             RaftCoreFixture node = new RaftCoreFixture(
                     RaftCoreFixture.config(ONE),
@@ -435,10 +408,7 @@ class LostEntriesTest {
             assertThat(node.core.commitIndex()).isEqualTo(8);
         }
 
-        /**
-         * The log must hold the leader's term of the entry before it: if this replica led with a wrong one, replicas
-         * that have that entry would stop.
-         */
+        /** If this replica led with a wrong preceding term, the replicas that have that entry would stop. */
         @Test
         void lostPrecedingTermOfAnAbandonedLogIsTakenFromTheLeader() {
             for (int inFront = 0; inFront < 2; inFront++) {
@@ -474,8 +444,7 @@ class LostEntriesTest {
             Membership later = node.core.membership().orElseThrow().membership().withFlush(RaftConfig.FlushMode.ASYNC);
             List<IndexedMembership> onDisk =
                     List.of(new IndexedMembership(1, RaftCoreFixture.group(3)), new IndexedMembership(4, later));
-            node.receive(TWO, append(3, 5, 2, 5, entries(6, 3)));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(3, 5, 2, 5, entries(6, 3)));
 
             node.core.onRepaired(List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 2)), onDisk);
 
@@ -488,8 +457,7 @@ class LostEntriesTest {
             RaftCoreFixture node = replicaWithLostEntries(3, UNKNOWN);
             IndexedMembership founding = node.core.membership().orElseThrow();
             Membership later = founding.membership().withFlush(RaftConfig.FlushMode.ASYNC);
-            node.receive(TWO, append(3, 5, 2, 5, entries(6, 3)));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(3, 5, 2, 5, entries(6, 3)));
             List<TermStart> terms = List.of(new TermStart(1, 0), new TermStart(2, 1), new TermStart(4, 2));
             node.core.onRepaired(terms, List.of(founding, new IndexedMembership(4, later)));
 
@@ -539,8 +507,7 @@ class LostEntriesTest {
             assertThat(node.core.beginSnapshotInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
             node.core.onSnapshotInstalled(5, 2, Optional.empty());
 
-            node.receive(TWO, vote(3, 5, 2));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, vote(3, 5, 2));
             assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }
 
@@ -591,33 +558,28 @@ class LostEntriesTest {
             assertThat(node.core.beginSnapshotInstall(5, 2)).isEqualTo(RaftCore.SnapshotAction.STATE_AND_LOG);
 
             node.core.onCorruption(List.of());
-            node.receive(THREE, vote(3, 3, 1));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, vote(3, 3, 1));
             node.core.onSnapshotInstalled(5, 2, Optional.empty());
-            node.receive(TWO, vote(4, 5, 2));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, vote(4, 5, 2));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).granted()).isFalse();
         }
 
-        /** It was not lost yet when this process started, in an earlier term than that of the lost entries. */
+        /** The process started before the loss, in an earlier term than that of the lost entries. */
         @Test
         void logEndIsAtLeastTheLastKnownEntryBeforeTheLostRange() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
-            node.receive(TWO, append(3, 5, 2, 5, entries(6, 3, 3, 3)));
-            node.runUntilIdle();
-            node.receive(TWO, append(3, 8, 3, 8, List.of()));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(3, 5, 2, 5, entries(6, 3, 3, 3)));
+            node.receiveAndRun(TWO, append(3, 8, 3, 8, List.of()));
             node.core.onCorruption(List.of(new LostEntryRange(7, 8, false, false)));
             node.tickFor(5_000);
 
-            node.receive(THREE, vote(9, 6, 3));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, vote(9, 6, 3));
 
             assertThat(node.lastSentTo(THREE, VoteResponse.class).granted()).isFalse();
         }
 
-        /** What is taken for the lost term happens to be right. */
+        /** The guess for the lost term happens to be correct. */
         @Test
         void snapshotEndingInLostEntriesIsFetchedAndInstalled() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2, 2, 2);
@@ -632,8 +594,7 @@ class LostEntriesTest {
 
         private static RaftCoreFixture followerThatCommittedAllOfFive() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 1, 2, 2);
-            node.receive(TWO, append(3, 5, 2, 5, List.of()));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(3, 5, 2, 5, List.of()));
             return node;
         }
 
@@ -675,8 +636,7 @@ class LostEntriesTest {
                             1,
                             true));
 
-            node.receive(TWO, vote(4, 4, 2));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, vote(4, 4, 2));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LOG_BEHIND);
         }

@@ -78,7 +78,7 @@ class MembershipRejectionTextsTest {
         node.core.onPeerReset(FOUR, 14);
         node.core.changeMembership(new AddLearner(FOURTH_MEMBER), node.now());
         node.runUntilIdle();
-        node.ackAppend(TWO, 12, node.core.lastIndex());
+        node.ackLastEntry(TWO);
 
         assertRejected(
                 node,

@@ -55,21 +55,19 @@ class MembershipTest {
     private static final RaftMember FOURTH_MEMBER =
             new RaftMember(FOUR, new UUID(7, 4), "host:4", "", RaftMember.PRIORITY_DEFAULT);
 
-    /** Leader of three with replica 4 as a learner that has everything; nothing is under way. */
+    /** Leader of three with replica 4 as an up-to-date learner. No message is in flight. */
     private static RaftCoreFixture leaderWithLearner() {
         RaftCoreFixture node = RaftCoreFixture.establishedLeader();
         node.core.onPeerReset(FOUR, 14);
         changeMembership(node, new AddLearner(FOURTH_MEMBER));
-        node.runUntilIdle();
         replicateToAll(node);
         node.sentMessages.clear();
         return node;
     }
 
     private static void replicateToAll(RaftCoreFixture node) {
-        for (PeerStatus peer : node.core.peers()) {
-            node.ackAppend(peer.id(), 10 + peer.id().value(), node.core.lastIndex());
-        }
+        node.runUntilIdle();
+        node.core.peers().forEach(peer -> node.ackLastEntry(peer.id()));
         node.runUntilIdle();
     }
 
@@ -81,10 +79,9 @@ class MembershipTest {
 
     private static Reason rejection(RaftCoreFixture node, MembershipChange change) {
         long last = node.core.lastIndex();
-        RaftAdminDecision decision = node.core.changeMembership(change, node.now());
-        assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
+        Reason reason = reasonOf(node.core.changeMembership(change, node.now()));
         assertThat(node.core.lastIndex()).isEqualTo(last);
-        return ((RaftAdminDecision.Rejected) decision).reason().reason();
+        return reason;
     }
 
     private static RaftAdminDecision dryRun(RaftCoreFixture node, MembershipChange change) {
@@ -92,7 +89,10 @@ class MembershipTest {
     }
 
     private static Reason dryRunRejection(RaftCoreFixture node, MembershipChange change) {
-        RaftAdminDecision decision = dryRun(node, change);
+        return reasonOf(dryRun(node, change));
+    }
+
+    private static Reason reasonOf(RaftAdminDecision decision) {
         assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
         return ((RaftAdminDecision.Rejected) decision).reason().reason();
     }
@@ -105,7 +105,7 @@ class MembershipTest {
         return node.core.membership().orElseThrow().membership();
     }
 
-    /** From now on bodies from entry 1 on are needed. */
+    /** Makes all entries from index 1 on needed, and reports that every peer has them. */
     private static void reportCompleteLogs(RaftCoreFixture node) {
         node.core.setLogRange(1, 1);
         List.of(TWO, THREE, FOUR).forEach(peer -> reportLogStart(node, peer, 1));
@@ -115,7 +115,7 @@ class MembershipTest {
         node.receive(peer, new HeartbeatResponse(node.core.term(), 0, 0, 0, 0, false, index));
     }
 
-    /** Time passes, and the other voters hear of it. */
+    /** Advances time while the other voters respond to heartbeats. */
     private static void tickWithResponses(RaftCoreFixture node, long millis, long completeFrom) {
         for (long i = 0; i < millis; i += 10) {
             node.tickFor(10);
@@ -137,7 +137,7 @@ class MembershipTest {
 
             assertThat(rejection(node, new AddLearner(FOURTH_MEMBER))).isEqualTo(Reason.TERM_NOT_OPEN);
             node.runUntilIdle();
-            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackLastEntry(TWO);
 
             changeMembership(node, new AddLearner(FOURTH_MEMBER));
         }
@@ -150,7 +150,7 @@ class MembershipTest {
 
             assertThat(rejection(node, new Remove(FOUR))).isEqualTo(Reason.CHANGE_UNDER_WAY);
             node.runUntilIdle();
-            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackLastEntry(TWO);
 
             changeMembership(node, new Remove(FOUR));
         }
@@ -174,23 +174,18 @@ class MembershipTest {
             assertThat(currentMembership(follower)).isEqualTo(currentMembership(leader));
         }
 
-        /** R50: a truncation puts the membership before back in force, also if it was restored from the disk. */
+        /** R50: a truncation reinstates the previous membership, even after a restart. */
         @Test
         @Tag("R20")
         @Tag("R50")
         void truncationUndoesAMembership() {
             Membership four = group(3).withLearner(FOURTH_MEMBER);
-            RestoredRaftState three = restoredState(3, 2, 0, 2, 2);
-            RaftCoreFixture node = new RaftCoreFixture(
-                    config(ONE),
-                    new RestoredRaftState(
-                            three.hardState(),
-                            List.of(new IndexedMembership(1, group(3)), new IndexedMembership(3, four)),
-                            1,
-                            3,
-                            three.terms(),
-                            1,
-                            true));
+            RaftCoreFixture node = RaftCoreFixture.withMemberships(
+                    ONE,
+                    restoredState(3, 2, 0, 2, 2),
+                    1,
+                    new IndexedMembership(1, group(3)),
+                    new IndexedMembership(3, four));
             assertThat(currentMembership(node)).isEqualTo(four);
 
             node.receive(TWO, append(3, 2, 2, 0, entries(3, 3)));
@@ -205,8 +200,7 @@ class MembershipTest {
             Membership four = group(3).withLearner(FOURTH_MEMBER);
             Membership five = four.withLearner(new RaftMember(new ReplicaId(5), new UUID(7, 5)));
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            node.receive(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, four), configEntry(4, 1, five))));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, four), configEntry(4, 1, five))));
 
             node.receive(THREE, append(2, 2, 1, 0, List.of(entry(3, 2))));
 
@@ -218,7 +212,6 @@ class MembershipTest {
         void idOfARemovedReplicaIsNeverReused() {
             RaftCoreFixture node = leaderWithLearner();
             changeMembership(node, new Remove(FOUR));
-            node.runUntilIdle();
             replicateToAll(node);
 
             assertThat(rejection(node, new AddLearner(new RaftMember(FOUR, new UUID(9, 9)))))
@@ -265,7 +258,7 @@ class MembershipTest {
             assertThat(rejection(node, new Remove(ONE))).isEqualTo(Reason.LAST_VOTER);
         }
 
-        /** Of {1, 2, 3} without 3 that answers, 2 can't be removed: {1, 3} could not even commit the removal. */
+        /** If 3 is unresponsive, 2 cannot be removed: {1, 3} could not even commit the removal. */
         @Test
         void removalThatLeavesNoResponsiveMajorityIsRejected() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
@@ -276,7 +269,7 @@ class MembershipTest {
             changeMembership(node, new Remove(THREE));
         }
 
-        /** D2: what a hollow voter lacks, the removed one may have had alone. */
+        /** D2: the removed replica may have the only copy of the entries that a backfilling voter lacks. */
         @Test
         void noReplicaIsRemovedWhileAnotherVoterIsBackfilling() {
             RaftCoreFixture node = leaderWithLearner();
@@ -298,7 +291,7 @@ class MembershipTest {
             node.elect(TWO);
             node.runUntilIdle();
             node.rejectAppend(TWO, 12, 8, 0, 2);
-            node.ackAppend(THREE, 13, node.core.lastIndex());
+            node.ackLastEntry(THREE);
             node.core.setLogRange(5, 5);
             reportLogStart(node, TWO, 1);
             reportLogStart(node, THREE, 5);
@@ -306,7 +299,7 @@ class MembershipTest {
             assertThat(rejection(node, new Remove(THREE))).isEqualTo(Reason.HOLLOW);
         }
 
-        /** D2: nor by a hollow leader, which may remove only itself. */
+        /** D2: a backfilling leader may remove only itself. */
         @Test
         void backfillingLeaderRemovesNoOtherReplica() {
             RaftCoreFixture node = leaderWithLearner();
@@ -318,7 +311,6 @@ class MembershipTest {
             changeMembership(node, new Remove(ONE));
         }
 
-        /** A question whether a removal is allowed begins none, neither of another replica nor of the leader. */
         @Test
         void dryRunChangesNothing() {
             RaftCoreFixture node = leaderWithLearner();
@@ -361,8 +353,7 @@ class MembershipTest {
         @Test
         void onlyTheLeaderValidatesChanges() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            node.receive(TWO, append(1, 1, 0, 1, entries(2, 1)));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(1, 1, 0, 1, entries(2, 1)));
 
             assertThat(dryRun(node, new Remove(THREE))).isEqualTo(new RaftAdminDecision.NotLeader(Optional.of(TWO)));
         }
@@ -417,9 +408,9 @@ class MembershipTest {
 
             node.propose(10);
             node.runUntilIdle();
-            node.ackAppend(FOUR, 14, node.core.lastIndex());
+            node.ackLastEntry(FOUR);
             assertThat(node.core.commitIndex()).isLessThan(node.core.lastIndex());
-            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackLastEntry(TWO);
 
             assertThat(node.core.commitIndex()).isEqualTo(node.core.lastIndex());
         }
@@ -470,8 +461,8 @@ class MembershipTest {
         @Tag("R53")
         void learnerNeverCampaigns() {
             RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restoredState(3, 1, 0, 1));
-            four.receive(ONE, append(1, 2, 1, 2, List.of(configEntry(3, 1, group(3).withLearner(FOURTH_MEMBER)))));
-            four.runUntilIdle();
+            four.receiveAndRun(
+                    ONE, append(1, 2, 1, 2, List.of(configEntry(3, 1, group(3).withLearner(FOURTH_MEMBER)))));
             four.sentMessages.clear();
 
             four.receive(ONE, new TimeoutNow(1));
@@ -489,20 +480,18 @@ class MembershipTest {
         void replicaNotYetInTheMembershipFollowsAndAcks() {
             RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restoredState(3, 0, 0));
 
-            four.receive(ONE, append(1, 1, 0, 1, entries(2, 1)));
-            four.runUntilIdle();
+            four.receiveAndRun(ONE, append(1, 1, 0, 1, entries(2, 1)));
 
             assertThat(four.lastSentTo(ONE, AppendResponse.class))
                     .isEqualTo(new AppendResponse(1, 77, false, 2, 0, 0, 1, false));
         }
 
-        /** It was promoted in an entry that it lacks. The candidate knows that its vote counts (thesis 4.1). */
+        /** The replica lacks the entry that promoted it, but the candidate counts its vote (thesis 4.1). */
         @Test
         void replicaUnawareOfItsPromotionStillVotes() {
             RaftCoreFixture four = new RaftCoreFixture(config(FOUR), restoredState(3, 1, 0, 1));
 
-            four.receive(TWO, vote(2, 3, 1));
-            four.runUntilIdle();
+            four.receiveAndRun(TWO, vote(2, 3, 1));
 
             assertThat(four.sentTo(TWO)).containsExactly(new VoteResponse(2, true, false, VoteRejection.NONE));
         }
@@ -512,10 +501,8 @@ class MembershipTest {
         void followerAcceptsUnknownLeadersAndCandidates() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
 
-            node.receive(FOUR, vote(2, 3, 1));
-            node.runUntilIdle();
-            node.receive(FOUR, append(2, 2, 1, 0, entries(3, 1, 2)));
-            node.runUntilIdle();
+            node.receiveAndRun(FOUR, vote(2, 3, 1));
+            node.receiveAndRun(FOUR, append(2, 2, 1, 0, entries(3, 1, 2)));
 
             assertThat(node.sentTo(FOUR, VoteResponse.class)).allMatch(VoteResponse::granted);
             assertThat(node.core.leader()).contains(FOUR);
@@ -529,12 +516,12 @@ class MembershipTest {
             node.core.onPeerReset(FOUR, 14);
             changeMembership(node, new AddLearner(FOURTH_MEMBER));
             node.runUntilIdle();
-            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackLastEntry(TWO);
 
             assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
             node.rejectAppend(FOUR, 14, node.core.lastIndex(), 0, 1);
             node.runUntilIdle();
-            node.ackAppend(FOUR, 14, node.core.lastIndex());
+            node.ackLastEntry(FOUR);
 
             changeMembership(node, new Promote(FOUR));
         }
@@ -548,7 +535,7 @@ class MembershipTest {
                 node.propose(0);
             }
             node.runUntilIdle();
-            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackLastEntry(TWO);
 
             assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
             node.ackAppend(FOUR, 14, node.core.lastIndex() - 1_000);
@@ -565,14 +552,14 @@ class MembershipTest {
             for (int i = 0; i < 300; i++) {
                 node.tickFor(10);
                 node.runUntilIdle();
-                node.ackAppend(TWO, 12, node.core.lastIndex());
+                node.ackLastEntry(TWO);
                 node.ackHeartbeat(FOUR, 0);
             }
 
             assertThat(rejection(node, new Promote(FOUR))).isEqualTo(Reason.NOT_CAUGHT_UP);
         }
 
-        /** What operators see is what the rules go by. */
+        /** The status uses the same definition of unresponsive as the membership rules. */
         @Test
         void statusShowsHowLongPeersAreUnresponsive() {
             RaftCoreFixture node = leaderWithLearner();
@@ -604,7 +591,7 @@ class MembershipTest {
         void statusShowsPeersThatNeverResponded() {
             RaftCoreFixture node = RaftCoreFixture.leaderOfThree();
             node.runUntilIdle();
-            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackLastEntry(TWO);
 
             assertThat(node.core.peers())
                     .filteredOn(PeerStatus::hasResponded)
@@ -650,7 +637,6 @@ class MembershipTest {
         void pendingReadsAreRecheckedWhenTheQuorumShrinks() {
             RaftCoreFixture node = leaderWithLearner();
             changeMembership(node, new Promote(FOUR));
-            node.runUntilIdle();
             replicateToAll(node);
             node.core.requestRead(5);
             node.takeEffects();
@@ -692,15 +678,12 @@ class MembershipTest {
         @Test
         @Tag("R52")
         void replicaWithAnUncommittedRemovalIsElectedWithoutItsOwnVoteAndCommitsIt() {
-            RestoredRaftState state = new RestoredRaftState(
-                    new HardState(1, Optional.empty()),
-                    List.of(new IndexedMembership(1, group(2)), new IndexedMembership(3, group(2).without(ONE))),
-                    1,
-                    3,
-                    restoredState(2, 1, 0, 1, 1).terms(),
+            RaftCoreFixture node = RaftCoreFixture.withMemberships(
+                    ONE,
+                    restoredState(2, 1, 0, 1, 1),
                     2,
-                    true);
-            RaftCoreFixture node = new RaftCoreFixture(config(ONE), state);
+                    new IndexedMembership(1, group(2)),
+                    new IndexedMembership(3, group(2).without(ONE)));
             node.core.onPeerReset(TWO, 12);
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
@@ -708,7 +691,7 @@ class MembershipTest {
             node.elect(TWO);
             node.runUntilIdle();
             assertThat(node.core.commitIndex()).isEqualTo(2);
-            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackLastEntry(TWO);
             node.runUntilIdle();
 
             assertThat(node.core.commitIndex()).isEqualTo(4);
@@ -721,25 +704,20 @@ class MembershipTest {
         @ValueSource(longs = {0, 1, 2})
         @Tag("R52")
         void replicaThatLostItsCommitIndexBecomesLeaderToCommitItsOwnRemoval(long applied) {
-            RestoredRaftState state = new RestoredRaftState(
-                    new HardState(1, Optional.empty()),
-                    List.of(
-                            new IndexedMembership(
-                                    1, new Membership(new UUID(1, 1), List.of(new RaftMember(TWO, new UUID(7, 2))))),
-                            new IndexedMembership(3, group(2)),
-                            new IndexedMembership(5, group(2).without(ONE))),
-                    1,
-                    5,
-                    restoredState(2, 1, 0, 1, 1, 1, 1).terms(),
+            Membership initial = new Membership(new UUID(1, 1), List.of(new RaftMember(TWO, new UUID(7, 2))));
+            RaftCoreFixture node = RaftCoreFixture.withMemberships(
+                    ONE,
+                    restoredState(2, 1, 0, 1, 1, 1, 1),
                     applied,
-                    true);
-            RaftCoreFixture node = new RaftCoreFixture(config(ONE), state);
+                    new IndexedMembership(1, initial),
+                    new IndexedMembership(3, group(2)),
+                    new IndexedMembership(5, group(2).without(ONE)));
             node.core.onPeerReset(TWO, 12);
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
             node.elect(TWO);
             node.runUntilIdle();
-            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackLastEntry(TWO);
             node.runUntilIdle();
 
             assertThat(node.core.commitIndex()).isEqualTo(6);
@@ -763,14 +741,12 @@ class MembershipTest {
 
             long index = changeMembership(node, new Remove(THREE));
             node.runUntilIdle();
-            three.receive(ONE, node.lastSentTo(THREE, AppendRequest.class));
-            three.runUntilIdle();
+            three.receiveAndRun(ONE, node.lastSentTo(THREE, AppendRequest.class));
             node.ackAppend(TWO, 12, index);
             node.ackAppend(THREE, 13, index);
             node.runUntilIdle();
             assertThat(node.lastSentTo(THREE, Heartbeat.class).commitIndex()).isEqualTo(index);
-            three.receive(ONE, node.lastSentTo(THREE, Heartbeat.class));
-            three.runUntilIdle();
+            three.receiveAndRun(ONE, node.lastSentTo(THREE, Heartbeat.class));
             node.sentMessages.clear();
             for (int i = 0; i < 100; i++) {
                 node.tickFor(10);
@@ -787,18 +763,16 @@ class MembershipTest {
             assertThat(three.core.term()).isEqualTo(1);
         }
 
-        /** R12: one that missed its removal asks on, and is told. */
+        /** R12: a replica that missed its removal keeps campaigning, and is rejected as unknown. */
         @Test
         void replicaWhoseRemovalIsCommittedGetsNoVote() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            node.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).without(THREE)))));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).without(THREE)))));
             node.tickFor(290);
             node.sentMessages.clear();
 
             node.receive(THREE, preVote(7, 9, 6));
-            node.receive(THREE, vote(7, 9, 6));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, vote(7, 9, 6));
 
             assertThat(node.core.term()).isEqualTo(1);
             assertThat(node.sentTo(THREE, VoteResponse.class))
@@ -810,14 +784,12 @@ class MembershipTest {
         @Test
         void replicaWhoseRemovalIsNotCommittedMayStillGetAVote() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            node.receive(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, group(3).without(THREE)))));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(1, 2, 1, 0, List.of(configEntry(3, 1, group(3).without(THREE)))));
             node.advanceWithoutTicks(100);
             node.tickFor(300);
             node.sentMessages.clear();
 
-            node.receive(THREE, vote(7, 3, 6));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, vote(7, 3, 6));
 
             assertThat(node.lastSentTo(THREE, VoteResponse.class).granted()).isTrue();
         }
@@ -825,8 +797,8 @@ class MembershipTest {
         @Test
         void candidateRequestsVotesOnlyFromVoters() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            node.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).withLearner(FOURTH_MEMBER)))));
-            node.runUntilIdle();
+            node.receiveAndRun(
+                    TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, group(3).withLearner(FOURTH_MEMBER)))));
             node.sentMessages.clear();
 
             node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
@@ -841,31 +813,21 @@ class MembershipTest {
     @Test
     @Tag("R49")
     void singleServerMembershipBugIsPrevented() {
-        Membership withFive = new Membership(new UUID(1, 1), fourVoters())
-                .withLearner(new RaftMember(new ReplicaId(5), new UUID(7, 5)));
+        IndexedMembership initial = new IndexedMembership(1, new Membership(new UUID(1, 1), fourVoters()));
         // Leader 1 of term 1 adds 5 in an entry that only it has, and is cut off. 2 is elected by 3 and 4.
-        RestoredRaftState state = new RestoredRaftState(
-                new HardState(1, Optional.empty()),
-                List.of(new IndexedMembership(1, new Membership(withFive.groupUuid(), fourVoters()))),
-                1,
-                2,
-                restoredState(3, 1, 0, 1).terms(),
-                1,
-                true);
-        RaftCoreFixture two = new RaftCoreFixture(config(TWO), state);
+        RaftCoreFixture two = RaftCoreFixture.withMemberships(TWO, restoredState(3, 1, 0, 1), 1, initial);
         two.core.onPeerReset(THREE, 13);
         two.core.onPeerReset(FOUR, 14);
         two.elect(THREE, FOUR);
         two.runUntilIdle();
 
-        // The bug: it removes 1 at once, and {2, 3} of {2, 3, 4} commit that; then 1 returns, and with 5 and 4 as {1,
-        // 4,
-        // 5} of {1, 2, 3, 4, 5} commits its own change. With the rule, 2 must first commit an entry of its term, which
-        // needs three of {1, 2, 3, 4}: after that, neither 1 nor anyone without that entry is elected.
+        // The bug: 2 removes 1 at once, which {2, 3} of {2, 3, 4} commit. Then 1 returns and commits its own change
+        // with {1, 4, 5} of {1, 2, 3, 4, 5}. With the rule, 2 must first commit an entry of its term, which needs
+        // three of {1, 2, 3, 4}. After that, no replica without that entry is elected.
         assertThat(rejection(two, new Remove(ONE))).isEqualTo(Reason.TERM_NOT_OPEN);
-        two.ackAppend(THREE, 13, two.core.lastIndex());
+        two.ackLastEntry(THREE);
         assertThat(rejection(two, new Remove(ONE))).isEqualTo(Reason.TERM_NOT_OPEN);
-        two.ackAppend(FOUR, 14, two.core.lastIndex());
+        two.ackLastEntry(FOUR);
 
         changeMembership(two, new Remove(ONE));
     }
@@ -880,19 +842,21 @@ class MembershipTest {
     @Tag("R13")
     class Transfers {
 
+        private RaftAdminDecision transfer(RaftCoreFixture node, ReplicaId target) {
+            return node.core.transferLeadership(Optional.of(target), node.now());
+        }
+
         private Reason rejection(RaftCoreFixture node, ReplicaId target) {
-            RaftAdminDecision decision = node.core.transferLeadership(Optional.of(target), node.now());
-            assertThat(decision).isInstanceOf(RaftAdminDecision.Rejected.class);
+            Reason reason = reasonOf(transfer(node, target));
             assertThat(node.core.transferTarget()).isEmpty();
-            return ((RaftAdminDecision.Rejected) decision).reason().reason();
+            return reason;
         }
 
         @Test
         void upToDateTargetGetsTimeoutNowImmediately() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            assertThat(node.core.transferLeadership(Optional.of(THREE), node.now()))
-                    .isEqualTo(new TransferStarted(THREE));
+            assertThat(transfer(node, THREE)).isEqualTo(new TransferStarted(THREE));
             node.takeEffects();
 
             assertThat(node.sentTo(THREE, TimeoutNow.class)).containsExactly(new TimeoutNow(1));
@@ -904,12 +868,12 @@ class MembershipTest {
         void targetGetsTimeoutNowOnceItHasTheWholeLog() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.propose(10);
-            node.core.transferLeadership(Optional.of(TWO), node.now());
+            transfer(node, TWO);
             node.runUntilIdle();
             assertThat(node.sentTo(TWO, TimeoutNow.class)).isEmpty();
 
-            node.ackAppend(TWO, 12, node.core.lastIndex());
-            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackLastEntry(TWO);
+            node.ackLastEntry(TWO);
             node.takeEffects();
 
             assertThat(node.sentTo(TWO, TimeoutNow.class)).hasSize(1);
@@ -919,7 +883,7 @@ class MembershipTest {
         @Test
         void leaderRejectsProposalsDuringTransferUntilTheDeadline() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.transferLeadership(Optional.of(TWO), node.now());
+            transfer(node, TWO);
             assertThat(node.propose(10)).isEqualTo(new ProposalDecision.NotLeader(Optional.empty()));
             node.tickFor(200);
             assertThat(node.core.transferTarget()).contains(TWO);
@@ -937,7 +901,7 @@ class MembershipTest {
         @Test
         void timeoutNowIsResentWithEachHeartbeat() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.transferLeadership(Optional.of(TWO), node.now());
+            transfer(node, TWO);
             node.tickFor(120);
 
             assertThat(node.sentTo(TWO, TimeoutNow.class)).hasSizeBetween(3, 4);
@@ -946,10 +910,9 @@ class MembershipTest {
         @Test
         void leaderVotesForItsTransferTarget() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.transferLeadership(Optional.of(TWO), node.now());
+            transfer(node, TWO);
 
-            node.receive(TWO, new VoteRequest(2, node.core.lastIndex(), 1, false, true, false, false));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, new VoteRequest(2, node.core.lastIndex(), 1, false, true, false, false));
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(node.core.transferTarget()).isEmpty();
@@ -972,10 +935,8 @@ class MembershipTest {
             assertThat(rejection(node, TWO)).isEqualTo(Reason.DISK_SLOW);
             node.core.onPeerUnreachable(THREE);
             assertThat(rejection(node, THREE)).isEqualTo(Reason.UNREACHABLE);
-            assertThat(node.core.transferLeadership(Optional.empty(), node.now()))
-                    .isInstanceOfSatisfying(
-                            RaftAdminDecision.Rejected.class,
-                            rejected -> assertThat(rejected.reason().reason()).isEqualTo(Reason.NO_SUCCESSOR));
+            assertThat(reasonOf(node.core.transferLeadership(Optional.empty(), node.now())))
+                    .isEqualTo(Reason.NO_SUCCESSOR);
         }
 
         /** R13: it has the log, but would not serve before its state machine has caught up. */
@@ -985,7 +946,6 @@ class MembershipTest {
             for (int i = 0; i < 10_001; i++) {
                 node.propose(0);
             }
-            node.runUntilIdle();
             replicateToAll(node);
             long last = node.core.lastIndex();
             assertThat(node.core.commitIndex()).isEqualTo(last);
@@ -994,19 +954,17 @@ class MembershipTest {
             assertThat(rejection(node, TWO)).isEqualTo(Reason.NOT_CAUGHT_UP);
             node.receive(TWO, new AppendResponse(1, 12, false, last, 0, 0, last - 10_000, false));
 
-            assertThat(node.core.transferLeadership(Optional.of(TWO), node.now()))
-                    .isEqualTo(new TransferStarted(TWO));
+            assertThat(transfer(node, TWO)).isEqualTo(new TransferStarted(TWO));
         }
 
         @Test
         void membershipChangeIsRejectedDuringLeadershipTransfer() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
-            node.core.transferLeadership(Optional.of(TWO), node.now());
+            transfer(node, TWO);
 
             assertThat(MembershipTest.rejection(node, new AddLearner(FOURTH_MEMBER)))
                     .isEqualTo(Reason.TRANSFER_UNDER_WAY);
-            RaftAdminDecision again = node.core.transferLeadership(Optional.of(THREE), node.now());
-            assertThat(again).isInstanceOf(RaftAdminDecision.Rejected.class);
+            assertThat(transfer(node, THREE)).isInstanceOf(RaftAdminDecision.Rejected.class);
             assertThat(node.core.transferTarget()).contains(TWO);
         }
 
@@ -1015,7 +973,7 @@ class MembershipTest {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             node.propose(10);
             node.runUntilIdle();
-            node.ackAppend(THREE, 13, node.core.lastIndex());
+            node.ackLastEntry(THREE);
 
             assertThat(node.core.transferLeadership(Optional.empty(), node.now()))
                     .isEqualTo(new TransferStarted(THREE));
@@ -1026,21 +984,21 @@ class MembershipTest {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             changeMembership(node, new SetPriority(TWO, 101));
             node.runUntilIdle();
-            node.ackAppend(THREE, 13, node.core.lastIndex());
+            node.ackLastEntry(THREE);
 
             assertThat(node.core.transferLeadership(Optional.empty(), node.now()))
                     .isEqualTo(new TransferStarted(TWO));
         }
     }
 
-    /** D2: a hollow voter campaigns only if no complete one can. */
+    /** D2: a backfilling voter campaigns only if no voter with the full log can. */
     @Nested
     class Backfilling {
 
-        private static VoteRequest preVoteOf(RaftCoreFixture hollow) {
-            hollow.core.setLogRange(2, 1);
-            hollow.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            return hollow.lastSentTo(THREE, VoteRequest.class);
+        private static VoteRequest preVoteOf(RaftCoreFixture backfilling) {
+            backfilling.core.setLogRange(2, 1);
+            backfilling.tickUntil(RaftRole.PRE_CANDIDATE, 700);
+            return backfilling.lastSentTo(THREE, VoteRequest.class);
         }
 
         @Test
@@ -1050,8 +1008,7 @@ class MembershipTest {
             three.core.setLogRange(1, 1);
             VoteRequest request = preVoteOf(node);
 
-            three.receive(ONE, request);
-            three.runUntilIdle();
+            three.receiveAndRun(ONE, request);
 
             assertThat(request.backfilling()).isTrue();
             assertThat(three.lastSentTo(ONE, VoteResponse.class).granted()).isFalse();
@@ -1063,12 +1020,11 @@ class MembershipTest {
             VoteRequest request = preVoteOf(RaftCoreFixture.of(ONE, 3, 1, 0, 1, 1));
             RaftCoreFixture shorter = RaftCoreFixture.of(THREE, 3, 1, 0, 1);
             shorter.core.setLogRange(1, 1);
-            RaftCoreFixture hollow = RaftCoreFixture.of(THREE, 3, 1, 0, 1, 1);
-            hollow.core.setLogRange(2, 1);
+            RaftCoreFixture backfilling = RaftCoreFixture.of(THREE, 3, 1, 0, 1, 1);
+            backfilling.core.setLogRange(2, 1);
 
-            for (RaftCoreFixture voter : List.of(shorter, hollow)) {
-                voter.receive(ONE, request);
-                voter.runUntilIdle();
+            for (RaftCoreFixture voter : List.of(shorter, backfilling)) {
+                voter.receiveAndRun(ONE, request);
 
                 assertThat(voter.lastSentTo(ONE, VoteResponse.class).granted()).isTrue();
             }
@@ -1104,7 +1060,7 @@ class MembershipTest {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
             changeMembership(node, new SetPriority(THREE, 101));
             node.runUntilIdle();
-            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackLastEntry(TWO);
             node.core.onPeerUnreachable(THREE);
             tickWithResponses(node, 3_000, 1);
             assertThat(node.core.transferTarget()).isEmpty();
@@ -1130,8 +1086,7 @@ class MembershipTest {
 
         private static RaftCoreFixture follower(Membership membership) {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-            node.receive(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, membership))));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(1, 2, 1, 3, List.of(configEntry(3, 1, membership))));
             node.sentMessages.clear();
             return node;
         }

@@ -110,36 +110,46 @@ final class RaftCoreFixture {
     static RaftCoreFixture establishedLeader() {
         RaftCoreFixture node = leaderOfThree();
         node.runUntilIdle();
-        node.ackAppend(TWO, 12, node.core.lastIndex());
-        node.ackAppend(THREE, 13, node.core.lastIndex());
+        node.ackLastEntry(TWO);
+        node.ackLastEntry(THREE);
         node.runUntilIdle();
         node.sentMessages.clear();
         return node;
     }
 
+    /** Restores a replica whose log starts at index 1 and holds the given memberships. */
+    static RaftCoreFixture withMemberships(
+            ReplicaId self, RestoredRaftState log, long applied, IndexedMembership... memberships) {
+        return new RaftCoreFixture(
+                config(self),
+                new RestoredRaftState(
+                        log.hardState(), List.of(memberships), 1, log.lastIndex(), log.terms(), applied, true));
+    }
+
     /** Follower of leader 2 in the term. */
     RaftCoreFixture becomeFollower(long term) {
-        receive(TWO, new RaftMessage.Heartbeat(term, 0, 0, 0));
-        runUntilIdle();
+        receiveAndRun(TWO, new RaftMessage.Heartbeat(term, 0, 0, 0));
         sentMessages.clear();
         return this;
     }
 
-    void elect(ReplicaId... electors) {
+    void winPreVote(ReplicaId... electors) {
         tickUntil(RaftRole.PRE_CANDIDATE, 700);
         for (ReplicaId elector : electors) {
             receive(elector, new VoteResponse(core.term() + 1, true, true, VoteRejection.NONE));
         }
         assertThat(core.role()).isEqualTo(RaftRole.CANDIDATE);
         runUntilIdle();
+    }
+
+    void elect(ReplicaId... electors) {
+        winPreVote(electors);
         for (ReplicaId elector : electors) {
             receive(elector, new VoteResponse(core.term(), true, false, VoteRejection.NONE));
         }
         assertThat(core.role()).isEqualTo(RaftRole.LEADER);
         takeEffects();
     }
-
-    // ------------------------------------------------------------------------------------------------- driving it
 
     ReplicaId self() {
         return self;
@@ -151,6 +161,16 @@ final class RaftCoreFixture {
 
     void receive(ReplicaId from, RaftMessage message) {
         core.receive(from, message, nowNanos);
+    }
+
+    void receiveAndRun(ReplicaId from, RaftMessage message) {
+        receive(from, message);
+        runUntilIdle();
+    }
+
+    /** Acknowledges the whole log on the peer's first stream, whose session is 10 plus the peer's ID. */
+    void ackLastEntry(ReplicaId from) {
+        ackAppend(from, 10 + from.value(), core.lastIndex());
     }
 
     void ackAppend(ReplicaId from, long session, long index) {
@@ -170,7 +190,7 @@ final class RaftCoreFixture {
         return core.propose(EntryType.COMMAND, payload, LogEntry.crcOf(payload));
     }
 
-    /** Takes the effects of a turn; what is to be persisted waits. */
+    /** Takes the effects of one event loop iteration, and leaves its writes pending. */
     RaftOutput takeEffects() {
         RaftOutput effects = core.takeEffects();
         effects.persist().ifPresent(pendingWrites::add);
@@ -192,7 +212,7 @@ final class RaftCoreFixture {
         return done;
     }
 
-    /** Turns and disk requests until nothing is left to do. */
+    /** Takes effects and completes writes until nothing is left to do. */
     void runUntilIdle() {
         takeEffects();
         while (!pendingWrites.isEmpty() || core.hasEffects()) {
@@ -203,7 +223,7 @@ final class RaftCoreFixture {
         }
     }
 
-    /** Ten-millisecond ticks, each with a turn. */
+    /** Ticks every ten milliseconds, and takes the effects of each tick. */
     void tickFor(long millis) {
         for (long i = 0; i < millis; i += 10) {
             nowNanos += 10 * MILLI;
@@ -224,16 +244,11 @@ final class RaftCoreFixture {
         nowNanos += millis * MILLI;
     }
 
-    // -------------------------------------------------------------------------------------------------- what it said
-
     List<RaftMessage> sentTo(ReplicaId to) {
-        List<RaftMessage> messages = new ArrayList<>();
-        for (OutboundMessage outbound : sentMessages) {
-            if (outbound.to().equals(to)) {
-                messages.add(outbound.message());
-            }
-        }
-        return messages;
+        return sentMessages.stream()
+                .filter(outbound -> outbound.to().equals(to))
+                .map(OutboundMessage::message)
+                .toList();
     }
 
     <M extends RaftMessage> List<M> sentTo(ReplicaId to, Class<M> type) {
@@ -247,8 +262,6 @@ final class RaftCoreFixture {
                 .isNotEmpty();
         return messages.get(messages.size() - 1);
     }
-
-    // ------------------------------------------------------------------------------------------------------ messages
 
     static LogEntry entry(long index, long term) {
         return LogEntry.of(

@@ -122,11 +122,9 @@ class RaftPaperTest {
         @Test
         void secondCandidateOfATermIsRejected() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            node.receive(TWO, vote(5, 2, 4));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, vote(5, 2, 4));
 
-            node.receive(THREE, vote(5, 9, 4));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, vote(5, 9, 4));
 
             assertThat(node.sentTo(THREE))
                     .containsExactly(new VoteResponse(5, false, false, VoteRejection.ALREADY_VOTED));
@@ -136,11 +134,9 @@ class RaftPaperTest {
         @Tag("R6")
         void repeatedVoteRequestOfTheSameCandidateIsGranted() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            node.receive(TWO, vote(5, 2, 4));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, vote(5, 2, 4));
 
-            node.receive(TWO, vote(5, 2, 4));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, vote(5, 2, 4));
 
             assertThat(node.sentTo(TWO, VoteResponse.class)).hasSize(2).allMatch(VoteResponse::granted);
         }
@@ -173,9 +169,7 @@ class RaftPaperTest {
         @Tag("R6")
         void staleVoteResponseDoesNotPreventARetry() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            node.receive(THREE, new VoteResponse(5, true, true, VoteRejection.NONE));
-            node.runUntilIdle();
+            node.winPreVote(THREE);
             node.tickUntil(RaftRole.PRE_CANDIDATE, 1_500);
 
             node.sentMessages.clear();
@@ -183,8 +177,7 @@ class RaftPaperTest {
             node.tickFor(50);
             assertThat(node.sentTo(TWO, VoteRequest.class)).contains(preVote(6, 2, 4));
 
-            node.receive(THREE, new VoteResponse(6, true, true, VoteRejection.NONE));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, new VoteResponse(6, true, true, VoteRejection.NONE));
             node.sentMessages.clear();
             node.receive(TWO, new VoteResponse(5, false, false, VoteRejection.ALREADY_VOTED));
             node.tickFor(50);
@@ -195,9 +188,7 @@ class RaftPaperTest {
         @Tag("R7")
         void responseWithAHigherTermNeverCountsAsAVote() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
-            node.runUntilIdle();
+            node.winPreVote(TWO);
 
             node.receive(TWO, new VoteResponse(6, false, false, VoteRejection.LOG_BEHIND));
 
@@ -209,9 +200,7 @@ class RaftPaperTest {
         @Test
         void voteFromAnotherElectionRoundIsIgnored() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
-            node.runUntilIdle();
+            node.winPreVote(TWO);
 
             node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
             node.receive(TWO, new VoteResponse(4, true, false, VoteRejection.NONE));
@@ -224,8 +213,7 @@ class RaftPaperTest {
         void higherTermIsAdoptedEvenIfTheVoteIsRejectedForAStaleLog() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
 
-            node.receive(TWO, vote(9, 2, 4));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, vote(9, 2, 4));
 
             assertThat(node.core.term()).isEqualTo(9);
             assertThat(node.sentTo(TWO)).containsExactly(new VoteResponse(9, false, false, VoteRejection.LOG_BEHIND));
@@ -238,8 +226,7 @@ class RaftPaperTest {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 5, 0, 4, 4);
 
             node.receive(TWO, preVote(6, lastIndex, lastTerm));
-            node.receive(TWO, vote(6, lastIndex, lastTerm));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, vote(6, lastIndex, lastTerm));
 
             assertThat(node.sentTo(TWO, VoteResponse.class)).hasSize(2).allMatch(r -> r.granted() == granted);
         }
@@ -251,8 +238,7 @@ class RaftPaperTest {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
             node.receive(THREE, preVote(5, 9, 4));
-            node.receive(THREE, vote(9, 9, 4));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, vote(9, 9, 4));
 
             assertThat(node.core.term()).isEqualTo(4);
             assertThat(node.sentTo(THREE))
@@ -266,8 +252,7 @@ class RaftPaperTest {
         void leaderThatHasItsQuorumIsNotDeposedByAVoteRequest() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            node.receive(THREE, vote(50, 99, 49));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, vote(50, 99, 49));
 
             assertThat(node.core.role()).isEqualTo(RaftRole.LEADER);
             assertThat(node.lastSentTo(THREE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
@@ -279,8 +264,7 @@ class RaftPaperTest {
         void leadershipTransferOverridesLeaderStickiness() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4).becomeFollower(4);
 
-            node.receive(THREE, new VoteRequest(5, 2, 4, false, true, false, false));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, new VoteRequest(5, 2, 4, false, true, false, false));
 
             assertThat(node.lastSentTo(THREE, VoteResponse.class).granted()).isTrue();
         }
@@ -292,8 +276,7 @@ class RaftPaperTest {
 
             node.receive(THREE, new TimeoutNow(4));
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            node.receive(TWO, new TimeoutNow(4));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, new TimeoutNow(4));
 
             assertThat(node.core.role()).isEqualTo(RaftRole.CANDIDATE);
             assertThat(node.lastSentTo(THREE, VoteRequest.class))
@@ -306,8 +289,7 @@ class RaftPaperTest {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 7, 0, 4);
 
             node.receive(TWO, append(4, 2, 4, 2, List.of()));
-            node.receive(TWO, new Heartbeat(4, 0, 3, 77));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, new Heartbeat(4, 0, 3, 77));
 
             assertThat(node.lastSentTo(TWO, AppendResponse.class).term()).isEqualTo(7);
             assertThat(node.lastSentTo(TWO, AppendResponse.class).rejected()).isTrue();
@@ -321,8 +303,7 @@ class RaftPaperTest {
         void leaderStepsDownOnAHigherTerm() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
 
-            node.receive(TWO, new HeartbeatResponse(8, 0, 0, 0, 0, false, 1));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, new HeartbeatResponse(8, 0, 0, 0, 0, false, 1));
 
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
             assertThat(node.core.term()).isEqualTo(8);
@@ -356,9 +337,7 @@ class RaftPaperTest {
         @Test
         void candidateFollowsTheLeaderOfItsTerm() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            node.tickUntil(RaftRole.PRE_CANDIDATE, 700);
-            node.receive(TWO, new VoteResponse(5, true, true, VoteRejection.NONE));
-            node.runUntilIdle();
+            node.winPreVote(TWO);
 
             node.receive(THREE, new Heartbeat(5, 0, 0, 0));
 
@@ -451,8 +430,7 @@ class RaftPaperTest {
             RaftCoreFixture three = RaftCoreFixture.of(THREE, 3, 4, 0, 4).becomeFollower(4);
 
             three.tickFor(100);
-            three.receive(ONE, new VoteRequest(5, 9, 4, true, false, true, false));
-            three.runUntilIdle();
+            three.receiveAndRun(ONE, new VoteRequest(5, 9, 4, true, false, true, false));
 
             assertThat(three.lastSentTo(ONE, VoteResponse.class).rejection()).isEqualTo(VoteRejection.LEADER_ALIVE);
         }
@@ -622,7 +600,7 @@ class RaftPaperTest {
                 }
             }
             node.takeEffects();
-            node.ackAppend(TWO, 12, node.core.lastIndex());
+            node.ackLastEntry(TWO);
 
             assertThat(node.core.peers().get(0).inflightBytes()).isZero();
         }
@@ -648,8 +626,7 @@ class RaftPaperTest {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 2, 2, 2);
 
             node.receive(TWO, append(5, 9, 4, 0, entries(10, 5)));
-            node.receive(TWO, append(5, 4, 4, 0, entries(5, 5)));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(5, 4, 4, 0, entries(5, 5)));
 
             List<AppendResponse> responses = node.sentTo(TWO, AppendResponse.class);
             assertThat(responses).hasSize(2).allMatch(AppendResponse::rejected);
@@ -658,7 +635,7 @@ class RaftPaperTest {
             assertThat(node.core.lastIndex()).isEqualTo(4);
         }
 
-        /** R1, R29: what may leave when. */
+        /** R1. */
         @Test
         @Tag("R29")
         void followerAcknowledgesOnlyDurableEntries() {
@@ -675,14 +652,13 @@ class RaftPaperTest {
             assertThat(response.session()).isEqualTo(77);
         }
 
-        /** R32: what is damaged here counts only if it was committed before. */
+        /** R32: a corrupt entry counts only if it was committed before. */
         @Test
         void corruptUncommittedEntryIsNotAcknowledged() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4, 4);
             node.core.onCorruption(List.of(new LostEntryRange(3, 3, true, false)));
 
-            node.receive(TWO, append(4, 3, 4, 0, entries(4, 4)));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(4, 3, 4, 0, entries(4, 4)));
 
             assertThat(node.lastSentTo(TWO, AppendResponse.class).index()).isEqualTo(2);
         }
@@ -708,8 +684,7 @@ class RaftPaperTest {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
 
             node.receive(TWO, append(4, 2, 4, 0, entries(3, 4)));
-            node.receive(TWO, append(4, 3, 4, 0, entries(4, 4)));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(4, 3, 4, 0, entries(4, 4)));
 
             assertThat(node.sentTo(TWO, AppendResponse.class)).hasSize(1);
             assertThat(node.lastSentTo(TWO, AppendResponse.class).index()).isEqualTo(4);
@@ -719,8 +694,7 @@ class RaftPaperTest {
         @Test
         void staleOrShortAppendsDoNotTruncateTheLog() {
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 4, 0, 4);
-            node.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4)));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4)));
 
             node.receive(TWO, append(4, 2, 4, 0, entries(3, 4)));
             node.receive(TWO, append(4, 1, 0, 0, List.of()));
@@ -775,8 +749,7 @@ class RaftPaperTest {
             node.runUntilIdle();
 
             node.rejectAppend(TWO, 12, 2, 0, 2);
-            node.receive(TWO, new AppendResponse(0, 12, false, 2, 0, 0, 0, false));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, new AppendResponse(0, 12, false, 2, 0, 0, 0, false));
 
             assertThat(node.core.commitIndex()).isEqualTo(1);
             assertThat(node.core.peers().get(0).matchIndex()).isZero();
@@ -821,9 +794,9 @@ class RaftPaperTest {
             node.sentMessages.clear();
 
             node.tickFor(100);
-            AppendRequest question = node.lastSentTo(TWO, AppendRequest.class);
-            assertThat(question.entries()).isEmpty();
-            assertThat(question.prevIndex()).isEqualTo(3);
+            AppendRequest probe = node.lastSentTo(TWO, AppendRequest.class);
+            assertThat(probe.entries()).isEmpty();
+            assertThat(probe.prevIndex()).isEqualTo(3);
             node.rejectAppend(TWO, 12, 3, 1, 2);
             node.takeEffects();
 
@@ -866,8 +839,7 @@ class RaftPaperTest {
         void entriesReadBeforeLosingLeadershipAreNotSent() {
             RaftCoreFixture node = leaderAfterRejectedAppend();
             assertThat(node.logReads).hasSize(1);
-            node.receive(THREE, new Heartbeat(9, 0, 0, 0));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, new Heartbeat(9, 0, 0, 0));
             node.sentMessages.clear();
 
             node.core.onLogRead(TWO, 12, entries(3, 4, 4));
@@ -927,7 +899,7 @@ class RaftPaperTest {
             assertThat(node.lastSentTo(TWO, SnapshotOffer.class).prevIndex()).isEqualTo(6);
         }
 
-        /** Found by simulation: a hollow replica that was restarted could not take over the log that it had fetched. */
+        /** Found by simulation: after a restart, a backfilling replica could not add the entries it fetched. */
         @Test
         void logOpenedAfterASnapshotCanBeBackfilled() {
             RestoredRaftState behind = new RestoredRaftState(
@@ -976,8 +948,7 @@ class RaftPaperTest {
         void appendWhosePreviousEntryWasTrimmedIsAccepted() {
             RaftCoreFixture node = new RaftCoreFixture(config(ONE), RaftCoreFixture.trimmedLog(5, 5));
 
-            node.receive(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4, 4)));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(4, 2, 4, 0, entries(3, 4, 4, 4, 4)));
 
             assertThat(node.lastSentTo(TWO, AppendResponse.class).rejected()).isFalse();
             assertThat(node.core.lastIndex()).isEqualTo(6);
@@ -1011,8 +982,7 @@ class RaftPaperTest {
         void leaderRepairsEveryFollowerOfFigure7(String name, String follower) {
             RaftCoreFixture two = RaftCoreFixture.of(TWO, 3, 7, terms(follower));
             RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 7, 1, 1, 1);
-            node.receive(THREE, append(7, 3, 1, 0, entries(4, 4, 4, 5, 5, 6, 6, 6)));
-            node.runUntilIdle();
+            node.receiveAndRun(THREE, append(7, 3, 1, 0, entries(4, 4, 4, 5, 5, 6, 6, 6)));
             node.core.onPeerReset(TWO, 12);
             node.elect(THREE);
 
@@ -1067,9 +1037,7 @@ class RaftPaperTest {
             assertThat(node.core.commitIndex()).isEqualTo(3);
         }
 
-        /**
-         * Thesis 10.2.1: a majority of followers commits without the leader's disk; it is not applied here yet (R41).
-         */
+        /** Thesis 10.2.1, R41. */
         @Test
         void followerAcksAloneCanCommitButTheLeaderAppliesOnlyLocallyDurableEntries() {
             RaftCoreFixture node = RaftCoreFixture.establishedLeader();
@@ -1181,7 +1149,7 @@ class RaftPaperTest {
             assertThat(node.readsReady).containsExactly(new RaftOutput.ReadReady(7, 2));
         }
 
-        /** R44: the retry of a request is a round of its own; answers that were under way before don't confirm it. */
+        /** R44: a retry gets its own round, which responses already in flight do not confirm. */
         @Test
         @Tag("R44")
         void retriedReadIsNotConfirmedByResponsesToTheFirstAttempt() {
@@ -1286,8 +1254,8 @@ class RaftPaperTest {
             // A shared disk stalls for 1.5 s, and the followers' writes finish first.
             for (long millis = 0; millis <= 2_700; millis += 10) {
                 if (millis == 1_500) {
-                    node.ackAppend(TWO, 12, node.core.lastIndex());
-                    node.ackAppend(THREE, 13, node.core.lastIndex());
+                    node.ackLastEntry(TWO);
+                    node.ackLastEntry(THREE);
                 }
                 node.ackHeartbeat(TWO, 0);
                 node.tickFor(10);
@@ -1348,8 +1316,7 @@ class RaftPaperTest {
             assertThat(node.sentTo(TWO, LeaderResigned.class)).hasSize(1);
             node.tickFor(3_000);
             assertThat(node.core.role()).isEqualTo(RaftRole.FOLLOWER);
-            node.receive(TWO, vote(2, 9, 1));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, vote(2, 9, 1));
 
             assertThat(node.lastSentTo(TWO, VoteResponse.class).granted()).isTrue();
         }
@@ -1369,8 +1336,7 @@ class RaftPaperTest {
             node.tickFor(3_000);
             node.receive(TWO, vote(5, 9, 4));
             node.receive(TWO, append(5, 0, 0, 0, entries(1, 5)));
-            node.receive(TWO, new Heartbeat(5, 0, 0, 0));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, new Heartbeat(5, 0, 0, 0));
 
             assertThat(node.core.term()).isZero();
             assertThat(node.core.lastIndex()).isZero();
@@ -1380,24 +1346,17 @@ class RaftPaperTest {
         @Test
         @Tag("R36")
         void replicaWhoseIdBelongsToAnotherStoreDoesNotParticipate() {
-            RestoredRaftState member = restoredState(3, 4, 0, 4);
             List<RaftMember> others =
                     List.of(new RaftMember(ONE, new UUID(7, 99)), new RaftMember(TWO, new UUID(7, 2)));
-            RaftCoreFixture node = new RaftCoreFixture(
-                    config(ONE),
-                    new RestoredRaftState(
-                            member.hardState(),
-                            List.of(new IndexedMembership(1, new Membership(new UUID(1, 1), others))),
-                            member.firstIndex(),
-                            member.lastIndex(),
-                            member.terms(),
-                            1,
-                            true));
+            RaftCoreFixture node = RaftCoreFixture.withMemberships(
+                    ONE,
+                    restoredState(3, 4, 0, 4),
+                    1,
+                    new IndexedMembership(1, new Membership(new UUID(1, 1), others)));
 
             node.tickFor(3_000);
             node.receive(TWO, vote(5, 9, 4));
-            node.receive(TWO, append(5, 2, 4, 2, entries(3, 5)));
-            node.runUntilIdle();
+            node.receiveAndRun(TWO, append(5, 2, 4, 2, entries(3, 5)));
 
             assertThat(node.sentMessages).isEmpty();
             assertThat(node.core.lastIndex()).isEqualTo(2);
@@ -1421,10 +1380,8 @@ class RaftPaperTest {
         void stateMachineAheadOfTheLogIsRejected() {
             RestoredRaftState member = restoredState(3, 4, 0, 4);
 
-            assertThatThrownBy(() -> new RaftCoreFixture(
-                            config(ONE),
-                            new RestoredRaftState(
-                                    member.hardState(), member.memberships(), 1, 2, member.terms(), 3, true)))
+            assertThatThrownBy(
+                            () -> RaftCoreFixture.withMemberships(ONE, member, 3, new IndexedMembership(1, group(3))))
                     .isInstanceOf(InvariantViolation.class)
                     .hasMessageContaining("applied 3 but the log ends at 2");
         }

@@ -68,8 +68,8 @@ class RoleChangeReasonTest {
     private static void commit(RaftCoreFixture node, MembershipChange change) {
         node.core.changeMembership(change, node.now());
         node.runUntilIdle();
-        node.ackAppend(TWO, 12, node.core.lastIndex());
-        node.ackAppend(THREE, 13, node.core.lastIndex());
+        node.ackLastEntry(TWO);
+        node.ackLastEntry(THREE);
     }
 
     private static void completeTransfer(RaftCoreFixture node) {

@@ -20,21 +20,19 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A replica whose folder was put back from an older copy: it lacks entries that it has acknowledged (R36). */
+/** A replica whose data directory was restored from an older copy lacks entries that it acknowledged (R36). */
 @Tag("R36")
 class StaleDataDirectoryTest {
 
     /** Entries 1 and 2 are in the copy. Replica 2 leads term 3 and has heard of entry 5 from this one. */
     private static RaftCoreFixture replicaAwareOfLoss() {
         RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 1, 0, 1);
-        node.receive(TWO, new AppendRequest(3, 5, 3, 5, 77, List.of(), true));
-        node.runUntilIdle();
+        node.receiveAndRun(TWO, new AppendRequest(3, 5, 3, 5, 77, List.of(), true));
         return node;
     }
 
     private static VoteRejection rejectionOf(RaftCoreFixture node, long term, long lastIndex, long lastTerm) {
-        node.receive(THREE, vote(term, lastIndex, lastTerm));
-        node.runUntilIdle();
+        node.receiveAndRun(THREE, vote(term, lastIndex, lastTerm));
         return node.lastSentTo(THREE, VoteResponse.class).rejection();
     }
 
@@ -61,12 +59,10 @@ class StaleDataDirectoryTest {
     void heartbeatCommitsOnlyEntriesMatchedByTheCurrentLeader() {
         RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 2, 0, 1, 2, 2);
         node.receive(THREE, append(2, 4, 2, 2, List.of()));
-        node.receive(TWO, new Heartbeat(3, 5, 0, 77));
-        node.runUntilIdle();
+        node.receiveAndRun(TWO, new Heartbeat(3, 5, 0, 77));
         assertThat(node.core.commitIndex()).isEqualTo(2);
 
-        node.receive(TWO, append(3, 2, 1, 5, entries(3, 3, 3, 3)));
-        node.runUntilIdle();
+        node.receiveAndRun(TWO, append(3, 2, 1, 5, entries(3, 3, 3, 3)));
         assertThat(node.core.commitIndex()).isEqualTo(5);
         node.receive(TWO, append(3, 5, 3, 5, entries(6, 3)));
         node.receive(TWO, new Heartbeat(3, 6, 0, 77));
@@ -108,8 +104,7 @@ class StaleDataDirectoryTest {
     void replicaRecoversOnceItHasTheEntriesAgain() {
         RaftCoreFixture node = replicaAwareOfLoss();
 
-        node.receive(TWO, append(3, 2, 1, 5, entries(3, 3, 3, 3)));
-        node.runUntilIdle();
+        node.receiveAndRun(TWO, append(3, 2, 1, 5, entries(3, 3, 3, 3)));
         node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
         node.receive(TWO, new VoteResponse(4, true, true, VoteRejection.NONE));
 
@@ -120,8 +115,7 @@ class StaleDataDirectoryTest {
     void laggingReplicaIsNotTreatedAsHavingLostEntries() {
         RaftCoreFixture node = RaftCoreFixture.of(ONE, 3, 3, 0, 1).becomeFollower(3);
 
-        node.receive(TWO, append(3, 5, 3, 5, List.of()));
-        node.runUntilIdle();
+        node.receiveAndRun(TWO, append(3, 5, 3, 5, List.of()));
         node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
         assertThat(rejectionOf(node, 4, 2, 1)).isEqualTo(VoteRejection.NONE);

@@ -39,14 +39,12 @@ class UnsyncedLossTest {
     }
 
     private static VoteRejection rejectionOf(RaftCoreFixture node, long term, long lastIndex, long lastTerm) {
-        node.receive(THREE, vote(term, lastIndex, lastTerm));
-        node.runUntilIdle();
+        node.receiveAndRun(THREE, vote(term, lastIndex, lastTerm));
         return node.lastSentTo(THREE, VoteResponse.class).rejection();
     }
 
     private static AppendResponse responseTo(RaftCoreFixture node, RaftMessage.AppendRequest request) {
-        node.receive(TWO, request);
-        node.runUntilIdle();
+        node.receiveAndRun(TWO, request);
         return node.lastSentTo(TWO, AppendResponse.class);
     }
 
@@ -116,8 +114,7 @@ class UnsyncedLossTest {
         responseTo(node, append(3, 5, 3, 3, List.of()));
 
         // The leader has forgotten what it took for acknowledged, after it had committed with it.
-        node.receive(TWO, new RaftMessage.AppendRequest(3, 3, 3, 5, 78, entries(4, 3), false));
-        node.runUntilIdle();
+        node.receiveAndRun(TWO, new RaftMessage.AppendRequest(3, 3, 3, 5, 78, entries(4, 3), false));
         node.tickUntil(RaftRole.PRE_CANDIDATE, 1_000);
 
         assertThat(rejectionOf(node, 4, 4, 3)).isEqualTo(VoteRejection.LOG_BEHIND);

@@ -224,7 +224,7 @@ public final class MutantRun {
         return new Verdict(Optional.of(killedBy), seeds, seconds);
     }
 
-    /** What noticed it, in a few words. */
+    /** Summarizes the failure that detected the mutant. */
     private static String failureSummary(String failure) {
         String text = failure.substring(failure.indexOf(": ") + 2);
         if (text.startsWith("not in time")) {

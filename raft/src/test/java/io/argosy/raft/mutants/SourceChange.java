@@ -13,7 +13,7 @@ import java.nio.file.Path;
  */
 public record SourceChange(String packagePrefix, String file, String originalText, String mutatedText) {
 
-    /** All classes of the module, tests included, with the change. Call it in the folder of the module. */
+    /** Loads all classes of the module, including tests, with the change. Call it in the module's directory. */
     public ClassLoader load() throws IOException {
         return load(applyTo(source()));
     }

@@ -54,10 +54,8 @@ class AsyncGroupTest {
     }
 
     private void change(RaftConfig.FlushMode flush) {
-        RaftAdminResult result = replicas.node(replicas.leader())
-                .operations()
-                .changeFlushMode(flush)
-                .join();
+        RaftAdminResult result =
+                replicas.leaderNode().operations().changeFlushMode(flush).join();
         assertThat(result).isInstanceOf(RaftAdminResult.Done.class);
     }
 

@@ -1,12 +1,12 @@
 package io.argosy.raft.node;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
+import static io.argosy.raft.storage.TestStores.joinAlone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
-import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.ScrubStatus;
 import io.argosy.raft.StateMachine;
@@ -54,14 +54,12 @@ class DiskScrubberTest {
     /** Eight files of the log, 2 MB. */
     @BeforeEach
     void writeSampleLog() throws IOException {
-        store.joinGroup(
-                "g", new Membership(new UUID(1, 1), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
+        joinAlone(store, new UUID(1, 1));
         store.saveHardState(new HardState(4, Optional.of(new ReplicaId(2))));
         for (long index = 2; index < 202; index++) {
             byte[] payload = new byte[10_000];
             random.nextBytes(payload);
-            store.log().append(List.of(LogEntry.of(index, 4, EntryType.COMMAND, ByteBuffer.wrap(payload))));
-            store.log().sync();
+            appendAndSync(store, List.of(LogEntry.of(index, 4, EntryType.COMMAND, ByteBuffer.wrap(payload))));
         }
         store.runMaintenance();
         assertThat(disk.list(DIRECTORY)).contains(SEALED_SEGMENT);
@@ -109,11 +107,7 @@ class DiskScrubberTest {
                 nowNanos);
     }
 
-    private static RaftConfig.ScrubConfig scrubConfig(Duration interval, long bytesPerSecond) {
-        return new RaftConfig.ScrubConfig(interval, bytesPerSecond);
-    }
-
-    /** Steps until so many readings have ended; returns the seconds that passed. */
+    /** Steps until the given number of scrubs have finished. Returns the seconds that passed. */
     private long runScrubs(DiskScrubber scrub, long finished) throws IOException {
         long begun = nowNanos;
         while (scrub.status().completedPasses() < finished) {
@@ -140,7 +134,7 @@ class DiskScrubberTest {
 
     @Test
     void firstScrubRunsAtTheRateLimitAndLaterOnesWaitForTheInterval() throws IOException {
-        DiskScrubber scrub = newScrubber(scrubConfig(Duration.ofHours(1), 300_000));
+        DiskScrubber scrub = newScrubber(new RaftConfig.ScrubConfig(Duration.ofHours(1), 300_000));
 
         long first = runScrubs(scrub, 1);
         long second = runScrubs(scrub, 2);
@@ -195,10 +189,7 @@ class DiskScrubberTest {
         assertThat(scrub.status().repairedCount()).isEqualTo(1);
     }
 
-    /**
-     * Found by simulation: a read found damage next to the entries that it wanted, did not report it, and it was never
-     * repaired.
-     */
+    /** Corruption that a read finds next to the requested entries would otherwise never be repaired. */
     @Test
     void corruptionFoundOutsideTheScrubIsAlsoReported() throws IOException {
         DiskScrubber scrub = newScrubber(RaftConfig.ScrubConfig.DEFAULT);
@@ -212,7 +203,7 @@ class DiskScrubberTest {
         assertThat(corruptionReports).isEqualTo(1);
     }
 
-    /** Of these there are two copies: a reading that compared only what it needs would see nothing. */
+    /** A header has two copies, so an ordinary read would not notice the loss of one. */
     @Test
     void segmentWithALostHeaderCopyIsRewritten() throws IOException {
         for (int position : new int[] {30, 4096 + 30}) {
@@ -316,7 +307,7 @@ class DiskScrubberTest {
 
     @Test
     void truncationDuringAScrubIsNotCorruption() throws IOException {
-        DiskScrubber scrub = newScrubber(scrubConfig(Duration.ofHours(1), 100_000));
+        DiskScrubber scrub = newScrubber(new RaftConfig.ScrubConfig(Duration.ofHours(1), 100_000));
         scrub.step(nowNanos);
         for (int i = 0; i < 40; i++) {
             nowNanos += SECOND;
@@ -336,8 +327,7 @@ class DiskScrubberTest {
     }
 
     private void append(long index) throws IOException {
-        store.log().append(List.of(LogEntry.of(index, 5, EntryType.COMMAND, ByteBuffer.wrap(new byte[9000]))));
-        store.log().sync();
+        appendAndSync(store, List.of(LogEntry.of(index, 5, EntryType.COMMAND, ByteBuffer.wrap(new byte[9000]))));
     }
 
     /** A sector that cannot be read any more is damage, not the end of the replica. */

@@ -53,7 +53,7 @@ final class ListStateMachine implements StateMachine {
         diskFull = isFull;
     }
 
-    /** Those that begin with a byte 1. */
+    /** Returns whether the first byte is 1. */
     @Override
     public boolean freesSpace(ByteBuffer payload) {
         return payload.hasRemaining() && payload.get(payload.position()) == 1;

@@ -1,12 +1,12 @@
 package io.argosy.raft.node;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
+import static io.argosy.raft.storage.TestStores.joinAlone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
-import io.argosy.raft.Membership;
-import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.IndexRange;
 import io.argosy.raft.core.RestoredRaftState.TermStart;
@@ -31,9 +31,10 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Repairs step by step, with peers, disk and clock in the hands of the test. */
+/** Runs repairs step by step, with simulated peers, disk and clock. */
 class MissingLogFetcherTest {
 
     private static final Path DIRECTORY = Path.of("/store");
@@ -70,11 +71,9 @@ class MissingLogFetcherTest {
     /** As {@link #populatedStore(FaultyDisk)}, but from the index on the entries are of another leader. */
     private DiskReplicaStore populatedStore(FaultyDisk where, long otherFrom) throws IOException {
         DiskReplicaStore store = open(where);
-        store.joinGroup(
-                "g", new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
+        joinAlone(store, new UUID(7, 7));
         for (long index = store.log().lastIndex() + 1; index <= LAST_INDEX; index++) {
-            store.log().append(List.of(index < otherFrom ? entry(index) : entryOfAnotherLeader(index)));
-            store.log().sync();
+            appendAndSync(store, List.of(index < otherFrom ? entry(index) : entryOfAnotherLeader(index)));
         }
         return store;
     }
@@ -89,26 +88,22 @@ class MissingLogFetcherTest {
         return withTerm(index, 9);
     }
 
-    /** Firsts of the files, in order. */
+    /** Returns the first index of each segment, in order. */
     private static List<Long> files(DiskReplicaStore store) {
-        List<Long> firsts = new ArrayList<>();
-        for (long index = store.log().firstIndex(); index <= LAST_INDEX; index++) {
-            long first = store.log().segmentStart(index);
-            if (!firsts.contains(first)) {
-                firsts.add(first);
-            }
-        }
-        return firsts;
+        return LongStream.rangeClosed(store.log().firstIndex(), LAST_INDEX)
+                .mapToObj(store.log()::segmentStart)
+                .distinct()
+                .toList();
     }
 
-    /** Fills it and closes it again, so that its files can be hurt. */
+    /** Populates a store and closes it, so that its files can be corrupted. */
     private List<Long> populateSegments(FaultyDisk where) throws IOException {
         try (DiskReplicaStore store = populatedStore(where)) {
             return files(store);
         }
     }
 
-    /** In the payload of its first entry. */
+    /** Corrupts the payload of the segment's first entry. */
     private void corrupt(long firstIndexOfFile) {
         corrupt(disk, firstIndexOfFile);
     }
@@ -195,14 +190,14 @@ class MissingLogFetcherTest {
         repair(store, peer, peer);
     }
 
-    /** For longer than all takes that can be repaired. */
+    /** Runs the fetcher for longer than any possible repair takes. */
     private void repair(DiskReplicaStore store, DiskReplicaStore first, DiskReplicaStore second) throws IOException {
         MissingLogFetcher fetch = newFetcher(store, first, second);
         fetch.scheduleCheck(nowNanos);
         run(fetch, 10);
     }
 
-    /** Steps for so long; what is asked is answered between two steps. */
+    /** Steps the fetcher for the given time, and answers its requests between two steps. */
     private void run(MissingLogFetcher fetch, int seconds) throws IOException {
         long untilNanos = nowNanos + TimeUnit.SECONDS.toNanos(seconds);
         while (nowNanos < untilNanos) {
@@ -338,7 +333,7 @@ class MissingLogFetcherTest {
         }
     }
 
-    /** An entry of the file. */
+    /** Corrupts the segment's first entry in both stores. */
     private void loseOnBothReplicas(DiskReplicaStore store, DiskReplicaStore peer, long firstIndexOfFile)
             throws IOException {
         corrupt(disk, firstIndexOfFile);
@@ -459,13 +454,13 @@ class MissingLogFetcherTest {
         corruptHeaders(files.get(3));
         corruptHeaders(peerDisk, files.get(2));
         neededFromIndex = files.get(3);
-        try (DiskReplicaStore hurt = open(peerDisk);
+        try (DiskReplicaStore corrupted = open(peerDisk);
                 DiskReplicaStore whole = populatedStore(new FaultyDisk(random));
                 DiskReplicaStore store = open(disk)) {
-            repair(store, hurt);
+            repair(store, corrupted);
             assertThat(store.log().corruptRanges()).hasSize(1);
 
-            repair(store, hurt, whole);
+            repair(store, corrupted, whole);
 
             assertThat(store.log().corruptRanges()).isEmpty();
             assertThat(store.log().terms().get(0)).isEqualTo(new TermStart(files.get(3) - 1, termOf(files.get(3) - 1)));
@@ -476,24 +471,21 @@ class MissingLogFetcherTest {
     void peerThatLostThePrecedingTermDoesNotSupplyItForABackfill() throws IOException {
         List<Long> files = populateSegments(peerDisk);
         corruptHeaders(peerDisk, files.get(2));
-        try (DiskReplicaStore hurt = open(peerDisk);
+        try (DiskReplicaStore corrupted = open(peerDisk);
                 DiskReplicaStore whole = populatedStore(new FaultyDisk(random));
                 DiskReplicaStore store = populatedStore(disk)) {
             store.log().trim(files.get(4) - 1);
-            repair(store, hurt);
+            repair(store, corrupted);
             assertThat(store.log().firstIndex()).isEqualTo(files.get(4));
 
-            repair(store, hurt, whole);
+            repair(store, corrupted, whole);
 
             assertThat(store.log().firstIndex()).isEqualTo(1);
             assertThat(store.log().terms()).isEqualTo(whole.log().terms());
         }
     }
 
-    /**
-     * The header is lost, and with it the term of the entry before the log; the tail mark tells only the last entry's
-     * term.
-     */
+    /** The preceding term is lost with the header, and the tail mark holds only the last entry's term. */
     @Test
     void singleSegmentLogIsRepairedWithItsPrecedingTerm() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk)) {
@@ -502,10 +494,8 @@ class MissingLogFetcherTest {
                 only = files(store).get(files(store).size() - 1);
                 store.log().trim(only - 1);
                 assertThat(store.log().firstIndex()).isEqualTo(only);
-                peer.log().append(List.of(withTerm(LAST_INDEX + 1, 9)));
-                peer.log().sync();
-                store.log().append(List.of(withTerm(LAST_INDEX + 1, 9)));
-                store.log().sync();
+                appendAndSync(peer, List.of(withTerm(LAST_INDEX + 1, 9)));
+                appendAndSync(store, List.of(withTerm(LAST_INDEX + 1, 9)));
             }
             corruptHeaders(only);
             neededFromIndex = only;
@@ -541,8 +531,7 @@ class MissingLogFetcherTest {
 
                 assertThat(store.log().corruptRanges()).isEmpty();
                 assertThat(store.log().terms()).isEqualTo(peer.log().terms());
-                store.log().append(List.of(withTerm(LAST_INDEX + 4, 9)));
-                store.log().sync();
+                appendAndSync(store, List.of(withTerm(LAST_INDEX + 4, 9)));
             }
             try (DiskReplicaStore store = open(disk)) {
                 assertThat(store.log().corruptRanges()).isEmpty();
@@ -557,10 +546,7 @@ class MissingLogFetcherTest {
     @Test
     void adjacentSegmentsWithLostHeadersAreReplacedByOne() throws IOException {
         try (DiskReplicaStore peer = populatedStore(peerDisk)) {
-            List<Long> files;
-            try (DiskReplicaStore store = populatedStore(disk)) {
-                files = files(store);
-            }
+            List<Long> files = populateSegments(disk);
             corruptHeaders(files.get(2));
             corruptHeaders(files.get(3));
             try (DiskReplicaStore store = open(disk)) {
@@ -591,7 +577,7 @@ class MissingLogFetcherTest {
         }
     }
 
-    /** The file that a truncation would be written to is lost: the log goes on in a new one. */
+    /** The segment that would record the truncation is lost, so the log continues in a new one. */
     @Test
     void lostFirstSegmentCanBeTruncatedAndRepaired() throws IOException {
         List<Long> files = populateSegments(disk);
@@ -600,8 +586,7 @@ class MissingLogFetcherTest {
         try (DiskReplicaStore store = open(disk)) {
             store.log().truncateFrom(index, termOf(index - 1));
             for (long next = index; next <= LAST_INDEX; next++) {
-                store.log().append(List.of(entryOfAnotherLeader(next)));
-                store.log().sync();
+                appendAndSync(store, List.of(entryOfAnotherLeader(next)));
             }
         }
         try (DiskReplicaStore peer = populatedStore(peerDisk, index);
@@ -639,17 +624,13 @@ class MissingLogFetcherTest {
         }
     }
 
-    /**
-     * Only the lost entries could tell whether the header is right, and a log must know the term of the entry before
-     * it.
-     */
+    /** A log must know its preceding term, and only the lost entries could confirm the term in the header. */
     @Test
     void segmentDoesNotBecomeFirstWhileItsPrecedingTermIsLost() throws IOException {
         try (DiskReplicaStore store = populatedStore(disk)) {
             long lastFile = store.log().segmentStart(LAST_INDEX);
             store.restoredState(LAST_INDEX + 3);
-            store.log().append(List.of(withTerm(LAST_INDEX + 4, 9)));
-            store.log().sync();
+            appendAndSync(store, List.of(withTerm(LAST_INDEX + 4, 9)));
 
             store.log().trim(LAST_INDEX + 3);
 

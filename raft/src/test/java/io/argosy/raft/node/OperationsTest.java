@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What operators do to a group of whole replicas, over real connections: founders don't have newcomers configured. */
+/** Admin operations over real connections. The configuration of the initial replicas does not list new ones. */
 class OperationsTest {
 
     @TempDir
@@ -33,10 +33,10 @@ class OperationsTest {
 
     private static RaftAdminResult callLeader(
             Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
-        return ask.apply(replicas.node(replicas.leader()).operations()).join();
+        return ask.apply(replicas.leaderNode().operations()).join();
     }
 
-    /** Refusals that pass by themselves are no failure of the test. */
+    /** Retries, because some rejections are temporary. */
     private static void awaitSuccess(
             Replicas replicas, Function<AdminOperations, CompletableFuture<RaftAdminResult>> ask) {
         await().until(() -> callLeader(replicas, ask), result -> result instanceof RaftAdminResult.Done);
@@ -50,7 +50,7 @@ class OperationsTest {
     }
 
     private static Membership membership(Replicas replicas) {
-        return replicas.node(replicas.leader()).status().membership().orElseThrow();
+        return replicas.leaderNode().status().membership().orElseThrow();
     }
 
     private static List<String> commands(int count) {
@@ -174,14 +174,14 @@ class OperationsTest {
 
             replicas.stop(leader);
 
-            // It has heard from the next leader, whose own status may say so a moment later.
+            // The old leader may learn of its successor before the successor's own status shows it.
             int next = replicas.leader();
             assertThat(old.status().leader()).contains(id(next));
             assertThat(replicas.node(next).status().term()).isEqualTo(term + 1);
         }
     }
 
-    /** D2: what it lacks, the others may have alone. */
+    /** D2: another replica may have the only copy of the entries that a backfilling replica lacks. */
     @Test
     void backfillingReplicaBlocksRemovalsAndDoesNotLead() throws IOException {
         try (Replicas replicas = threeReplicas()
@@ -190,31 +190,31 @@ class OperationsTest {
             replicas.commit("first");
             int leader = replicas.leader();
             replicas.commitFiller("", 100);
-            int hollow = replicas.follower();
-            int other = 6 - leader - hollow;
+            int backfilling = replicas.follower();
+            int other = 6 - leader - backfilling;
             replicas.machine(leader).retainFrom(1);
             replicas.machine(other).retainFrom(1);
-            await().until(() -> replicas.node(hollow).status().appliedIndex() > 100);
-            replicas.machine(hollow).makeDurable();
-            replicas.node(hollow).trim(60);
-            awaitBackfilling(replicas, leader, hollow, true);
+            await().until(() -> replicas.node(backfilling).status().appliedIndex() > 100);
+            replicas.machine(backfilling).makeDurable();
+            replicas.node(backfilling).trim(60);
+            awaitBackfilling(replicas, leader, backfilling, true);
 
             assertThat(rejection(replicas, o -> o.remove(id(other)))).isEqualTo(Reason.HOLLOW);
-            assertThat(rejection(replicas, o -> o.transferLeadership(Optional.of(id(hollow)))))
+            assertThat(rejection(replicas, o -> o.transferLeadership(Optional.of(id(backfilling)))))
                     .isEqualTo(Reason.HOLLOW);
 
-            replicas.machine(hollow).retainFrom(1);
-            replicas.stop(hollow);
-            replicas.start(hollow);
-            awaitBackfilling(replicas, leader, hollow, false);
-            awaitSuccess(replicas, o -> o.transferLeadership(Optional.of(id(hollow))));
+            replicas.machine(backfilling).retainFrom(1);
+            replicas.stop(backfilling);
+            replicas.start(backfilling);
+            awaitBackfilling(replicas, leader, backfilling, false);
+            awaitSuccess(replicas, o -> o.transferLeadership(Optional.of(id(backfilling))));
             awaitSuccess(replicas, o -> o.remove(id(other)));
         }
     }
 
-    private static void awaitBackfilling(Replicas replicas, int leader, int peer, boolean hollow) {
+    private static void awaitBackfilling(Replicas replicas, int leader, int peer, boolean backfilling) {
         await().until(() -> replicas.node(leader).status().peers().stream()
-                .anyMatch(p -> p.id().equals(id(peer)) && p.backfilling() == hollow));
+                .anyMatch(p -> p.id().equals(id(peer)) && p.backfilling() == backfilling));
     }
 
     @Test
@@ -239,9 +239,7 @@ class OperationsTest {
                                     && rejected.reason().reason() == Reason.UNKNOWN_REPLICA);
                 });
             }
-            for (int founder : founders) {
-                replicas.stop(founder);
-            }
+            founders.forEach(replicas::stop);
             replicas.commit("last");
 
             replicas.awaitCommands(commands -> commands.contains("first") && commands.contains("last"));

@@ -68,8 +68,7 @@ class QuorumLossRecoveryTest {
             assertThat(Replicas.propose(last, "new").join()).isInstanceOf(ProposeResult.Committed.class);
             assertThat(replicas.machine(2).commands()).containsExactly("kept", "new");
 
-            // The two others are a majority of the old membership, and go on with a log that the recovered group does
-            // not share.
+            // The other two are a majority of the old membership, and their log diverges from the recovered one.
             replicas.start(1);
             replicas.start(3);
             await().until(() -> replicas.node(1).status().isLeader()

@@ -45,7 +45,7 @@ final class RaftBench {
     }
 
     private static RaftServer leader(Replicas replicas) {
-        return replicas.node(replicas.leader());
+        return replicas.leaderNode();
     }
 
     private static void measureThroughput(Replicas replicas, int payloadBytes, int inFlight)

@@ -1,5 +1,6 @@
 package io.argosy.raft.node;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.EntryType;
@@ -27,22 +28,16 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the writer reports as persisted survives a loss of power right after the report (D3). */
+/** Writes that are reported as persisted survive a power loss directly after the report (D3). */
 class RaftLogWriterTest {
 
     private static final Path DIRECTORY = Path.of("/group");
     private static final RaftConfig CONFIG = config(RaftConfig.StorageConfig.DEFAULT);
 
     private static RaftConfig config(RaftConfig.StorageConfig storage) {
-        return new RaftConfig(
-                "g",
-                new ReplicaId(1),
-                Map.of(new ReplicaId(1), InetSocketAddress.createUnresolved("localhost", 1)),
-                InetSocketAddress.createUnresolved("localhost", 1),
-                DIRECTORY,
-                RaftConfig.ElectionTiming.DEFAULT,
-                RaftConfig.ReplicationLimits.DEFAULT,
-                storage);
+        ReplicaId self = new ReplicaId(1);
+        InetSocketAddress address = InetSocketAddress.createUnresolved("localhost", 1);
+        return TestEnvironments.config(self, Map.of(self, address), DIRECTORY, storage);
     }
 
     private static DiskReplicaStore open(FaultyDisk disk, SplittableRandom random) throws IOException {
@@ -122,14 +117,13 @@ class RaftLogWriterTest {
         SplittableRandom random = new SplittableRandom(1);
         DiskReplicaStore store = TestStores.open(disk, DIRECTORY, storage, random);
         for (int i = 1; i <= 40; i++) {
-            store.log().append(write(i).entries());
-            store.log().sync();
+            appendAndSync(store, write(i).entries());
         }
         store.log().trim(30);
         return store;
     }
 
-    /** It is there that they are needed: such a log is trimmed and goes on all the time. */
+    /** A log at its limit is trimmed and extended constantly, so it needs spare segments most. */
     @Test
     void logAtItsLimitKeepsSpareSegments() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));

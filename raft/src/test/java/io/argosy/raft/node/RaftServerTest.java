@@ -18,7 +18,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -46,9 +45,22 @@ class RaftServerTest {
     }
 
     private static List<CompletableFuture<ProposeResult>> proposeAll(RaftServer node, List<String> commands) {
-        List<CompletableFuture<ProposeResult>> results = new ArrayList<>();
-        commands.forEach(command -> results.add(Replicas.propose(node, command)));
-        return results;
+        return commands.stream().map(command -> Replicas.propose(node, command)).toList();
+    }
+
+    private static void assertDiskFull(ProposeResult result) {
+        assertThat(result).isInstanceOf(ProposeResult.Busy.class);
+        assertThat(((ProposeResult.Busy) result).reason()).contains("disk full");
+    }
+
+    /** Returns the result of the first of up to 1,000 large proposals that is not committed, or of the last. */
+    private static ProposeResult proposeUntilRejected(RaftServer node) {
+        ProposeResult result;
+        int attempts = 0;
+        do {
+            result = Replicas.propose(node, ByteBuffer.allocate(100_000)).join();
+        } while (result instanceof ProposeResult.Committed && ++attempts < 1000);
+        return result;
     }
 
     @Test
@@ -56,7 +68,7 @@ class RaftServerTest {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             List<String> commands = numberedCommands("c", 5000);
 
-            List<CompletableFuture<ProposeResult>> results = proposeAll(replicas.node(replicas.leader()), commands);
+            List<CompletableFuture<ProposeResult>> results = proposeAll(replicas.leaderNode(), commands);
 
             long previous = 0;
             for (CompletableFuture<ProposeResult> result : results) {
@@ -82,7 +94,7 @@ class RaftServerTest {
         List<String> commands = numberedCommands("c", 500);
         UUID group;
         try (Replicas replicas = threeReplicas().bootstrapped()) {
-            proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);
+            proposeAll(replicas.leaderNode(), commands).forEach(CompletableFuture::join);
             group = replicas.node(1).status().groupUuid().orElseThrow();
         }
 
@@ -118,7 +130,7 @@ class RaftServerTest {
             replicas.stop(away);
             String big = "x".repeat(10_000);
             List<String> commands = numberedCommands(big, 300);
-            proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);
+            proposeAll(replicas.leaderNode(), commands).forEach(CompletableFuture::join);
 
             replicas.start(away);
 
@@ -168,7 +180,7 @@ class RaftServerTest {
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             ProposeResult.Committed committed = replicas.commit("x");
 
-            assertThat(replicas.node(replicas.leader()).readIndex().join()).isGreaterThanOrEqualTo(committed.index());
+            assertThat(replicas.leaderNode().readIndex().join()).isGreaterThanOrEqualTo(committed.index());
             assertThatThrownBy(
                             () -> replicas.node(replicas.follower()).readIndex().join())
                     .isInstanceOf(CompletionException.class)
@@ -194,7 +206,7 @@ class RaftServerTest {
         long index;
         try (Replicas replicas = threeReplicas().bootstrapped()) {
             index = replicas.commit("payload").index();
-            RaftNode.LogReader log = replicas.node(replicas.leader()).log();
+            RaftNode.LogReader log = replicas.leaderNode().log();
 
             assertThat(log.cachedEntry(index)).map(LogEntry::index).contains(index);
             assertThat(log.cachedEntry(index + 1)).isEmpty();
@@ -203,7 +215,7 @@ class RaftServerTest {
                     .hasCauseInstanceOf(IllegalArgumentException.class);
         }
         try (Replicas replicas = threeReplicas().startAll()) {
-            RaftServer node = replicas.node(replicas.leader());
+            RaftServer node = replicas.leaderNode();
             await().until(() -> node.status().appliedIndex() > index);
 
             List<LogEntry> read = node.log().read(index, 1 << 20).join();
@@ -215,7 +227,7 @@ class RaftServerTest {
         }
     }
 
-    // Birth
+    // Bootstrap
 
     @Test
     void emptyStoresStayUninitializedUntilBootstrapped() throws IOException {
@@ -297,10 +309,7 @@ class RaftServerTest {
             network.allowJoins(Replicas.id(3), false);
             assertThatThrownBy(() -> replicas.node(1).bootstrap().join()).hasMessageContaining("did not adopt");
             replicas.commit("before");
-            replicas.node(replicas.leader())
-                    .operations()
-                    .setPriority(Replicas.id(3), 1)
-                    .join();
+            replicas.leaderNode().operations().setPriority(Replicas.id(3), 1).join();
             replicas.stop(2);
 
             replicas.node(3).finishBootstrap(Replicas.id(1)).join();
@@ -318,7 +327,7 @@ class RaftServerTest {
             network.allowJoins(Replicas.id(3), false);
             assertThatThrownBy(() -> replicas.node(1).bootstrap().join()).hasMessageContaining("did not adopt");
             replicas.commit("before");
-            RaftNode leader = replicas.node(replicas.leader());
+            RaftNode leader = replicas.leaderNode();
             leader.operations().setPriority(Replicas.id(2), 1).join();
             network.allowJoins(Replicas.id(3), true);
 
@@ -330,7 +339,7 @@ class RaftServerTest {
         }
     }
 
-    // Trouble
+    // Failures
 
     @Test
     @Tag("R2")
@@ -388,18 +397,9 @@ class RaftServerTest {
         try (Replicas replicas = threeReplicas()
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 4 << 20, 6 << 20))
                 .bootstrapped()) {
-            RaftServer leader = replicas.node(replicas.leader());
-            ProposeResult result;
-            int accepted = 0;
-            do {
-                result = Replicas.propose(leader, ByteBuffer.allocate(100_000)).join();
-                accepted++;
-            } while (result instanceof ProposeResult.Committed && accepted < 1000);
+            RaftServer leader = replicas.leaderNode();
 
-            assertThat(result)
-                    .isInstanceOfSatisfying(
-                            ProposeResult.Busy.class,
-                            busy -> assertThat(busy.reason()).contains("disk full"));
+            assertDiskFull(proposeUntilRejected(leader));
             assertThat(leader.status().logBytes()).isLessThan(6 << 20);
             assertThat(leader.log().read(1, 1).join()).hasSize(1);
             assertThat(leader.readIndex().join()).isPositive();
@@ -412,7 +412,7 @@ class RaftServerTest {
         try (Replicas replicas = Replicas.inMemory(directory, 1, network)
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 1 << 20, 2 << 20))
                 .bootstrapped()) {
-            RaftServer leader = replicas.node(replicas.leader());
+            RaftServer leader = replicas.leaderNode();
             ByteBuffer makesRoom = ByteBuffer.allocate(3 << 20).put(0, (byte) 1);
 
             assertThat(Replicas.propose(leader, ByteBuffer.allocate(3 << 20)).join())
@@ -438,13 +438,7 @@ class RaftServerTest {
                 .defaultTiming()
                 .bootstrapped()) {
             RaftServer node = replicas.node(1);
-            ProposeResult result;
-            int tries = 0;
-            do {
-                result = Replicas.propose(node, ByteBuffer.allocate(100_000)).join();
-                tries++;
-            } while (result instanceof ProposeResult.Committed && tries < 1000);
-            assertThat(result).isInstanceOf(ProposeResult.Busy.class);
+            assertThat(proposeUntilRejected(node)).isInstanceOf(ProposeResult.Busy.class);
 
             disk.quota(64 << 20);
 
@@ -460,10 +454,7 @@ class RaftServerTest {
             replicas.commit("first");
             replicas.machine(1).full(true);
 
-            assertThat(Replicas.propose(replicas.node(1), "refused").join())
-                    .isInstanceOfSatisfying(
-                            ProposeResult.Busy.class,
-                            busy -> assertThat(busy.reason()).contains("disk full"));
+            assertDiskFull(Replicas.propose(replicas.node(1), "rejected").join());
             assertThat(replicas.node(1).status().diskFull()).isTrue();
             assertThat(replicas.node(1).status().isLeader()).isTrue();
 
@@ -486,10 +477,7 @@ class RaftServerTest {
             Path copy = directory.resolve("copy");
             copy(directoryOfOld, copy);
             replicas.start(old);
-            int lagging = replicas.runningIds().stream()
-                    .filter(n -> n != old && n != replicas.leader())
-                    .findFirst()
-                    .orElseThrow();
+            int lagging = replicas.followerOtherThan(old);
             replicas.stop(lagging);
             replicas.commit("second");
             int leader = replicas.leader();
@@ -594,7 +582,7 @@ class RaftServerTest {
         RaftConfig.StorageConfig storage = new RaftConfig.StorageConfig(RaftConfig.FlushMode.ASYNC, 8 << 20, 1L << 30);
         List<String> commands = numberedCommands("c", 200);
         try (Replicas replicas = threeReplicas().storage(storage).bootstrapped()) {
-            proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);
+            proposeAll(replicas.leaderNode(), commands).forEach(CompletableFuture::join);
         }
 
         try (Replicas replicas = threeReplicas().storage(storage).startAll()) {
@@ -608,7 +596,7 @@ class RaftServerTest {
     void electionReplicationAndFailoverWorkOverGrpc() throws IOException {
         try (Replicas replicas = Replicas.overGrpc(directory, 3).bootstrapped()) {
             List<String> commands = numberedCommands("c", 2000);
-            proposeAll(replicas.node(replicas.leader()), commands).forEach(CompletableFuture::join);
+            proposeAll(replicas.leaderNode(), commands).forEach(CompletableFuture::join);
             replicas.awaitCommands(commands::equals);
             int first = replicas.leader();
             replicas.stop(first);

@@ -14,7 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,20 +29,43 @@ class RepairTest {
     @TempDir
     private Path directory = Path.of(".");
 
-    private Replicas threeReplicas() {
-        return Replicas.inMemory(directory, 3, new MemoryNetwork())
+    private Replicas replicas;
+
+    @BeforeEach
+    void bootstrap() throws IOException {
+        replicas = Replicas.inMemory(directory, 3, new MemoryNetwork())
                 .storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30));
+        replicas.bootstrapped();
     }
 
-    private static void write(Replicas replicas, int count) {
+    @AfterEach
+    void close() {
+        replicas.close();
+    }
+
+    private void write(int count) {
         replicas.commit("first");
         replicas.commitFiller("", count);
     }
 
-    private List<Path> segments(Replicas replicas, int number) throws IOException {
-        try (Stream<Path> files = Files.list(replicas.directoryOf(Replicas.id(number)))) {
-            return files.filter(f -> f.toString().endsWith(".log")).sorted().toList();
-        }
+    private List<Path> segments(int number) throws IOException {
+        return files(number, ".log");
+    }
+
+    private List<Path> files(int number, String suffix) throws IOException {
+        return TestFiles.list(replicas.directoryOf(Replicas.id(number))).stream()
+                .filter(file -> file.toString().endsWith(suffix))
+                .toList();
+    }
+
+    private void enableAsyncFlush() {
+        var operations = replicas.leaderNode().operations();
+        assertThat(operations.changeFlushMode(RaftConfig.FlushMode.ASYNC).join())
+                .isInstanceOf(RaftAdminResult.Done.class);
+    }
+
+    private static boolean isAsync(RaftNode node) {
+        return node.status().membership().orElseThrow().isAsync();
     }
 
     private static void awaitRepaired(RaftNode node, RaftNode like) {
@@ -51,11 +75,11 @@ class RepairTest {
     }
 
     /** The replica finds no damage at its next start, and may lead. */
-    private static void assertIntactAfterRestart(Replicas replicas, int id) throws Exception {
+    private void assertIntactAfterRestart(int id) throws Exception {
         replicas.stop(id);
         RaftServer node = replicas.start(id);
         assertThat(node.status().corruptRanges()).isEmpty();
-        awaitRepaired(node, replicas.node(replicas.leader()));
+        awaitRepaired(node, replicas.leaderNode());
     }
 
     /** Every entry can be read, and is the same. */
@@ -85,200 +109,181 @@ class RepairTest {
     @ParameterizedTest
     @ValueSource(longs = {100, 20_000, 8192 + 20, 60_000})
     void corruptSegmentIsRewrittenFromPeers(long position) throws Exception {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            write(replicas, 120);
-            int hurt = replicas.follower();
-            replicas.stop(hurt);
-            Path file = segments(replicas, hurt).get(1);
-            TestFiles.flipByte(file, position);
-            if (position == 100) {
-                TestFiles.flipByte(file, position + 4096); // both copies
-            }
-            try (Stream<Path> indexes = Files.list(replicas.directoryOf(Replicas.id(hurt)))) {
-                for (Path index :
-                        indexes.filter(f -> f.toString().endsWith(".index")).toList()) {
-                    Files.delete(index);
-                }
-            }
-
-            RaftServer node = replicas.start(hurt);
-
-            awaitRepaired(node, replicas.node(replicas.leader()));
-            assertIntactAfterRestart(replicas, hurt);
-            assertThat(replicas.exitCodes).isEmpty();
+        write(120);
+        int follower = replicas.follower();
+        replicas.stop(follower);
+        Path file = segments(follower).get(1);
+        TestFiles.flipByte(file, position);
+        if (position == 100) {
+            TestFiles.flipByte(file, position + 4096); // both copies
         }
+        for (Path index : files(follower, ".index")) {
+            Files.delete(index);
+        }
+
+        RaftServer node = replicas.start(follower);
+
+        awaitRepaired(node, replicas.leaderNode());
+        assertIntactAfterRestart(follower);
+        assertThat(replicas.exitCodes).isEmpty();
     }
 
     /** Damage in files that no reader touches, while the replica runs. */
     @Test
     void corruptionAtRestInAnyFileIsFoundByAScrubAndRepaired() throws Exception {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            // What a follower gets at once lies in one file, however large.
-            for (int file = 0; file < 4; file++) {
-                write(replicas, 40);
-            }
-            int hurt = replicas.follower();
-            RaftServer node = replicas.node(hurt);
-            RaftServer leader = replicas.node(replicas.leader());
-            await().until(() -> node.status().appliedIndex() > 160);
-            await().until(() -> node.scrubStatus().completedPasses() == 1);
-            Path data = replicas.directoryOf(Replicas.id(hurt));
-            List<Path> logs = segments(replicas, hurt);
-            TestFiles.flipByte(logs.get(0), 30_000); // a payload
-            TestFiles.flipByte(logs.get(1), 100); // one copy of a header
-            TestFiles.flipByte(logs.get(2), 8192 + 20); // the head of a record
-            TestFiles.flipByte(logs.get(logs.size() - 1), 8192 + 200); // in the file that is written
-            TestFiles.flipByte(data.resolve("identity"), 20);
-            TestFiles.flipByte(data.resolve("hardstate"), 4096 + 20);
-            TestFiles.flipByte(data.resolve(logs.get(0).getFileName().toString().replace(".log", ".index")), 40);
-
-            node.scrub(100 << 20);
-
-            await().until(() -> node.scrubStatus().completedPasses() == 2
-                    && node.scrubStatus().openIssues().isEmpty());
-            awaitRepaired(node, leader);
-            assertThat(node.scrubStatus().corruptCount()).isGreaterThanOrEqualTo(5);
-            assertThat(node.scrubStatus().repairedCount())
-                    .isEqualTo(node.scrubStatus().corruptCount());
-            assertThat(replicas.exitCodes).isEmpty();
-            replicas.stop(hurt);
-            RaftServer again = replicas.start(hurt);
-            await().until(() -> again.scrubStatus().completedPasses() == 1);
-            assertThat(again.scrubStatus().corruptCount()).isZero();
-            awaitRepaired(again, leader);
+        // A follower stores each batch in one segment, however large the batch is.
+        for (int file = 0; file < 4; file++) {
+            write(40);
         }
+        int follower = replicas.follower();
+        RaftServer node = replicas.node(follower);
+        RaftServer leader = replicas.leaderNode();
+        await().until(() -> node.status().appliedIndex() > 160);
+        await().until(() -> node.scrubStatus().completedPasses() == 1);
+        Path data = replicas.directoryOf(Replicas.id(follower));
+        List<Path> logs = segments(follower);
+        TestFiles.flipByte(logs.get(0), 30_000); // a payload
+        TestFiles.flipByte(logs.get(1), 100); // one copy of a header
+        TestFiles.flipByte(logs.get(2), 8192 + 20); // the head of a record
+        TestFiles.flipByte(logs.get(logs.size() - 1), 8192 + 200); // in the file that is written
+        TestFiles.flipByte(data.resolve("identity"), 20);
+        TestFiles.flipByte(data.resolve("hardstate"), 4096 + 20);
+        TestFiles.flipByte(data.resolve(logs.get(0).getFileName().toString().replace(".log", ".index")), 40);
+
+        node.scrub(100 << 20);
+
+        await().until(() -> node.scrubStatus().completedPasses() == 2
+                && node.scrubStatus().openIssues().isEmpty());
+        awaitRepaired(node, leader);
+        assertThat(node.scrubStatus().corruptCount()).isGreaterThanOrEqualTo(5);
+        assertThat(node.scrubStatus().repairedCount())
+                .isEqualTo(node.scrubStatus().corruptCount());
+        assertThat(replicas.exitCodes).isEmpty();
+        replicas.stop(follower);
+        RaftServer again = replicas.start(follower);
+        await().until(() -> again.scrubStatus().completedPasses() == 1);
+        assertThat(again.scrubStatus().corruptCount()).isZero();
+        awaitRepaired(again, leader);
     }
 
     @Test
     void missingSegmentIsRestored() throws Exception {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            write(replicas, 120);
-            int hurt = replicas.follower();
-            replicas.stop(hurt);
-            Files.delete(segments(replicas, hurt).get(1));
+        write(120);
+        int follower = replicas.follower();
+        replicas.stop(follower);
+        Files.delete(segments(follower).get(1));
 
-            RaftServer node = replicas.start(hurt);
+        RaftServer node = replicas.start(follower);
 
-            awaitRepaired(node, replicas.node(replicas.leader()));
-        }
+        awaitRepaired(node, replicas.leaderNode());
     }
 
     /** The term of the entry before the log is lost with the header. */
     @Test
     void firstSegmentIsRestoredWithoutAnyHeader() throws Exception {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            write(replicas, 120);
-            int hurt = replicas.follower();
-            replicas.stop(hurt);
-            Path first = segments(replicas, hurt).get(0);
-            TestFiles.flipByte(first, 100);
-            TestFiles.flipByte(first, 100 + 4096);
+        write(120);
+        int follower = replicas.follower();
+        replicas.stop(follower);
+        Path first = segments(follower).get(0);
+        TestFiles.flipByte(first, 100);
+        TestFiles.flipByte(first, 100 + 4096);
 
-            RaftServer node = replicas.start(hurt);
+        RaftServer node = replicas.start(follower);
 
-            awaitRepaired(node, replicas.node(replicas.leader()));
-            assertIntactAfterRestart(replicas, hurt);
-            assertThat(replicas.exitCodes).isEmpty();
-        }
+        awaitRepaired(node, replicas.leaderNode());
+        assertIntactAfterRestart(follower);
+        assertThat(replicas.exitCodes).isEmpty();
     }
 
     @Test
     void activeSegmentIsRepairedDuringAppends() throws Exception {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            write(replicas, 10);
-            int hurt = replicas.follower();
-            replicas.stop(hurt);
-            TestFiles.flipByte(segments(replicas, hurt).get(0), 12_000);
+        write(10);
+        int follower = replicas.follower();
+        replicas.stop(follower);
+        TestFiles.flipByte(segments(follower).get(0), 12_000);
 
-            RaftServer node = replicas.start(hurt);
-            write(replicas, 10);
+        RaftServer node = replicas.start(follower);
+        write(10);
 
-            awaitRepaired(node, replicas.node(replicas.leader()));
-            assertThat(replicas.exitCodes).isEmpty();
-        }
+        awaitRepaired(node, replicas.leaderNode());
+        assertThat(replicas.exitCodes).isEmpty();
     }
 
     /** Returns the index up to which all was committed, once the replica has applied it. */
-    private static long writeUntilApplied(Replicas replicas, int count, int by) {
-        write(replicas, count);
-        long all = replicas.node(replicas.leader()).status().commitIndex();
+    private long writeUntilApplied(int count, int by) {
+        write(count);
+        long all = replicas.leaderNode().status().commitIndex();
         await().until(() -> replicas.node(by).status().appliedIndex() >= all);
         return all;
     }
 
     /** Damages the first file of the log, which the other replicas trim while this one is down. */
-    private RaftServer restartCorrupted(Replicas replicas, int hurt, long... positions) throws Exception {
-        replicas.stop(hurt);
+    private RaftServer restartCorrupted(int follower, long... positions) throws Exception {
+        replicas.stop(follower);
         for (long position : positions) {
-            TestFiles.flipByte(segments(replicas, hurt).get(0), position);
+            TestFiles.flipByte(segments(follower).get(0), position);
         }
-        trimTo(replicas, 60);
-        return replicas.start(hurt);
+        trimTo(60);
+        return replicas.start(follower);
     }
 
     /** The state must apply the entry, and no replica has it any more. */
     @Test
     void replicaGetsASnapshotIfAllPeersTrimmedItsCorruptEntry() throws Exception {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            int hurt = replicas.follower();
-            long all = writeUntilApplied(replicas, 150, hurt);
+        int follower = replicas.follower();
+        long all = writeUntilApplied(150, follower);
 
-            RaftServer node = restartCorrupted(replicas, hurt, 12_000);
+        RaftServer node = restartCorrupted(follower, 12_000);
 
-            await().until(() -> node.status().appliedIndex() >= all
-                    && node.status().catchup().isEmpty());
-            assertThat(node.status().lastIndex()).isGreaterThanOrEqualTo(all);
-            replicas.machine(hurt).makeDurable();
-            node.trim(60);
-            await().until(() -> node.status().corruptRanges().isEmpty());
-            replicas.commit("last");
-            replicas.awaitCommands(commands -> commands.contains("last"));
-            assertThat(replicas.machine(hurt).commands())
-                    .isEqualTo(replicas.machine(replicas.leader()).commands());
-            assertThat(replicas.exitCodes).isEmpty();
-        }
+        await().until(() ->
+                node.status().appliedIndex() >= all && node.status().catchup().isEmpty());
+        assertThat(node.status().lastIndex()).isGreaterThanOrEqualTo(all);
+        replicas.machine(follower).makeDurable();
+        node.trim(60);
+        await().until(() -> node.status().corruptRanges().isEmpty());
+        replicas.commit("last");
+        replicas.awaitCommands(commands -> commands.contains("last"));
+        assertThat(replicas.machine(follower).commands())
+                .isEqualTo(replicas.machine(replicas.leader()).commands());
+        assertThat(replicas.exitCodes).isEmpty();
     }
 
     /** The state has already applied the first of two damaged entries of a file. */
     @Test
     void stateMachineBlockedByAnotherCorruptEntryGetsASnapshot() throws Exception {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            int hurt = replicas.follower();
-            writeUntilApplied(replicas, 10, hurt);
-            replicas.machine(hurt).makeDurable();
-            long all = writeUntilApplied(replicas, 150, hurt);
+        int follower = replicas.follower();
+        writeUntilApplied(10, follower);
+        replicas.machine(follower).makeDurable();
+        long all = writeUntilApplied(150, follower);
 
-            RaftServer node = restartCorrupted(replicas, hurt, 12_000, 50_000);
+        RaftServer node = restartCorrupted(follower, 12_000, 50_000);
 
-            await().until(() -> node.status().appliedIndex() >= all);
-            replicas.machine(hurt).makeDurable();
-            await().until(() -> node.status().corruptRanges().isEmpty());
-            assertThat(replicas.exitCodes).isEmpty();
-        }
+        await().until(() -> node.status().appliedIndex() >= all);
+        replicas.machine(follower).makeDurable();
+        await().until(() -> node.status().corruptRanges().isEmpty());
+        assertThat(replicas.exitCodes).isEmpty();
     }
 
     /** The state covers the damaged entry; what is still needed of its file stays. */
     @Test
     void corruptEntryIsSkippedIfAllPeersTrimmedIt() throws Exception {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            int hurt = replicas.follower();
-            long all = writeUntilApplied(replicas, 150, hurt);
-            replicas.machine(hurt).makeDurable();
-            replicas.machine(hurt).retainFrom(20);
+        int follower = replicas.follower();
+        long all = writeUntilApplied(150, follower);
+        replicas.machine(follower).makeDurable();
+        replicas.machine(follower).retainFrom(20);
 
-            RaftServer node = restartCorrupted(replicas, hurt, 12_000);
+        RaftServer node = restartCorrupted(follower, 12_000);
 
-            await().until(() -> node.status().corruptRanges().isEmpty()
-                    && node.status().appliedIndex() >= all
-                    && !node.status().backfilling());
-            assertThat(node.log().readBlocking(20, 1).get(0).index()).isEqualTo(20);
-            replicas.commit("last");
-            replicas.awaitCommands(commands -> commands.contains("last"));
-            assertThat(replicas.exitCodes).isEmpty();
-        }
+        await().until(() -> node.status().corruptRanges().isEmpty()
+                && node.status().appliedIndex() >= all
+                && !node.status().backfilling());
+        assertThat(node.log().readBlocking(20, 1).get(0).index()).isEqualTo(20);
+        replicas.commit("last");
+        replicas.awaitCommands(commands -> commands.contains("last"));
+        assertThat(replicas.exitCodes).isEmpty();
     }
 
-    private static void trimTo(Replicas replicas, long index) {
+    private void trimTo(long index) {
         for (int number : replicas.runningIds()) {
             RaftNode node = replicas.node(number);
             await().until(() -> node.status().appliedIndex() >= index + 60);
@@ -290,102 +295,75 @@ class RepairTest {
 
     @Test
     void replicaBackfillsEntriesBelowItsSnapshot() throws Exception {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            int behind = replicas.follower();
-            replicas.stop(behind);
-            write(replicas, 150);
-            trimTo(replicas, 60);
-            RaftServer leader = replicas.node(replicas.leader());
-            replicas.machine(behind).retainFrom(leader.status().firstIndex());
+        int behind = replicas.follower();
+        replicas.stop(behind);
+        write(150);
+        trimTo(60);
+        RaftServer leader = replicas.leaderNode();
+        replicas.machine(behind).retainFrom(leader.status().firstIndex());
 
-            RaftServer node = replicas.start(behind);
+        RaftServer node = replicas.start(behind);
 
-            awaitRepaired(node, leader);
-            assertThat(node.status().firstIndex()).isEqualTo(leader.status().firstIndex());
-            assertThat(node.status().backfilling()).isFalse();
-            replicas.machine(behind).makeDurable();
-            assertIntactAfterRestart(replicas, behind);
-            assertThat(replicas.exitCodes).isEmpty();
-        }
+        awaitRepaired(node, leader);
+        assertThat(node.status().firstIndex()).isEqualTo(leader.status().firstIndex());
+        assertThat(node.status().backfilling()).isFalse();
+        replicas.machine(behind).makeDurable();
+        assertIntactAfterRestart(behind);
+        assertThat(replicas.exitCodes).isEmpty();
     }
 
     @Test
     void membershipWhoseEntryIsLostStaysInEffectWhileItIsRepaired() throws Exception {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            write(replicas, 10);
-            int hurt = replicas.follower();
-            assertThat(replicas.node(replicas.leader())
-                            .operations()
-                            .changeFlushMode(RaftConfig.FlushMode.ASYNC)
-                            .join())
-                    .isInstanceOf(RaftAdminResult.Done.class);
-            write(replicas, 10);
-            long all = replicas.node(replicas.leader()).status().commitIndex();
-            await().until(() -> replicas.node(hurt).status().commitIndex() >= all);
-            assertThat(replicas.node(hurt).status().membership().orElseThrow().isAsync())
-                    .isTrue();
-            replicas.stop(hurt);
-            List<Path> files = segments(replicas, hurt);
-            Path last = files.get(files.size() - 1);
-            TestFiles.flipByte(last, 100);
-            TestFiles.flipByte(last, 100 + 4096);
-            RaftServer node = replicas.start(hurt);
-            assertThat(node.status().membership().orElseThrow().isAsync())
-                    .as("damaged")
-                    .isTrue();
-            awaitRepaired(node, replicas.node(replicas.leader()));
-            assertThat(node.status().membership().orElseThrow().isAsync())
-                    .as("repaired")
-                    .isTrue();
-        }
+        write(10);
+        int follower = replicas.follower();
+        enableAsyncFlush();
+        write(10);
+        long all = replicas.leaderNode().status().commitIndex();
+        await().until(() -> replicas.node(follower).status().commitIndex() >= all);
+        assertThat(isAsync(replicas.node(follower))).isTrue();
+        replicas.stop(follower);
+        List<Path> files = segments(follower);
+        Path last = files.get(files.size() - 1);
+        TestFiles.flipByte(last, 100);
+        TestFiles.flipByte(last, 100 + 4096);
+        RaftServer node = replicas.start(follower);
+        assertThat(isAsync(node)).as("corrupt").isTrue();
+        awaitRepaired(node, replicas.leaderNode());
+        assertThat(isAsync(node)).as("repaired").isTrue();
     }
 
     /** Power was lost while the entry was written, and the disk has what followed it in the same write. */
     @Test
     void membershipFromASnapshotAppliesOnceItsEntryIsSkipped() throws Exception {
-        try (Replicas replicas = threeReplicas().bootstrapped()) {
-            int hurt = replicas.follower();
-            replicas.stop(hurt);
-            // One large file: so no later file's header names the membership of the entry.
-            replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 8 << 20, 1L << 30));
-            replicas.start(hurt);
-            writeUntilApplied(replicas, 10, hurt);
-            Path beside = replicas.directoryOf(Replicas.id(hurt)).resolve("membership");
-            byte[] recordedBefore = Files.readAllBytes(beside);
-            assertThat(replicas.node(replicas.leader())
-                            .operations()
-                            .changeFlushMode(RaftConfig.FlushMode.ASYNC)
-                            .join())
-                    .isInstanceOf(RaftAdminResult.Done.class);
-            long all = writeUntilApplied(replicas, 150, hurt);
-            byte[] change = bytesOf(
-                    replicas.node(hurt).status().membership().orElseThrow().encode());
-            replicas.stop(hurt);
-            Files.write(beside, recordedBefore);
-            Path file = segments(replicas, hurt).get(0);
-            int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1)
-                    .indexOf(new String(change, StandardCharsets.ISO_8859_1), 8192); // the header names memberships too
-            TestFiles.flipByte(file, at + 20);
-            trimTo(replicas, 60);
+        int follower = replicas.follower();
+        replicas.stop(follower);
+        // One large file: so no later file's header names the membership of the entry.
+        replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 8 << 20, 1L << 30));
+        replicas.start(follower);
+        writeUntilApplied(10, follower);
+        Path beside = replicas.directoryOf(Replicas.id(follower)).resolve("membership");
+        byte[] recordedBefore = Files.readAllBytes(beside);
+        enableAsyncFlush();
+        long all = writeUntilApplied(150, follower);
+        ByteBuffer change =
+                replicas.node(follower).status().membership().orElseThrow().encode();
+        replicas.stop(follower);
+        Files.write(beside, recordedBefore);
+        Path file = segments(follower).get(0);
+        // Skip the header, which contains memberships too.
+        int at = Files.readString(file, StandardCharsets.ISO_8859_1)
+                .indexOf(StandardCharsets.ISO_8859_1.decode(change).toString(), 8192);
+        TestFiles.flipByte(file, at + 20);
+        trimTo(60);
 
-            replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30));
-            RaftServer node = replicas.start(hurt);
-            await().until(() -> node.status().appliedIndex() >= all);
-            replicas.machine(hurt).retainFrom(61);
-            replicas.machine(hurt).makeDurable();
-            // The file that follows the damaged one names the membership that was known when it was begun, so it is
-            // rewritten too.
-            write(replicas, 60);
-            await().until(() -> node.status().corruptRanges().isEmpty());
-            assertThat(node.status().membership().orElseThrow().isAsync())
-                    .as("left out")
-                    .isTrue();
-        }
-    }
-
-    private static byte[] bytesOf(ByteBuffer buffer) {
-        byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(bytes);
-        return bytes;
+        replicas.storage(new RaftConfig.StorageConfig(RaftConfig.FlushMode.FSYNC, 64 << 10, 1L << 30));
+        RaftServer node = replicas.start(follower);
+        await().until(() -> node.status().appliedIndex() >= all);
+        replicas.machine(follower).retainFrom(61);
+        replicas.machine(follower).makeDurable();
+        // The header of the next segment names the outdated membership, so that segment is rewritten too.
+        write(60);
+        await().until(() -> node.status().corruptRanges().isEmpty());
+        assertThat(isAsync(node)).as("skipped").isTrue();
     }
 }

@@ -28,6 +28,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -40,7 +41,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/** Replicas of one group in this process, in folders of their own. */
+/** The replicas of one group in this process, each with its own directory. */
 final class Replicas implements AutoCloseable {
 
     static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -130,26 +131,17 @@ final class Replicas implements AutoCloseable {
     }
 
     String addressOf(int number) {
-        InetSocketAddress address = java.util.Objects.requireNonNull(nonMemberAddresses.get(id(number)));
+        InetSocketAddress address = Objects.requireNonNull(nonMemberAddresses.get(id(number)));
         return address.getHostString() + ":" + address.getPort();
     }
 
     RaftConfig config(ReplicaId replica) {
         Map<ReplicaId, InetSocketAddress> known = new TreeMap<>(addresses);
-        nonMemberAddresses.forEach((joiner, address) -> {
-            if (joiner.equals(replica)) {
-                known.put(joiner, address);
-            }
-        });
-        return new RaftConfig(
-                "g1",
-                replica,
-                known,
-                java.util.Objects.requireNonNull(known.get(replica)),
-                directoryOf(replica),
-                timing,
-                limits,
-                storage);
+        if (nonMemberAddresses.containsKey(replica)) {
+            known.put(replica, nonMemberAddresses.get(replica));
+        }
+        InetSocketAddress address = Objects.requireNonNull(known.get(replica));
+        return new RaftConfig("g1", replica, known, address, directoryOf(replica), timing, limits, storage);
     }
 
     Path directoryOf(ReplicaId replica) {
@@ -196,7 +188,7 @@ final class Replicas implements AutoCloseable {
     Replicas bootstrapped() throws IOException {
         startAll();
         long startNanos = nanos();
-        // The first call over gRPC may take longer than a birth waits for it.
+        // The first gRPC call may exceed the bootstrap timeout.
         await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(CompletionException.class)
                 .until(() -> node(1).bootstrap().join() != null);
@@ -217,20 +209,19 @@ final class Replicas implements AutoCloseable {
         long stepNanos = timing.electionMin().toNanos() / 4;
         for (long left = endNanos - nanos(); left > 0; left = endNanos - nanos()) {
             skippedNanos.addAndGet(Math.min(left, stepNanos));
-            // To refuse a read, a replica takes a turn and reads its clock.
-            runningServers
-                    .values()
+            // Rejecting a read makes a replica run its event loop and read its clock.
+            servers()
                     .forEach(node ->
                             node.readIndex().exceptionally(rejected -> 0L).join());
         }
     }
 
     RaftServer node(int number) {
-        return java.util.Objects.requireNonNull(runningServers.get(id(number)));
+        return Objects.requireNonNull(runningServers.get(id(number)));
     }
 
     ListStateMachine machine(int number) {
-        return (ListStateMachine) java.util.Objects.requireNonNull(machines.get(id(number)));
+        return (ListStateMachine) Objects.requireNonNull(machines.get(id(number)));
     }
 
     void stop(int number) {
@@ -251,16 +242,18 @@ final class Replicas implements AutoCloseable {
                 .orElseThrow();
     }
 
+    RaftServer leaderNode() {
+        return node(leader());
+    }
+
     private Optional<Integer> currentLeader() {
         for (RaftServer node : runningServers.values()) {
-            if (node.status().isLeader()
-                    && runningServers.values().stream()
-                                    .filter(n -> n.status()
-                                            .leader()
-                                            .equals(Optional.of(node.status().self())))
-                                    .count()
-                            > addresses.size() / 2) {
-                return Optional.of(node.status().self().value());
+            ReplicaId id = node.status().self();
+            long supporters = servers().stream()
+                    .filter(n -> n.status().leader().equals(Optional.of(id)))
+                    .count();
+            if (node.status().isLeader() && supporters > addresses.size() / 2) {
+                return Optional.of(id.value());
             }
         }
         return Optional.empty();
@@ -269,6 +262,13 @@ final class Replicas implements AutoCloseable {
     int follower() {
         int leader = leader();
         return runningIds().stream().filter(n -> n != leader).findFirst().orElseThrow();
+    }
+
+    int followerOtherThan(int number) {
+        return runningIds().stream()
+                .filter(n -> n != number && n != leader())
+                .findFirst()
+                .orElseThrow();
     }
 
     static CompletableFuture<ProposeResult> propose(RaftServer node, String command) {
@@ -283,22 +283,15 @@ final class Replicas implements AutoCloseable {
 
     /** Proposes until a leader commits it; the command may be applied more than once if an outcome is unknown. */
     ProposeResult.Committed commit(String command) {
-        return await().atMost(TIMEOUT)
+        return (ProposeResult.Committed) await().atMost(TIMEOUT)
                 .until(
-                        () -> {
-                            ProposeResult result =
-                                    propose(node(leader()), command).join();
-                            return result instanceof ProposeResult.Committed committed
-                                    ? Optional.of(committed)
-                                    : Optional.<ProposeResult.Committed>empty();
-                        },
-                        Optional::isPresent)
-                .orElseThrow();
+                        () -> propose(leaderNode(), command).join(),
+                        result -> result instanceof ProposeResult.Committed);
     }
 
     /**
-     * Commits commands of 2,000 bytes and more. A replica begins a file between two writes, so all of them have written
-     * a few commands before the next ones come: then the files of all replicas hold about what their size says.
+     * Commits commands of at least 2,000 bytes. A log rolls only between two writes, so all replicas must apply each
+     * small batch before the next one. This keeps the segments close to their configured size.
      */
     void commitFiller(String name, int count) {
         for (int from = 0; from < count; from += 10) {
@@ -308,8 +301,7 @@ final class Replicas implements AutoCloseable {
                     .toList();
             List<CompletableFuture<ProposeResult>> proposed =
                     commands.stream().map(command -> propose(leader, command)).toList();
-            // A leader resigns if one write takes an election timeout. Its status has the commit index of the last
-            // tick.
+            // A leader resigns if one write takes an election timeout, and its status lags by up to one tick.
             long all = IntStream.range(0, commands.size())
                     .mapToLong(i -> proposed.get(i).join() instanceof ProposeResult.Committed committed
                             ? committed.index()
@@ -333,9 +325,7 @@ final class Replicas implements AutoCloseable {
     }
 
     void stopAll() {
-        for (int number : runningIds()) {
-            stop(number);
-        }
+        runningIds().forEach(this::stop);
     }
 
     @Override

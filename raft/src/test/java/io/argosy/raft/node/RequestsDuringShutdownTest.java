@@ -24,20 +24,10 @@ class RequestsDuringShutdownTest {
 
     private static final ReplicaId SELF = new ReplicaId(1);
     private static final InetSocketAddress ADDRESS = InetSocketAddress.createUnresolved("localhost", 1);
-    private static final RaftConfig CONFIG = new RaftConfig(
-            "g",
-            SELF,
-            Map.of(SELF, ADDRESS),
-            ADDRESS,
-            Path.of("/group"),
-            RaftConfig.ElectionTiming.DEFAULT,
-            RaftConfig.ReplicationLimits.DEFAULT,
-            RaftConfig.StorageConfig.DEFAULT);
+    private static final RaftConfig CONFIG =
+            TestEnvironments.config(SELF, Map.of(SELF, ADDRESS), Path.of("/group"), RaftConfig.StorageConfig.DEFAULT);
 
-    /**
-     * R58: a callback may wait for a thread that calls the replica, also a callback which says that the replica has
-     * stopped.
-     */
+    /** R58: even a callback that reports the shutdown may wait for a thread that calls the replica. */
     @Test
     void failingLateRequestsDoesNotBlockOtherCallers() throws IOException {
         FaultyDisk disk = new FaultyDisk(new SplittableRandom(1));

@@ -34,10 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The moment in which a replica has the state of a snapshot and still its old log. Three replicas without threads: the
- * test steps their lanes and moves their clock.
+ * test steps their workers and moves their clock.
  *
  * <p>Each test begins with a deposed leader whose log ends in several segments of entries that were never committed.
- * Its applier has just restored the state, and no other lane has run since.
+ * Its applier has just restored the state, and no other worker has run since.
  */
 class SnapshotInstallTest {
 
@@ -83,9 +83,9 @@ class SnapshotInstallTest {
         for (ReplicaId id : peers.keySet()) {
             start(id, peers);
         }
-        CompletableFuture<UUID> born = nodes.get(0).replica.bootstrap();
-        stepUntil("the group is born", born::isDone);
-        assertThat(born).isCompleted();
+        CompletableFuture<UUID> bootstrapped = nodes.get(0).replica.bootstrap();
+        stepUntil("the group is bootstrapped", bootstrapped::isDone);
+        assertThat(bootstrapped).isCompleted();
 
         deposedLeader = electAmong(nodes);
         commit(deposedLeader, "first");
@@ -137,7 +137,7 @@ class SnapshotInstallTest {
 
         deposedLeader.replica.step();
         assertThat(deposedLeader.replica.core().isInstallingSnapshot())
-                .as("the loop took the news of the trim before the end of the takeover")
+                .as("the event loop learned of the trim before the installation ended")
                 .isTrue();
 
         commit(leader, "after the snapshot");
@@ -175,16 +175,9 @@ class SnapshotInstallTest {
     }
 
     private void start(ReplicaId id, Map<ReplicaId, InetSocketAddress> peers) throws IOException {
-        RaftConfig config = new RaftConfig(
-                "g",
-                id,
-                peers,
-                ADDRESS,
-                directory.resolve("replica-" + id.value()),
-                RaftConfig.ElectionTiming.DEFAULT,
-                RaftConfig.ReplicationLimits.DEFAULT,
-                new RaftConfig.StorageConfig(
-                        RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0, RaftConfig.ScrubConfig.NEVER));
+        var storage = new RaftConfig.StorageConfig(
+                RaftConfig.FlushMode.FSYNC, SEGMENT_BYTES, 0, RaftConfig.ScrubConfig.NEVER);
+        RaftConfig config = TestEnvironments.config(id, peers, directory.resolve("replica-" + id.value()), storage);
         Disk disk = new FileSystemDisk();
         DiskReplicaStore store = DiskReplicaStore.openWithoutThread(
                 disk, config.dataDir(), config.storage(), () -> new UUID(7, id.value()));
@@ -225,7 +218,7 @@ class SnapshotInstallTest {
         assertThat(result.join()).isInstanceOf(ProposeResult.Committed.class);
     }
 
-    /** Steps one lane after the other, and none after the one that made the condition true. */
+    /** Steps the workers in turn, and stops as soon as the condition is true. */
     private void stepUntil(String what, BooleanSupplier condition) {
         for (int i = 0; !condition.getAsBoolean(); i++) {
             assertThat(i).as("steps until %s", what).isLessThan(STEPS_MAX);

@@ -1,5 +1,6 @@
 package io.argosy.raft.node;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -48,7 +49,7 @@ class SnapshotTest {
     }
 
     private static void trim(Replicas replicas) {
-        long index = replicas.node(replicas.leader()).status().appliedIndex();
+        long index = replicas.leaderNode().status().appliedIndex();
         for (int number : replicas.runningIds()) {
             RaftNode node = replicas.node(number);
             await().until(() -> node.status().appliedIndex() >= index);
@@ -59,7 +60,7 @@ class SnapshotTest {
     }
 
     private static void awaitConvergence(Replicas replicas) {
-        String last = "last" + replicas.node(replicas.leader()).status().commitIndex();
+        String last = "last" + replicas.leaderNode().status().commitIndex();
         replicas.commit(last);
         replicas.awaitCommands(commands -> commands.contains(last));
         Set<String> expected = new TreeSet<>(replicas.machine(replicas.leader()).commands());
@@ -80,19 +81,15 @@ class SnapshotTest {
             replicas.start(behind);
 
             awaitConvergence(replicas);
-            // The state is restored first, and then the log begins anew.
+            // The state is restored before the log is reset.
             await().untilAsserted(() -> {
                 assertThat(replicas.node(behind).status().firstIndex()).isGreaterThan(100);
                 assertThat(replicas.node(behind).status().catchup()).isEmpty();
             });
-            // It counts again: with another one gone, the group goes on.
-            int other = replicas.runningIds().stream()
-                    .filter(n -> n != behind && n != replicas.leader())
-                    .findFirst()
-                    .orElseThrow();
-            replicas.stop(other);
+            // The replica counts towards the quorum again.
+            replicas.stop(replicas.followerOtherThan(behind));
             replicas.commit("with the one that came back");
-            // And it finds its way from its own disk.
+            // The replica also recovers from its own disk.
             replicas.stop(behind);
             replicas.start(behind);
             awaitConvergence(replicas);
@@ -109,7 +106,7 @@ class SnapshotTest {
             writeAndTrim(replicas, "a", 100);
             replicas.start(behind);
             awaitConvergence(replicas);
-            RaftNode leader = replicas.node(replicas.leader());
+            RaftNode leader = replicas.leaderNode();
             long afterSnapshot = leader.status().lastIndex() + 1;
             replicas.commitFiller("b", 100);
             await().until(() -> leader.status().peers().stream().allMatch(peer -> peer.matchIndex() > afterSnapshot));
@@ -136,7 +133,7 @@ class SnapshotTest {
             replicas.start(behind);
             await().until(() -> replicas.node(behind).status().firstIndex() > 100);
             replicas.stop(behind);
-            RaftNode leader = replicas.node(replicas.leader());
+            RaftNode leader = replicas.leaderNode();
             long afterSnapshot = leader.status().lastIndex() + 1;
             replicas.commitFiller("b", 100);
             await().until(() -> leader.status().peers().stream().anyMatch(peer -> peer.unresponsive()));
@@ -155,26 +152,22 @@ class SnapshotTest {
     void replicaThatLostItsStateGetsASnapshotAndKeepsAcknowledgedEntries() throws Exception {
         try (Replicas replicas = threeReplicas(false).bootstrapped()) {
             writeAndTrim(replicas, "a", 100);
-            int hurt = replicas.follower();
-            long had = replicas.node(hurt).status().lastIndex();
-            replicas.stop(hurt);
-            replicas.deleteState(hurt);
+            int follower = replicas.follower();
+            long had = replicas.node(follower).status().lastIndex();
+            replicas.stop(follower);
+            replicas.deleteState(follower);
 
-            RaftServer node = replicas.start(hurt);
+            RaftServer node = replicas.start(follower);
 
             assertThat(node.status().lastIndex()).isGreaterThanOrEqualTo(had);
             awaitConvergence(replicas);
             assertThat(node.status().firstIndex()).isLessThanOrEqualTo(had);
-            // It counts, and its next start finds everything.
-            int other = replicas.runningIds().stream()
-                    .filter(n -> n != hurt && n != replicas.leader())
-                    .findFirst()
-                    .orElseThrow();
-            replicas.stop(other);
+            // The replica counts towards the quorum, and recovers everything after a restart.
+            replicas.stop(replicas.followerOtherThan(follower));
             replicas.commit("with the one that lost its state");
-            replicas.machine(hurt).makeDurable();
-            replicas.stop(hurt);
-            replicas.start(hurt);
+            replicas.machine(follower).makeDurable();
+            replicas.stop(follower);
+            replicas.start(follower);
             awaitConvergence(replicas);
             assertThat(replicas.exitCodes).isEmpty();
         }
@@ -237,8 +230,7 @@ class SnapshotTest {
 
             assertThat(source.pinnedIndex()).isEqualTo(Long.MAX_VALUE);
             LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
-            store.log().append(List.of(first));
-            store.log().sync();
+            appendAndSync(store, List.of(first));
             machine.apply(List.of(first));
             assertThat(source.open(() -> 2)).isInstanceOf(BulkTransferMessages.OpenedSnapshot.class);
             source.releaseSnapshot();
@@ -250,8 +242,7 @@ class SnapshotTest {
         try (DiskReplicaStore store = openedStore()) {
             ListStateMachine machine = new ListStateMachine();
             LogEntry first = LogEntry.of(1, 1, EntryType.COMMAND, ByteBuffer.wrap(new byte[] {'a'}));
-            store.log().append(List.of(first));
-            store.log().sync();
+            appendAndSync(store, List.of(first));
             machine.apply(List.of(first));
             PeerSnapshotServer source = new PeerSnapshotServer(machine, store);
             // Five minutes pass between the start of the snapshot and its end, when it pins the log.

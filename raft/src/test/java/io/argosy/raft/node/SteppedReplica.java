@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/** The production {@link ReplicaEventLoop} with its lanes in the hands of the simulator: opens this package's doors, no more. */
+/** Exposes the production {@link ReplicaEventLoop} and its workers to the simulator, which steps them. */
 public final class SteppedReplica {
 
     /** Answer of a step after the last one. */
@@ -27,7 +27,7 @@ public final class SteppedReplica {
     private final ReplicaEventLoop replica;
     private final ReplicaStore store;
 
-    /** Called when a lane has work. */
+    /** Called when a worker has work. */
     public record WakeCallbacks(Runnable loop, Runnable writer, Runnable applier, Runnable bulk, Executor readers) {}
 
     public SteppedReplica(
@@ -89,7 +89,7 @@ public final class SteppedReplica {
         return replica.bulk().step();
     }
 
-    /** The lane threw. */
+    /** Reports that a worker threw an exception. */
     public void fail(String lane, Throwable cause) {
         replica.fail(lane, cause);
     }

@@ -38,7 +38,7 @@ public final class Campaign {
     private final Supplier<Workload> workloads;
     private final RunStatistics totals = new RunStatistics();
     private final AtomicLong nextSeed;
-    /** A campaign that is killed here goes on with the first of these. */
+    /** An interrupted campaign resumes at the lowest of these seeds. */
     private final TreeSet<Long> runningSeeds = new TreeSet<>();
     /** With their lines in the file; one that failed in an earlier campaign stays until it passes. */
     private final Map<Long, String> failed = new TreeMap<>();
@@ -101,7 +101,7 @@ public final class Campaign {
             return new Options(seeds, from, minutes, jobs, resume, twice, replay, plan, directory);
         }
 
-        /** A folder for each first seed and plan: none goes on at the place of another, or runs its failed seeds. */
+        /** One directory for each first seed and plan, so that campaigns share neither progress nor failed seeds. */
         Path campaignDirectory() {
             String name = System.getProperty("sim.state", "ledger") + " --from " + firstSeed + plan.overrideOptions();
             String plain = name.replace(" --", "-").replace(' ', '-');
@@ -275,7 +275,7 @@ public final class Campaign {
     private void printProgress() {
         lastProgressNanos = System.nanoTime();
         double seconds = (lastProgressNanos - startNanos) / 1e9;
-        // Of all threads of the process, those that compile and collect included: others may share the cores.
+        // CPU time of all threads, including JIT and GC, because other processes may share the cores.
         double cpuSeconds = ProcessHandle.current()
                         .info()
                         .totalCpuDuration()

@@ -125,7 +125,7 @@ final class Checks {
             throw violation(
                     node, "E4 " + where + " shows " + entry + " but committed is one of term " + committedTerms[index]);
         }
-        // Of the bytes, not of what their header says.
+        // Computed from the payload, not taken from the header.
         int crc = LogEntry.crcOf(entry.payload());
         if (!contentKnown[index]) {
             contentKnown[index] = true;

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** A machine's disk, whatever became of it: after a loss of power it is another object. */
+/** Forwards to a machine's current disk, which is a new object after each power loss. */
 final class CurrentDisk implements Disk {
 
     private final Supplier<? extends Disk> disk;

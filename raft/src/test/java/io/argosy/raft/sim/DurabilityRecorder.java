@@ -26,10 +26,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What a node's store has promised, seen from outside of it: outlives crashes. Whatever was synced must be there again
- * after any of them.
- */
+/** Tracks, across crashes, the data that a node's store has synced. That data must survive every crash. */
 final class DurabilityRecorder {
 
     private final SimulatedNode node;
@@ -38,7 +35,7 @@ final class DurabilityRecorder {
     private long lastIndex;
     /** Held for certain as long as the machine runs: synced, or written where the group is content with that. */
     private long syncedIndex;
-    /** Held whatever happens. */
+    /** Entries up to this index must survive any crash. */
     private long durableIndex;
     /** The store notes that it writes without syncing: a loss of power leaves an unknown end (D3). */
     private boolean asyncFlush;
@@ -99,7 +96,7 @@ final class DurabilityRecorder {
                 || (index < termsBeforePowerLoss.length && termsBeforePowerLoss[(int) index] == term);
     }
 
-    /** What was not synced may be gone, and the store must know that it may. */
+    /** Unsynced entries may be gone, and the store must detect that possibility. */
     void onPowerLoss() {
         if (asyncFlush) {
             termsBeforePowerLoss = Arrays.copyOf(terms, (int) syncedIndex + 1);
@@ -178,7 +175,7 @@ final class DurabilityRecorder {
                         node,
                         "R29 entry " + index + " was of term " + terms[(int) index] + " and is of " + term);
             }
-            // What lies in a gap has no term of its own until it is repaired: what it was is known here alone.
+            // The log does not know the term of an entry in a gap until it is repaired.
             put(index, index <= syncedIndex && !log.termKnown(index) ? terms[(int) index] : term);
         }
         lastIndex = log.lastIndex();

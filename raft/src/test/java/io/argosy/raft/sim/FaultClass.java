@@ -1,6 +1,6 @@
 package io.argosy.raft.sim;
 
-/** Kinds of trouble. Each seed leaves some of them out: with everything on at once, nothing makes progress. */
+/** Each seed disables some kinds of faults, because nothing makes progress with all of them enabled. */
 public enum FaultClass {
     /** Messages are lost. Delays are exponential, so many overtake each other. */
     LOSS,
@@ -42,18 +42,13 @@ public enum FaultClass {
     SNAPSHOT,
     /** The state refers to bodies in the log: a replica that caught up by a snapshot fetches those below it. */
     BACKFILL,
-    /**
-     * The power is lost in the middle of an operation of the disk, whatever it is for: starting, publishing, repairing.
-     */
+    /** Power is lost in the middle of any disk operation, including startup, publication and repair. */
     BREAK_OFF,
     /** Parts of snapshots and of fetched log come with a flipped bit. */
     GARBLE,
     /** Replicas are added, promoted and removed, the leader too, down to one voter and up again. */
     MEMBERSHIP,
-    /**
-     * A voter's disk is replaced by an empty one, where every membership in force survives that. It is a stranger with
-     * a used name until another replica takes its place.
-     */
+    /** A voter's disk is emptied, if every membership in effect survives that. The voter is a non-member until it is replaced. */
     WIPE,
     /** Sectors of one sealed file lie in another place, on the stores of the atlas. */
     MISDIRECT,

@@ -78,7 +78,7 @@ class KnownBugTracesTest {
         long committed = simulation.checks().committedIndex();
         runUntil(
                 simulation,
-                "all go on",
+                "all replicas make progress",
                 () -> simulation.nodes().stream().allMatch(node -> node.appliedIndex() > committed + 20));
 
         assertThat(removal)
@@ -172,7 +172,7 @@ class KnownBugTracesTest {
             long committed = simulation.checks().committedIndex();
             runUntil(
                     simulation,
-                    "all go on",
+                    "all replicas make progress",
                     () -> simulation.nodes().stream()
                             .allMatch(node -> node.isUp() && node.appliedIndex() > committed + 20));
         }

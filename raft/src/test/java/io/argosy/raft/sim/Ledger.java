@@ -41,13 +41,13 @@ public final class Ledger implements Workload {
         return payload.getLong(payload.position());
     }
 
-    /** What a process loses if it was not made durable. */
+    /** The state that a crash loses unless it was made durable. */
     private static final class State {
         private long lastApplied;
         private long chainHash;
         private long neededFromIndex = 1;
         private final TreeMap<Integer, Long> accounts = new TreeMap<>();
-        /** Of all accounts, in any order. */
+        /** Independent of the order of the accounts. */
         private long accountsHash;
 
         State copy() {

@@ -24,7 +24,7 @@ final class Nemesis {
 
     private static final long MILLI = SeedParameters.MILLI;
 
-    /** One way to make trouble. Features bring their own: membership, transfers, snapshots. */
+    /** Injects one kind of fault. Features add their own: membership changes, transfers and snapshots. */
     @FunctionalInterface
     interface Action {
         void inject(SimulatedNode victim);
@@ -35,7 +35,7 @@ final class Nemesis {
     private final NodeNetwork network;
     private final SplittableRandom scheduleRandom;
     private final Optional<Set<Integer>> enabledFaults;
-    /** Of the newest strike: what it draws changes nothing for the strikes after it. */
+    /** Each fault has its own generator, so that its draws do not affect later faults. */
     private SplittableRandom random;
 
     private final List<FaultClass> faultClasses = new ArrayList<>();
@@ -352,7 +352,7 @@ final class Nemesis {
         });
     }
 
-    /** As operators do, and as they should not: whatever is asked for, the group must survive it. */
+    /** Requests sensible and unsafe changes alike. The group must survive all of them. */
     private void changeMembership() {
         Optional<Membership> inForce = simulation.anyLeader().flatMap(SimulatedNode::membership);
         if (inForce.isEmpty()) {
@@ -419,10 +419,7 @@ final class Nemesis {
                 }));
     }
 
-    /**
-     * Trims each log as far as its replica may, again and again: a replica that lags then finds its next entries
-     * trimmed everywhere.
-     */
+    /** Repeatedly trims every log as far as allowed, so that no peer has the entries of a lagging replica. */
     private void trimAggressively(SimulatedNode victim) {
         int times = 1 + random.nextInt(10);
         long spanNanos = (500 + random.nextLong(4_000)) * MILLI;

@@ -40,7 +40,7 @@ final class NodeNetwork {
         boolean open;
         long stalledUntilNanos;
         long lastArrivalNanos;
-        /** Of the receiver, to which its stream was opened. */
+        /** The incarnation of the receiver to which the stream was opened. */
         int incarnation;
     }
 

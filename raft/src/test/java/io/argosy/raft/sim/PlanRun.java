@@ -17,7 +17,7 @@ record PlanRun(RaftSimulation simulation, Optional<String> failure) {
         }
     }
 
-    /** What the plan draws, without a run. */
+    /** Returns the parameters that the plan draws, without running it. */
     static SeedParameters parametersOf(Plan plan, Supplier<Workload> workloads) {
         try (Workload workload = workloads.get()) {
             return RaftSimulation.of(plan, workload).parameters();

@@ -52,7 +52,7 @@ public final class RaftSimulation {
     private final Nemesis nemesis;
     private final List<SimulatedNode> nodes = new ArrayList<>();
     private final Map<ReplicaId, SimulatedNode> nodesById = new TreeMap<>();
-    /** Between birth and recovery. */
+    /** True between the bootstrap and the recovery phase. */
     private boolean injectingFaults;
 
     private RaftSimulation(
@@ -104,7 +104,7 @@ public final class RaftSimulation {
         return of(Plan.of(seed), workload);
     }
 
-    /** A group of this size that is born and healthy, with clients: for scripts that make their own trouble. */
+    /** Returns a bootstrapped, healthy group with clients, for tests that inject their own faults. */
     static RaftSimulation withoutFaults(int voters, long seed) {
         return withoutFaults(voters, 0, seed);
     }
@@ -322,7 +322,6 @@ public final class RaftSimulation {
         return injectingFaults && parameters.hasFault(FaultClass.BREAK_OFF) && random.nextInt(oneIn) == 0;
     }
 
-    /** It comes back after a while. */
     void restartLater(SimulatedNode node) {
         events.schedule(1 + random.nextLong(2 * parameters.downMeanNanos), node::start);
     }
@@ -374,7 +373,7 @@ public final class RaftSimulation {
         return nodes;
     }
 
-    /** Of all machines, members or not. */
+    /** Returns the number of machines, including non-members. */
     int size() {
         return parameters.voters + parameters.spareNodes;
     }

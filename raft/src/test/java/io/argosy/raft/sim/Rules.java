@@ -193,10 +193,7 @@ final class Rules {
     private static final class CommittedMeansDurableOnAMajority extends Check {
         private final RaftSimulation simulation;
         private final Checks checks;
-        /**
-         * The membership at the end of the turn before: entries committed in this turn may have been committed under
-         * it.
-         */
+        /** The memberships after the previous iteration, under which this one may have committed entries. */
         private final List<Optional<Membership>> previousMemberships;
 
         CommittedMeansDurableOnAMajority(RaftSimulation simulation, Checks checks) {
@@ -410,7 +407,7 @@ final class Rules {
 
         @Override
         void onElected(SimulatedNode node) {
-            // What it committed as a follower in the same turn.
+            // The node may have committed entries as a follower in the same iteration.
             commitIndexes[node.position()] = node.core().commitIndex();
         }
 
@@ -543,7 +540,7 @@ final class Rules {
         }
     }
 
-    /** E13: strangers send nothing; learners and removed replicas don't campaign (R36, R53). */
+    /** E13: non-members send nothing; learners and removed replicas do not campaign (R36, R53). */
     private static final class OnlyMembersSend extends Check {
         private final Checks checks;
 
@@ -555,7 +552,7 @@ final class Rules {
         void onSent(SimulatedNode node, ReplicaId to, RaftMessage message) {
             if (node.core().membership().isEmpty()
                     || (node.isNonMember() && node.membership().isPresent())) {
-                throw checks.violation(node, "E13 is a stranger and sends " + message);
+                throw checks.violation(node, "E13 is a non-member and sends " + message);
             }
             if (message instanceof VoteRequest m && m.preVote() && !mayLead(node)) {
                 throw checks.violation(node, "E13 is no voter and sends " + message);

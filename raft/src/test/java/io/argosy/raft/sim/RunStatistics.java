@@ -4,7 +4,7 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** What a run went through; runs add up. */
+/** The event counts of a run, which can be summed over several runs. */
 public final class RunStatistics {
 
     long seeds;

@@ -8,7 +8,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** What a seed draws once for its whole run: sizes, speeds, and which kinds of faults it has at all. */
+/** The sizes, speeds and kinds of faults that a seed draws once for its whole run. */
 final class SeedParameters {
 
     static final long MILLI = 1_000_000;
@@ -50,7 +50,7 @@ final class SeedParameters {
     final int requestsPerSecond;
     final int payloadBytesMax;
 
-    // Trouble.
+    // Faults.
     final long faultIntervalNanos;
     final long downMeanNanos;
     final int corruptibleNodes;
@@ -59,7 +59,7 @@ final class SeedParameters {
     final RaftConfig.ReplicationLimits limits;
     final RaftConfig.StorageConfig storage;
 
-    /** Everything is drawn, whatever the plan overrules: all else stays as it is. */
+    /** Draws every value even if the plan overrides it, so that the other values do not change. */
     SeedParameters(SplittableRandom random, Plan plan) {
         Set<FaultClass> without = plan.excludedFaults();
         voters = plan.voters().orElse(VOTER_COUNTS[random.nextInt(VOTER_COUNTS.length)]);
@@ -143,7 +143,7 @@ final class SeedParameters {
         directBlockBytes = hasFault(FaultClass.DIRECT_IO) ? OptionalInt.of(blockBytes) : OptionalInt.empty();
     }
 
-    /** No faults, a fast network and fast disks: for scripts that make their own trouble. */
+    /** No faults, a fast network and fast disks, for tests that inject their own faults. */
     SeedParameters(int voters) {
         this(voters, 0);
     }

@@ -110,10 +110,7 @@ class SeedsTest {
         assertThatSampledSeed(seed);
     }
 
-    /**
-     * With a quarter of all messages lost and no voter to spare, no candidate ever heard of all of them in one
-     * campaign.
-     */
+    /** With 25% message loss and no voter to spare, no candidate ever got all responses in one election. */
     @Test
     void candidateRetriesLostVoteRequests() {
         assertThatSeed(510082, LATER_ADDED_FAULTS);
@@ -143,9 +140,7 @@ class SeedsTest {
         assertThatSeed(10108674, LATER_ADDED_FAULTS);
     }
 
-    /**
-     * What was known of the terms of damaged entries was applied to the entries that replaced them and were then lost.
-     */
+    /** The known terms of corrupt entries were applied to their replacements when those were lost too. */
     @Test
     void metadataOfCorruptEntriesIsDroppedWithTheirTruncation() {
         assertThatSeed(10403952, LATER_ADDED_FAULTS);
@@ -178,9 +173,7 @@ class SeedsTest {
         assertThatSeed(706776, LATER_ADDED_FAULTS);
     }
 
-    /**
-     * The simulator took learners for stuck that got a few entries a second: their link lost a quarter of all messages.
-     */
+    /** The simulator reported learners as stuck that got only a few entries a second at 25% message loss. */
     @Test
     void learnerOnASlowLinkEventuallyCatchesUp() {
         RaftSimulation.of(Plan.of(3140691).withVoters(1).withoutFaults(LATER_ADDED_FAULTS), new Ledger())

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** What survives a crash of one replica. Trimmed entries are kept aside so that checks can still compare them. */
+/** The data that survives a replica's crash. Trimmed entries are kept so that checks can compare them. */
 final class SimulatedDisk {
 
     private final ArrayList<LogEntry> entries = new ArrayList<>();

@@ -33,7 +33,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** One machine: a disk, a clock, and while it is up the process of one replica, whose lanes it steps. */
+/** One machine: a disk, a clock and, while it is up, one replica whose workers it steps. */
 public final class SimulatedNode {
 
     private static final long MILLI = SeedParameters.MILLI;
@@ -47,7 +47,7 @@ public final class SimulatedNode {
     private final Workload workload;
     private SimulatedStateMachine machine;
     private DurabilityRecorder durability;
-    /** What the disk held that was replaced. */
+    /** The record of the disk that was replaced, if any. */
     private Optional<DurabilityRecorder> replacedDisk = Optional.empty();
 
     private Optional<Membership> membership = Optional.empty();
@@ -168,7 +168,7 @@ public final class SimulatedNode {
         return membership;
     }
 
-    /** It belongs to no group, or its name there is another store's. */
+    /** Returns whether the node belongs to no group, or its replica ID belongs to another store. */
     boolean isNonMember() {
         return membership
                 .filter(m -> storeUuid
@@ -209,7 +209,7 @@ public final class SimulatedNode {
         events.schedule(spanNanos, () -> disk.quota(Long.MAX_VALUE));
     }
 
-    /** It refuses to start, rightly: its disk is damaged. */
+    /** Returns whether the node correctly fails to start because its disk is corrupt. */
     boolean broken() {
         return broken;
     }
@@ -430,7 +430,7 @@ public final class SimulatedNode {
         private SteppedReplica replica;
         private boolean ended;
         private boolean writing;
-        /** What came during a pause. */
+        /** The tasks that arrived during a pause. */
         private final ArrayDeque<Runnable> deferredTasks = new ArrayDeque<>();
 
         @SuppressWarnings("NullAway.Init")
@@ -697,7 +697,7 @@ public final class SimulatedNode {
             machine.roleChanged(change);
         }
 
-        /** One lane on virtual time: at most one event of it counts. */
+        /** One worker on virtual time. At most one of its scheduled events is valid. */
         private final class SteppedLane {
             private final String name;
             private final LongSupplier step;
@@ -759,7 +759,7 @@ public final class SimulatedNode {
 
     /** From now on nothing is damaged any more: what is must be found and repaired by the scrub alone. */
     void expectScrubbing() {
-        // A reading may be under way: only the one after it reads everything from now on.
+        // A scrub may be in progress, so only the next one is sure to read everything.
         scrubsExpected = process == null ? 1 : replica().scrubStatus().completedPasses() + 2;
         processCountAtScrub = processCount;
     }
@@ -841,7 +841,7 @@ public final class SimulatedNode {
         return simulation.parameters().hasFault(FaultClass.BACKFILL) ? machine.firstNeededIndex() : Long.MAX_VALUE;
     }
 
-    /** It was killed in the middle of something that is not told how. */
+    /** Aborts an operation during which the process was killed. */
     private static final class DiedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

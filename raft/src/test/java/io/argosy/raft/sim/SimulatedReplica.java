@@ -22,7 +22,7 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One replica: the core, a driver, a disk lane, an applier. A crash keeps the disk only. */
+/** One replica: the core, a driver, a disk writer and an applier. Only the disk survives a crash. */
 public final class SimulatedReplica {
 
     private static final long TICK_NANOS = 10_000_000;
@@ -246,7 +246,7 @@ public final class SimulatedReplica {
         scheduleEffects();
     }
 
-    /** What waited while the process was stopped, in order. */
+    /** Runs, in order, the inputs that arrived while the process was paused. */
     private void runDeferredInputs() {
         while (core != null && !isPaused() && !deferredInputs.isEmpty()) {
             deferredInputs.removeFirst().accept(core);

@@ -6,7 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** What happened: a hash over all of it, and the last events of each node in words. */
+/** A hash of all events of a run, and the last events of each node as text. */
 public final class Trace {
 
     private static final int KEPT_PER_NODE = Integer.getInteger("sim.kept", 200);

@@ -18,7 +18,7 @@ import io.argosy.raft.core.RaftMessage.VoteResponse;
 import java.util.List;
 import java.util.Locale;
 
-/** What a trace shows, as one would say it. */
+/** Formats the events of a trace for people. */
 final class TraceFormatter {
 
     private TraceFormatter() {}

@@ -4,7 +4,7 @@ import io.argosy.raft.storage.Disk;
 import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
 
-/** What clients ask for, and the machine that does it. */
+/** The requests of simulated clients, and the state machine that applies them. */
 public interface Workload extends AutoCloseable {
 
     /**

@@ -1,5 +1,6 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -73,8 +74,7 @@ class BackgroundFsyncFailureTest {
         store.saveHardState(new HardState(4, Optional.empty()));
         store.allowUnsyncedAcks(true);
         disk.armed = true;
-        store.log().append(List.of(LogEntry.of(1, 4, EntryType.COMMAND, ByteBuffer.allocate(200))));
-        store.log().sync();
+        appendAndSync(store, List.of(LogEntry.of(1, 4, EntryType.COMMAND, ByteBuffer.allocate(200))));
         return store;
     }
 

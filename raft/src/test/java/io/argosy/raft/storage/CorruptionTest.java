@@ -1,5 +1,7 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
+import static io.argosy.raft.storage.TestStores.joinAlone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,10 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Bytes that flip, and files that are cut or lost, while no process uses them: damage is kept and named, never served,
- * and never taken for a torn write (R32).
- */
+/** Flipped bytes and truncated or lost files are kept and reported, never served or treated as torn writes (R32). */
 class CorruptionTest {
 
     private static final Path DIRECTORY = Path.of("/store");
@@ -74,9 +73,7 @@ class CorruptionTest {
     /** Entry 1 is the membership, the hard state is that of term 9. */
     private DiskReplicaStore joinGroup() throws IOException {
         DiskReplicaStore store = open(disk);
-        Membership membership =
-                new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
-        store.joinGroup("g", membership);
+        Membership membership = joinAlone(store, UUID.randomUUID());
         entries.add(LogEntry.of(1, 0, EntryType.CONFIG, membership.encode()));
         store.saveHardState(new HardState(5, Optional.of(new ReplicaId(3))));
         store.saveHardState(new HardState(9, Optional.of(new ReplicaId(1))));
@@ -87,14 +84,12 @@ class CorruptionTest {
         return disk.list(DIRECTORY).stream().filter(n -> n.endsWith(".log")).toList();
     }
 
-    /** Opens, reads, goes on, opens again. Returns whether damage was found. */
+    /** Opens, reads, appends and reopens. Returns whether corruption was found. */
     private boolean checkOpens(FaultyDisk corrupted, String description) throws IOException {
-        boolean damaged;
         DiskReplicaStore store = open(corrupted);
-        damaged = check(store, description);
+        boolean damaged = check(store, description);
         long last = store.log().lastIndex();
-        store.log().append(List.of(LogEntry.of(last + 1, 50, EntryType.NOOP, ByteBuffer.allocate(0))));
-        store.log().sync();
+        appendAndSync(store, List.of(LogEntry.of(last + 1, 50, EntryType.NOOP, ByteBuffer.allocate(0))));
         store.close();
 
         DiskReplicaStore reopened = open(corrupted);
@@ -135,15 +130,19 @@ class CorruptionTest {
         return damaged;
     }
 
+    private void shutDownCleanly() throws IOException {
+        try (DiskReplicaStore store = open(disk)) {
+            store.runMaintenance();
+        }
+    }
+
     @Test
     void flippedByteIsNeverServedAndDropsNoAckedEntry() throws IOException {
         int opened = 0;
         int damaged = 0;
         for (int marked = 0; marked < 2; marked++) {
             if (marked == 1) {
-                DiskReplicaStore store = open(disk);
-                store.runMaintenance();
-                store.close();
+                shutDownCleanly();
             }
             for (String name : disk.list(DIRECTORY)) {
                 Path file = DIRECTORY.resolve(name);
@@ -213,7 +212,7 @@ class CorruptionTest {
         assertThat(damaged).isGreaterThan(bitsOfAByte * (20 + 30));
     }
 
-    /** Of long stretches of zeros every 61st byte will do. */
+    /** In long runs of zeros, only every 61st byte is tested. */
     private static boolean isPadding(byte[] bytes, int at) {
         for (int i = Math.max(0, at - 32); i <= at; i++) {
             if (bytes[i] != 0) {
@@ -225,9 +224,7 @@ class CorruptionTest {
 
     @Test
     void overwrittenSectorIsCorruptionNotATornWrite() throws IOException {
-        DiskReplicaStore closed = open(disk);
-        closed.runMaintenance();
-        closed.close();
+        shutDownCleanly();
         for (String name : segmentFiles(disk)) {
             Path file = DIRECTORY.resolve(name);
             int size = disk.content(file).length;
@@ -247,9 +244,7 @@ class CorruptionTest {
 
     @Test
     void truncatedOrLostSegmentKeepsTheLogLength() throws IOException {
-        DiskReplicaStore closed = open(disk);
-        closed.runMaintenance();
-        closed.close();
+        shutDownCleanly();
         for (String name : segmentFiles(disk)) {
             Path file = DIRECTORY.resolve(name);
             int size = disk.content(file).length;
@@ -339,7 +334,7 @@ class CorruptionTest {
         reopened.close();
     }
 
-    /** What was learned of the terms of damaged entries says nothing of those that came in their place. */
+    /** The known terms of corrupt entries do not apply to the entries that replace them. */
     @Test
     @Tag("R20")
     void metadataOfCorruptEntriesIsDroppedWithTheirTruncation() throws IOException {
@@ -375,8 +370,7 @@ class CorruptionTest {
     /** Returns where its record begins in the last file. */
     private int appendSingleEntry(DiskReplicaStore store, Path lastFile, long index, long term) throws IOException {
         int position = disk.content(lastFile).length;
-        store.log().append(List.of(LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.allocate(300))));
-        store.log().sync();
+        appendAndSync(store, List.of(LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.allocate(300))));
         return position;
     }
 
@@ -405,19 +399,18 @@ class CorruptionTest {
                 founding.groupUuid(),
                 List.of(founding.members().get(0), new RaftMember(new ReplicaId(2), UUID.randomUUID())));
         long last = store.log().lastIndex();
-        store.log().append(List.of(LogEntry.of(last + 1, 40, EntryType.CONFIG, later.encode())));
-        store.log().sync();
+        appendAndSync(store, List.of(LogEntry.of(last + 1, 40, EntryType.CONFIG, later.encode())));
         while (segmentFiles(disk).size() == 3) {
             append(store, 1, 700);
             store.log().sync();
         }
         // The file beside the log holds the last two.
         long newer = store.log().lastIndex() + 1;
-        store.log()
-                .append(List.of(
+        appendAndSync(
+                store,
+                List.of(
                         LogEntry.of(newer, 40, EntryType.CONFIG, founding.encode()),
                         LogEntry.of(newer + 1, 40, EntryType.CONFIG, later.encode())));
-        store.log().sync();
         store.close();
         for (String sealed : segmentFiles(disk).subList(0, 3)) {
             corruptRecords(DIRECTORY.resolve(sealed));
@@ -438,9 +431,7 @@ class CorruptionTest {
         disk = new FaultyDisk(random);
         DiskReplicaStore store = open(disk);
         byte[] recordedBefore = disk.content(DIRECTORY.resolve(MembershipFile.FILE_NAME));
-        Membership founding =
-                new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
-        store.joinGroup("g", founding);
+        Membership founding = joinAlone(store, UUID.randomUUID());
         append(store, 1, 300);
         store.log().sync();
         store.close();

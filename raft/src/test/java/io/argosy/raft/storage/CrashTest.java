@@ -1,12 +1,12 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.joinAlone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
@@ -30,7 +30,7 @@ class CrashTest {
     private static final Path DIRECTORY = Path.of("/store");
     private static final UUID GROUP = new UUID(7, 7);
 
-    /** What the store may hold after a crash. */
+    /** The bounds of the store's contents after a crash. */
     private record AllowedStates(List<LogEntry> synced, List<LogEntry> written) {}
 
     /** One run: a store, the list it is compared with, and the disk that fails below it. */
@@ -70,8 +70,7 @@ class CrashTest {
         }
 
         void joinGroup() throws IOException {
-            membership = new Membership(GROUP, List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
-            store.joinGroup("g", membership);
+            membership = joinAlone(store, GROUP);
             LogEntry first = LogEntry.of(1, 0, EntryType.CONFIG, membership.encode());
             written.add(first);
             synced.add(first);
@@ -233,12 +232,9 @@ class CrashTest {
                             .reduce((a, b) -> b)
                             .orElseThrow()
                             .term();
-                    assertThat(found)
-                            .as("term of %d", i)
-                            .isEqualTo(
-                                    i == 0
-                                            ? 0
-                                            : allowed.written().get((int) i - 1).term());
+                    long expected =
+                            i == 0 ? 0 : allowed.written().get((int) i - 1).term();
+                    assertThat(found).as("term of %d", i).isEqualTo(expected);
                 }
             }
             assertThat(store.restoredState(0).membership().orElseThrow().membership())
@@ -314,7 +310,7 @@ class CrashTest {
         assertThat(damaged).isPositive();
     }
 
-    /** The same story, cut at its first, second, third ... operation. */
+    /** Runs the same sequence with a power failure at its first, second, third ... operation. */
     @Test
     @Tag("R38")
     void survivesAPowerFailureInEveryOperation() throws IOException {
@@ -423,15 +419,9 @@ class CrashTest {
                 RaftLog log = run.store.log();
                 if (log.corruptRanges().isEmpty()) {
                     assertThat(log.lastIndex()).isEqualTo(run.store.groupUuid().isPresent() ? 1 : 0);
-                    Membership membership =
-                            new Membership(GROUP, List.of(new RaftMember(new ReplicaId(1), run.store.storeUuid())));
-                    run.store.joinGroup("g", membership);
-                    assertThat(run.store
-                                    .restoredState(0)
-                                    .membership()
-                                    .orElseThrow()
-                                    .membership())
-                            .isEqualTo(membership);
+                    Membership membership = joinAlone(run.store, GROUP);
+                    var restored = run.store.restoredState(0).membership().orElseThrow();
+                    assertThat(restored.membership()).isEqualTo(membership);
                     assertThat(log.lastIndex()).isEqualTo(1);
                 }
             }

@@ -1,15 +1,13 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.joinAlone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
-import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.RaftMember;
-import io.argosy.raft.ReplicaId;
 import io.argosy.raft.storage.Disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -124,8 +122,7 @@ class DirectWritesTest {
         List<LogEntry> written = new ArrayList<>();
         try (DiskReplicaStore store =
                 DiskReplicaStore.openWithoutThread(disk, data, config, () -> new UUID(1, random.nextLong()))) {
-            store.joinGroup(
-                    "g", new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
+            joinAlone(store, new UUID(7, 7));
             for (int[] sizes : appends) {
                 int from = written.size();
                 for (int size : sizes) {

@@ -1,5 +1,6 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -56,8 +57,7 @@ class DiskReplicaStoreTest {
             store.joinGroup("default", membership);
             store.joinGroup("default", membership);
             store.saveHardState(new HardState(3, Optional.of(new ReplicaId(1))));
-            store.log().append(List.of(entry(2, 3, 100), entry(3, 3, 5000), entry(4, 5, 0)));
-            store.log().sync();
+            appendAndSync(store, List.of(entry(2, 3, 100), entry(3, 3, 5000), entry(4, 5, 0)));
         }
 
         try (DiskReplicaStore store = open()) {

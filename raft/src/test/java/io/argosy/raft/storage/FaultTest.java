@@ -1,12 +1,12 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
+import static io.argosy.raft.storage.TestStores.joinAlone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
-import io.argosy.raft.Membership;
-import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.HardState;
 import java.io.IOException;
@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -54,9 +54,10 @@ class FaultTest {
         return result;
     }
 
-    private static void joinGroup(DiskReplicaStore store) throws IOException {
-        store.joinGroup(
-                "g", new Membership(new UUID(1, 1), List.of(new RaftMember(new ReplicaId(1), store.storeUuid()))));
+    private DiskReplicaStore openAndJoin(long segmentBytes) throws IOException {
+        DiskReplicaStore store = open(segmentBytes);
+        joinAlone(store, new UUID(1, 1));
+        return store;
     }
 
     @Test
@@ -64,16 +65,14 @@ class FaultTest {
     void ioErrorInAnyOperationIsFatal() throws IOException {
         for (int n = 1; n < 30; n++) {
             disk = new FaultyDisk(random);
-            DiskReplicaStore store = open(16 << 10);
-            joinGroup(store);
+            DiskReplicaStore store = openAndJoin(16 << 10);
             long acknowledged = 1;
             boolean failed = false;
             disk.failAt(n);
             for (int i = 0; i < 12; i++) {
                 try {
                     long next = store.log().lastIndex() + 1;
-                    store.log().append(entries(next, 2, 1, 900));
-                    store.log().sync();
+                    appendAndSync(store, entries(next, 2, 1, 900));
                     assertThat(failed)
                             .as("nothing succeeds after the error, n=%d", n)
                             .isFalse();
@@ -90,8 +89,7 @@ class FaultTest {
                 }
             }
             assertThat(failed).as("n=%d", n).isTrue();
-            FaultyDisk after = disk.crash();
-            disk = after;
+            disk = disk.crash();
             DiskReplicaStore reopened = open(16 << 10);
             assertThat(reopened.log().lastIndex()).as("n=%d", n).isGreaterThanOrEqualTo(acknowledged);
             for (long i = reopened.log().firstIndex(); i <= acknowledged; i++) {
@@ -109,8 +107,7 @@ class FaultTest {
     void failedVoteWriteStopsTheStore() throws IOException {
         for (int n = 1; n <= 4; n++) {
             disk = new FaultyDisk(random);
-            DiskReplicaStore store = open(16 << 10);
-            joinGroup(store);
+            DiskReplicaStore store = openAndJoin(16 << 10);
             HardState vote = new HardState(1, Optional.of(new ReplicaId(2)));
             disk.failAt(n);
 
@@ -128,15 +125,13 @@ class FaultTest {
         int rejected = 0;
         for (int quota = 30_000; quota < 60_000; quota += 377) {
             disk = new FaultyDisk(random);
-            DiskReplicaStore store = open(16 << 10);
-            joinGroup(store);
+            DiskReplicaStore store = openAndJoin(16 << 10);
             disk.quota(quota);
             long next = 2;
             for (int i = 0; i < 60; i++) {
                 int count = 1 + i % 3;
                 try {
-                    store.log().append(entries(next, count, 1, 700 + i));
-                    store.log().sync();
+                    appendAndSync(store, entries(next, count, 1, 700 + i));
                     next += count;
                 } catch (DiskFullException e) {
                     rejected++;
@@ -170,8 +165,7 @@ class FaultTest {
     /** A write is torn in the middle of a record, and other entries are written in its place. */
     @Test
     void entryThatOverwritesATornWriteIsReadable() throws IOException {
-        DiskReplicaStore store = open(1 << 20);
-        joinGroup(store);
+        DiskReplicaStore store = openAndJoin(1 << 20);
         Path file = DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
         int before = disk.content(file).length;
         store.log().append(entries(2, 20, 1, 4_000));
@@ -196,11 +190,9 @@ class FaultTest {
 
     @Test
     void logOpensOnAFullDiskWithoutTheIndexOfASegment() throws IOException {
-        try (DiskReplicaStore store = open(16 << 10)) {
-            joinGroup(store);
+        try (DiskReplicaStore store = openAndJoin(16 << 10)) {
             for (int i = 2; i < 60; i++) {
-                store.log().append(entries(i, 1, 1, 900));
-                store.log().sync();
+                appendAndSync(store, entries(i, 1, 1, 900));
             }
         }
         disk.list(DIRECTORY).stream()
@@ -216,27 +208,19 @@ class FaultTest {
 
     @Test
     void concurrentReadersNeverSeeAnEntryThatWasNotWritten() throws Exception {
-        DiskReplicaStore store = open(64 << 10);
-        joinGroup(store);
+        DiskReplicaStore store = openAndJoin(64 << 10);
         RaftLog log = store.log();
         AtomicBoolean done = new AtomicBoolean();
-        AtomicReference<Optional<Throwable>> failure = new AtomicReference<>(Optional.empty());
-        List<Thread> readers = new ArrayList<>();
-        for (int r = 0; r < 3; r++) {
-            int seed = r;
-            Thread reader = new Thread(
-                    () -> {
-                        Random choice = new Random(seed);
-                        try {
-                            while (!done.get()) {
-                                readAndVerify(log, choice);
-                            }
-                        } catch (Throwable e) {
-                            failure.set(Optional.of(e));
-                        }
-                    },
-                    "reader-" + r);
-            reader.start();
+        List<FutureTask<Boolean>> readers = new ArrayList<>();
+        for (int seed = 0; seed < 3; seed++) {
+            Random choice = new Random(seed);
+            FutureTask<Boolean> reader = new FutureTask<>(() -> {
+                while (!done.get()) {
+                    readAndVerify(log, choice);
+                }
+                return true;
+            });
+            new Thread(reader, "reader-" + seed).start();
             readers.add(reader);
         }
 
@@ -253,18 +237,16 @@ class FaultTest {
             }
         }
         done.set(true);
-        for (Thread reader : readers) {
-            reader.join();
-        }
 
-        assertThat(failure.get()).isEmpty();
+        for (FutureTask<Boolean> reader : readers) {
+            assertThat(reader.get()).isTrue();
+        }
         assertThat(log.corruptRanges()).isEmpty();
     }
 
     @Test
     void readRacingWithTruncationReportsNoCorruption() throws IOException {
-        DiskReplicaStore store = open(64 << 10);
-        joinGroup(store);
+        DiskReplicaStore store = openAndJoin(64 << 10);
         RaftLog log = store.log();
         log.append(entries(2, 5, 1, 2000));
         log.sync();
@@ -299,7 +281,7 @@ class FaultTest {
         }
     }
 
-    /** The payload follows from index and term, so a mix of two lives of an index shows. */
+    /** The payload depends on index and term, which exposes a mix of an entry and its replacement. */
     private static void readAndVerify(RaftLog log, Random choice) throws IOException {
         long first = log.firstIndex();
         long from = first + choice.nextLong(Math.max(1, log.lastIndex() - first + 1));
@@ -325,8 +307,7 @@ class FaultTest {
 
     @Test
     void readErrorThrowsInsteadOfReturningNoEntries() throws IOException {
-        DiskReplicaStore store = open(64 << 10);
-        joinGroup(store);
+        DiskReplicaStore store = openAndJoin(64 << 10);
         store.log().append(entries(2, 3, 1, 100));
         disk.losePowerAt(1);
         assertThatThrownBy(() -> store.log().sync()).isInstanceOf(IOException.class);
@@ -337,11 +318,9 @@ class FaultTest {
 
     @Test
     void multiRecordBatchesAndMaximumSizeEntriesAreReadBack() throws IOException {
-        DiskReplicaStore store = open(256L << 20);
-        joinGroup(store);
+        DiskReplicaStore store = openAndJoin(256L << 20);
         store.log().append(entries(2, 9, 1, 1 << 20));
-        store.log().append(List.of(entry(11, 2, LogEntry.PAYLOAD_BYTES_MAX), entry(12, 3, 0), entry(13, 3, 5)));
-        store.log().sync();
+        appendAndSync(store, List.of(entry(11, 2, LogEntry.PAYLOAD_BYTES_MAX), entry(12, 3, 0), entry(13, 3, 5)));
 
         for (int opened = 0; opened < 2; opened++) {
             for (long i = 2; i <= 13; i++) {
@@ -360,8 +339,7 @@ class FaultTest {
     /** A killed process leaves its writes in the page cache; the next one counts them as its log. */
     @Test
     void writesOfAKilledProcessAreDurableAfterRecovery() throws IOException {
-        DiskReplicaStore store = open(64 << 10);
-        joinGroup(store);
+        DiskReplicaStore store = openAndJoin(64 << 10);
         store.saveHardState(new HardState(3, Optional.empty()));
         store.log().append(entries(2, 3, 3, 100));
         disk.afterProcessCrash();
@@ -382,13 +360,11 @@ class FaultTest {
     void writesLeftInMemoryByAFailedFsyncAreDurableAfterRecovery() throws IOException {
         for (int failing = 1; failing <= 4; failing++) {
             disk = new FaultyDisk(new java.util.SplittableRandom(failing));
-            DiskReplicaStore store = open(64 << 10);
-            joinGroup(store);
+            DiskReplicaStore store = openAndJoin(64 << 10);
             disk.failAt(failing);
             try {
                 store.saveHardState(new HardState(3, Optional.empty()));
-                store.log().append(entries(2, 3, 3, 100));
-                store.log().sync();
+                appendAndSync(store, entries(2, 3, 3, 100));
             } catch (IOException expected) {
                 // One of them fails.
             }
@@ -414,11 +390,9 @@ class FaultTest {
             seedsThatLostPower = 0;
             for (int seed = 0; seed < 30; seed++) {
                 disk = new FaultyDisk(new java.util.SplittableRandom(seed));
-                DiskReplicaStore store = open(64 << 10);
-                joinGroup(store);
+                DiskReplicaStore store = openAndJoin(64 << 10);
                 store.runMaintenance();
-                store.log().append(entries(2, 3, 3, 700));
-                store.log().sync();
+                appendAndSync(store, entries(2, 3, 3, 700));
                 disk = disk.crash();
                 disk.losePowerAt(failing);
                 try {
@@ -448,13 +422,11 @@ class FaultTest {
             for (int n = 1; n < 70; n++) {
                 String where = "operation " + n + " by " + sectors + " sectors";
                 disk = new FaultyDisk(new java.util.SplittableRandom(n));
-                DiskReplicaStore store = open(16 << 10);
-                joinGroup(store);
+                DiskReplicaStore store = openAndJoin(16 << 10);
                 disk.misdirectAt(n, sectors);
                 HardState vote = HardState.INITIAL;
                 for (int i = 0; i < 14; i++) {
-                    store.log().append(entries(2 + 2L * i, 2, 1, 900));
-                    store.log().sync();
+                    appendAndSync(store, entries(2 + 2L * i, 2, 1, 900));
                     // The evidence of the last record, without which a record that is not there was never written.
                     store.runMaintenance();
                     if (i % 5 == 0) {
@@ -486,18 +458,13 @@ class FaultTest {
         assertThat(damaged).isGreaterThan(100);
     }
 
-    /**
-     * A later record may end where the torn one began: the old trailer after it would then be taken for a lost
-     * truncation.
-     */
+    /** A later record may end where the torn one began, and the old trailer would look like a lost truncation. */
     @Test
     @Tag("R33")
     void tornTailIsRemovedAndDoesNotReappearAfterNewWrites() throws IOException {
         Path file = DIRECTORY.resolve(LogSegment.name(1) + LogSegment.SUFFIX);
-        DiskReplicaStore store = open(64 << 10);
-        joinGroup(store);
-        store.log().append(entries(2, 1, 1, 20));
-        store.log().sync();
+        DiskReplicaStore store = openAndJoin(64 << 10);
+        appendAndSync(store, entries(2, 1, 1, 20));
         int end = disk.content(file).length;
         store.log().append(entries(3, 1, 1, 20));
         store.log().append(entries(4, 1, 1, 20));
@@ -511,8 +478,7 @@ class FaultTest {
 
         DiskReplicaStore reopened = open(64 << 10);
         assertThat(reopened.log().lastIndex()).isEqualTo(2);
-        reopened.log().append(entries(3, 3, 2, 20));
-        reopened.log().sync();
+        appendAndSync(reopened, entries(3, 3, 2, 20));
         assertThat(disk.content(file).length).isGreaterThanOrEqualTo(end + SegmentRecordHeader.SECTOR_BYTES);
         disk = disk.copy();
 

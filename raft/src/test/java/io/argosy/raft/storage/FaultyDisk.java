@@ -192,7 +192,7 @@ public final class FaultyDisk implements Disk {
         quotaBytes = usedBytes() + bytes;
     }
 
-    /** Sectors of one file lie in another place, or in another file, as on a disk that misplaced a write. */
+    /** Writes sectors of one file to another position or file, like a misdirected write. */
     public synchronized void misplaceSectors(Path from, int fromSector, Path to, int toSector, int sectors) {
         byte[] bytes = content(from);
         Inode inode = requireInode(to);
@@ -279,10 +279,7 @@ public final class FaultyDisk implements Disk {
         return result;
     }
 
-    /**
-     * The process that used the disk has died, the machine lives on: names, pages and what of them is not synced stay.
-     * Returns this disk.
-     */
+    /** Simulates a process crash: file names and pages stay, including unsynced ones. Returns this disk. */
     public synchronized FaultyDisk afterProcessCrash() {
         powerLost = false;
         powerLostAt = -1;

@@ -1,5 +1,6 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -40,8 +41,7 @@ class FileNameDigitMigrationTest {
     private static void write(Disk disk, Path directory) throws IOException {
         try (DiskReplicaStore store = open(disk, directory)) {
             for (long i = 1; i <= ENTRIES; i++) {
-                store.log().append(List.of(entry(i)));
-                store.log().sync();
+                appendAndSync(store, List.of(entry(i)));
             }
         }
     }

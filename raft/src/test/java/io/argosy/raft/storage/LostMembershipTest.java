@@ -1,5 +1,6 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -60,8 +61,7 @@ class LostMembershipTest {
 
     private static void appendCommands(DiskReplicaStore store, int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            store.log().append(List.of(command(store.log().lastIndex() + 1)));
-            store.log().sync();
+            appendAndSync(store, List.of(command(store.log().lastIndex() + 1)));
         }
     }
 
@@ -76,8 +76,7 @@ class LostMembershipTest {
 
     private static long appendMembership(DiskReplicaStore store, Membership to) throws IOException {
         long index = store.log().lastIndex() + 1;
-        store.log().append(List.of(LogEntry.of(index, 1, EntryType.CONFIG, to.encode())));
-        store.log().sync();
+        appendAndSync(store, List.of(LogEntry.of(index, 1, EntryType.CONFIG, to.encode())));
         return index;
     }
 
@@ -254,10 +253,7 @@ class LostMembershipTest {
         }
     }
 
-    /**
-     * Power was lost before the change was put beside the log, and again while a snapshot that tells of it was taken
-     * over.
-     */
+    /** Power was lost before the membership file was updated, and again during the snapshot's installation. */
     @Test
     void snapshotThatIsBeingInstalledDeterminesTheMembership() throws IOException {
         byte[] recordedBefore = disk.content(FILE);

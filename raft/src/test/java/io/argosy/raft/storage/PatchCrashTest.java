@@ -1,14 +1,14 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
+import static io.argosy.raft.storage.TestStores.joinAlone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftNode.CorruptEntryException;
-import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.IndexRange;
 import io.argosy.raft.storage.FaultyDisk.PowerLostException;
 import java.io.IOException;
@@ -41,9 +41,7 @@ class PatchCrashTest {
     /** A log of several files, with terms that change, a membership in the middle and a truncation. */
     private DiskReplicaStore writeSampleLog() throws IOException {
         DiskReplicaStore store = open(disk);
-        Membership members =
-                new Membership(new UUID(7, 7), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
-        store.joinGroup("g", members);
+        Membership members = joinAlone(store, new UUID(7, 7));
         entries.add(LogEntry.of(1, 0, EntryType.CONFIG, members.encode()));
         for (int i = 0; i < 40; i++) {
             if (i == 25) {
@@ -58,8 +56,7 @@ class PatchCrashTest {
                     ? LogEntry.of(index, 3, EntryType.CONFIG, members.encode())
                     : LogEntry.of(index, 1 + index / 6, EntryType.COMMAND, ByteBuffer.wrap(payload));
             entries.add(entry);
-            store.log().append(List.of(entry));
-            store.log().sync();
+            appendAndSync(store, List.of(entry));
         }
         store.runMaintenance();
         return store;
@@ -71,7 +68,7 @@ class PatchCrashTest {
                 .toList();
     }
 
-    /** What LogFetch does, with the list in place of peers. */
+    /** Repairs like {@code MissingLogFetcher}, but from {@link #entries} instead of peers. */
     private void repair(DiskReplicaStore store) throws IOException {
         while (!store.log().corruptRanges().isEmpty()
                 || !store.log().degradedFiles().isEmpty()) {
@@ -115,7 +112,7 @@ class PatchCrashTest {
         void apply(FaultyDisk disk, Path file);
     }
 
-    private void assertCrashSafe(String description, int segment, Corruption hurt) throws IOException {
+    private void assertCrashSafe(String description, int segment, Corruption corruption) throws IOException {
         disk = new FaultyDisk(random);
         entries.clear();
         writeSampleLog().close();
@@ -127,7 +124,7 @@ class PatchCrashTest {
             String where = description + ", power lost in operation " + failAt;
             FaultyDisk corruptDisk = intact.copy();
             List<String> logs = segmentFiles(corruptDisk);
-            hurt.apply(corruptDisk, DIRECTORY.resolve(logs.get(segment < 0 ? logs.size() + segment : segment)));
+            corruption.apply(corruptDisk, DIRECTORY.resolve(logs.get(segment < 0 ? logs.size() + segment : segment)));
             DiskReplicaStore store = open(corruptDisk);
             readAll(store);
             assertThat(store.log().corruptRanges().isEmpty()
@@ -221,7 +218,7 @@ class PatchCrashTest {
         assertCrashSafe("spare", 1, (d, file) -> d.flipBits(file, 20, 8));
     }
 
-    /** Of a patch that is not yet in its place every byte may rot or be cut off: what comes of it is damage again. */
+    /** A patch that is corrupted or truncated before its insertion must again be reported as corruption. */
     @Test
     void corruptPatchIsNeverServed() throws IOException {
         writeSampleLog().close();
@@ -266,10 +263,7 @@ class PatchCrashTest {
         }
     }
 
-    /**
-     * With whatever files lost, from whatever index: a crash leaves the log as long as it was, what is gone of it
-     * counting as damaged, or ended before the index.
-     */
+    /** After a crash, the log either ends before the index or keeps its length, with missing entries corrupt. */
     @ParameterizedTest
     @ValueSource(strings = {"0", "01", "02", "1", "12", "012", "all"})
     void truncationOfALogThatLostFilesIsAllOrNothing(String lost) throws IOException {
@@ -353,8 +347,7 @@ class PatchCrashTest {
         for (int i = 0; i < 15; i++) {
             long index = entries.size() + 1L;
             entries.add(LogEntry.of(index, 20, EntryType.COMMAND, ByteBuffer.wrap(new byte[1500])));
-            store.log().append(entries.subList((int) index - 1, (int) index));
-            store.log().sync();
+            appendAndSync(store, entries.subList((int) index - 1, (int) index));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
+import static io.argosy.raft.storage.TestStores.joinAlone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,10 +9,8 @@ import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
-import io.argosy.raft.RaftMember;
 import io.argosy.raft.RaftNode.CorruptEntryException;
 import io.argosy.raft.RaftNode.TrimmedException;
-import io.argosy.raft.ReplicaId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -43,9 +43,7 @@ class ScatteredReadTest {
     @BeforeEach
     void write() throws IOException {
         store = open();
-        Membership membership =
-                new Membership(UUID.randomUUID(), List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
-        store.joinGroup("g", membership);
+        Membership membership = joinAlone(store, UUID.randomUUID());
         payloads.add(bytesOf(membership.encode()));
         while (store.log().sizeBytes() < 4L * SEGMENT_BYTES) {
             append(1 + random.nextInt(20));
@@ -116,8 +114,7 @@ class ScatteredReadTest {
             payloads.add(payload);
             record.add(LogEntry.of(payloads.size(), 1_000_000, EntryType.COMMAND, ByteBuffer.wrap(payload)));
         }
-        store.log().append(record);
-        store.log().sync();
+        appendAndSync(store, record);
         store = TestStores.open(disk.copy(), DIRECTORY, CONFIG, random);
 
         requestedEntriesAreReturnedCompleteAndInOrder();

@@ -1,5 +1,6 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.EntryType;
@@ -31,14 +32,13 @@ class SegmentDumpTest {
         RaftConfig.StorageConfig config = TestStores.fsyncConfig(1 << 20);
         DiskReplicaStore store = DiskReplicaStore.openWithoutThread(disk, DIRECTORY, config, UUID::randomUUID);
         ByteBuffer payload = ByteBuffer.wrap(new byte[600]);
-        store.log()
-                .append(List.of(
+        appendAndSync(
+                store,
+                List.of(
                         LogEntry.of(1, 1, EntryType.NOOP, ByteBuffer.allocate(0)),
                         LogEntry.of(2, 1, EntryType.COMMAND, payload)));
-        store.log().sync();
         store.log().truncateFrom(2);
-        store.log().append(List.of(LogEntry.of(2, 2, EntryType.COMMAND, payload)));
-        store.log().sync();
+        appendAndSync(store, List.of(LogEntry.of(2, 2, EntryType.COMMAND, payload)));
         store.runMaintenance();
         store.close();
     }

@@ -1,5 +1,6 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -72,8 +73,7 @@ class SnapshotStoreTest {
     private static void append(DiskReplicaStore store, long from, long to, long term) throws IOException {
         for (long index = from; index <= to; index++) {
             byte[] payload = new byte[400];
-            store.log().append(List.of(LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(payload))));
-            store.log().sync();
+            appendAndSync(store, List.of(LogEntry.of(index, term, EntryType.COMMAND, ByteBuffer.wrap(payload))));
         }
     }
 
@@ -185,7 +185,7 @@ class SnapshotStoreTest {
         FileChunk second = incoming.nextChunk(CHUNK_BYTES).orElseThrow();
 
         assertThat(second).isEqualTo(new FileChunk(0, CHUNK_BYTES, CHUNK_BYTES));
-        // What was sent twice, or for another place, is not written.
+        // A duplicate or misplaced chunk is not written.
         assertThat(incoming.write(first, bytes(first), LogEntry.crcOf(bytes(first))))
                 .isFalse();
         assertThat(incoming.nextChunk(CHUNK_BYTES)).contains(second);
@@ -316,8 +316,7 @@ class SnapshotStoreTest {
         Membership third = membership(uuid());
         store.log().append(List.of(LogEntry.of(61, 1, EntryType.CONFIG, second.encode())));
         append(store, 62, 70, 1);
-        store.log().append(List.of(LogEntry.of(71, 1, EntryType.CONFIG, third.encode())));
-        store.log().sync();
+        appendAndSync(store, List.of(LogEntry.of(71, 1, EntryType.CONFIG, third.encode())));
 
         assertThat(offeredMembership(store, 60)).isEqualTo(new IndexedMembership(1, membership(store.storeUuid())));
         assertThat(offeredMembership(store, 61)).isEqualTo(new IndexedMembership(61, second));

@@ -1,5 +1,6 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.argosy.raft.EntryType;
@@ -32,14 +33,13 @@ class SpareSegmentPoolTest {
         return TestStores.open(disk, DIRECTORY, config, random);
     }
 
-    /** Of equal size everywhere: in a file that is used again new records begin where old ones did. */
+    /** All entries have the same size, so in a recycled file new records begin where old ones did. */
     private static void append(DiskReplicaStore store, int count) throws IOException {
         for (int i = 0; i < count; i++) {
             long index = store.log().lastIndex() + 1;
             byte[] payload = new byte[900];
             new Random(index).nextBytes(payload);
-            store.log().append(List.of(LogEntry.of(index, 1, EntryType.COMMAND, ByteBuffer.wrap(payload))));
-            store.log().sync();
+            appendAndSync(store, List.of(LogEntry.of(index, 1, EntryType.COMMAND, ByteBuffer.wrap(payload))));
         }
     }
 

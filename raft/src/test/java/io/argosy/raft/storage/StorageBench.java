@@ -1,5 +1,7 @@
 package io.argosy.raft.storage;
 
+import static io.argosy.raft.storage.TestStores.appendAndSync;
+
 import io.argosy.raft.EntryType;
 import io.argosy.raft.LogEntry;
 import io.argosy.raft.RaftConfig;
@@ -64,8 +66,7 @@ final class StorageBench {
             while (now < end) {
                 List<LogEntry> entries = batch(store.log().lastIndex() + 1, count, payload, crc);
                 long before = System.nanoTime();
-                store.log().append(entries);
-                store.log().sync();
+                appendAndSync(store, entries);
                 now = System.nanoTime();
                 if (before > warm) {
                     took.add(now - before);
@@ -95,8 +96,7 @@ final class StorageBench {
         int crc = LogEntry.crcOf(payload);
         try (DiskReplicaStore store = open(directory, false, 256L << 20)) {
             while (store.log().sizeBytes() < 4L << 30) {
-                store.log().append(batch(store.log().lastIndex() + 1, 128, payload, crc));
-                store.log().sync();
+                appendAndSync(store, batch(store.log().lastIndex() + 1, 128, payload, crc));
             }
         }
         time("open 4 GiB, 16 segments with indexes", directory);

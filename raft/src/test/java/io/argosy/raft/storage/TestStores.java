@@ -1,8 +1,13 @@
 package io.argosy.raft.storage;
 
+import io.argosy.raft.LogEntry;
+import io.argosy.raft.Membership;
 import io.argosy.raft.RaftConfig;
+import io.argosy.raft.RaftMember;
+import io.argosy.raft.ReplicaId;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 
@@ -19,5 +24,17 @@ public final class TestStores {
             Disk disk, Path directory, RaftConfig.StorageConfig config, RandomGenerator random) throws IOException {
         return DiskReplicaStore.openWithoutThread(
                 disk, directory, config, () -> new UUID(random.nextLong(), random.nextLong()));
+    }
+
+    /** Makes the store replica 1, the only member of the group, and returns that membership. */
+    public static Membership joinAlone(DiskReplicaStore store, UUID group) throws IOException {
+        Membership membership = new Membership(group, List.of(new RaftMember(new ReplicaId(1), store.storeUuid())));
+        store.joinGroup("g", membership);
+        return membership;
+    }
+
+    public static void appendAndSync(DiskReplicaStore store, List<LogEntry> entries) throws IOException {
+        store.log().append(entries);
+        store.log().sync();
     }
 }

@@ -10,7 +10,7 @@ public final class BulkCodecRoundTrip {
 
     private BulkCodecRoundTrip() {}
 
-    /** What came is not what was sent, and was noticed. */
+    /** The codec detected that the received bytes differ from those sent. */
     public static final class CorruptionDetectedException extends Exception {
         private static final long serialVersionUID = 1L;
 

@@ -16,6 +16,7 @@ import io.argosy.raft.RaftConfig;
 import io.argosy.raft.RaftMember;
 import io.argosy.raft.ReplicaId;
 import io.argosy.raft.core.RaftMessage;
+import io.argosy.raft.node.TestEnvironments;
 import io.argosy.raft.transport.PeerTransport.StoreDescription;
 import io.argosy.wire.auth.ClusterSecret;
 import io.argosy.wire.auth.PeerCredentials;
@@ -57,6 +58,8 @@ class GrpcPeerTransportTest {
     private final RaftMember secondMember = new RaftMember(TWO, new UUID(2, 2));
     private final Membership group = new Membership(new UUID(7, 7), List.of(firstMember, secondMember));
     private final List<PeerTransport> started = new ArrayList<>();
+    private final RecordingListener atOne = new RecordingListener(firstMember);
+    private final RecordingListener atTwo = new RecordingListener(secondMember);
 
     @AfterEach
     void close() {
@@ -79,16 +82,9 @@ class GrpcPeerTransportTest {
             RaftMember self, ClusterSecret secret, RecordingListener listener, InetSocketAddress listen) {
         Map<ReplicaId, InetSocketAddress> known = new HashMap<>(addresses);
         known.put(self.id(), listen);
-        RaftConfig config = new RaftConfig(
-                "g1",
-                self.id(),
-                known,
-                listen,
-                Path.of("unused"),
-                RaftConfig.ElectionTiming.DEFAULT,
-                RaftConfig.ReplicationLimits.DEFAULT,
-                RaftConfig.StorageConfig.DEFAULT);
-        Duration ahead = Optional.ofNullable(clockSkews.get(self.id())).orElse(Duration.ZERO);
+        RaftConfig config =
+                TestEnvironments.config(self.id(), known, Path.of("unused"), RaftConfig.StorageConfig.DEFAULT);
+        Duration ahead = clockSkews.getOrDefault(self.id(), Duration.ZERO);
         GrpcPeerTransport transport = new GrpcPeerTransport(
                 config,
                 self.storeUuid(),
@@ -144,8 +140,6 @@ class GrpcPeerTransportTest {
 
     @Test
     void everyKindOfMessageArrivesAsItWasSent() {
-        RecordingListener atOne = new RecordingListener(firstMember);
-        RecordingListener atTwo = new RecordingListener(secondMember);
         GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
         start(secondMember, SECRET, atTwo).joinGroup(group);
         transport.joinGroup(group);
@@ -159,17 +153,13 @@ class GrpcPeerTransportTest {
 
         await().until(() -> atTwo.messages().containsAll(sampleMessages()));
         assertThat(atTwo.received).allMatch(from -> from.replica().equals(ONE));
-        assertThat(sampleMessages().stream()
-                        .map(RaftMessage::getClass)
-                        .distinct()
-                        .count())
-                .isEqualTo(RaftMessage.class.getPermittedSubclasses().length);
+        assertThat(sampleMessages().stream().map(RaftMessage::getClass).distinct())
+                .hasSize(RaftMessage.class.getPermittedSubclasses().length);
     }
 
-    /** As when a replica's folder is copied, and started with other ports. */
+    /** Simulates a copy of a replica's data directory that is started with other ports. */
     @Test
     void clonedPeerIsRejectedUntilTheOriginalIsGone() {
-        RecordingListener atOne = new RecordingListener(firstMember);
         RecordingListener atCopy = new RecordingListener(secondMember);
         GrpcPeerTransport one = start(firstMember, SECRET, atOne);
         GrpcPeerTransport two = start(secondMember, SECRET, new RecordingListener(secondMember));
@@ -200,7 +190,6 @@ class GrpcPeerTransportTest {
     /** Which of the two is dialled first must not matter. */
     @Test
     void clonedPeerIsRejectedOnceTheOriginalReturns() {
-        RecordingListener atOne = new RecordingListener(firstMember);
         GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
         RecordingListener atCopy = new RecordingListener(secondMember);
         GrpcPeerTransport copy = start(secondMember, SECRET, atCopy, FreePort.address());
@@ -215,8 +204,6 @@ class GrpcPeerTransportTest {
 
     @Test
     void entriesArriveWholeAndInOrder() {
-        RecordingListener atOne = new RecordingListener(firstMember);
-        RecordingListener atTwo = new RecordingListener(secondMember);
         GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
         start(secondMember, SECRET, atTwo).joinGroup(group);
         transport.joinGroup(group);
@@ -225,16 +212,8 @@ class GrpcPeerTransportTest {
 
         for (int i = 0; i < appends; i++) {
             long index = i * 2L + 1;
-            transport.send(
-                    TWO,
-                    new RaftMessage.AppendRequest(
-                            3,
-                            index - 1,
-                            3,
-                            0,
-                            1,
-                            List.of(entry(index, "x".repeat(i * 101)), entry(index + 1, "")),
-                            false));
+            List<LogEntry> entries = List.of(entry(index, "x".repeat(i * 101)), entry(index + 1, ""));
+            transport.send(TWO, new RaftMessage.AppendRequest(3, index - 1, 3, 0, 1, entries, false));
         }
 
         await().until(() -> atTwo.received.size() == appends);
@@ -254,7 +233,6 @@ class GrpcPeerTransportTest {
         InetSocketAddress target = address(TWO);
         try (RecordingProxy proxy = new RecordingProxy(target)) {
             addresses.put(TWO, proxy.address());
-            RecordingListener atTwo = new RecordingListener(secondMember);
             GrpcPeerTransport transport = start(firstMember, SECRET, new RecordingListener(firstMember));
             start(secondMember, SECRET, atTwo, target).joinGroup(group);
             transport.joinGroup(group);
@@ -289,8 +267,6 @@ class GrpcPeerTransportTest {
 
     @Test
     void peerWithAWrongSecretIsRejected() {
-        RecordingListener atOne = new RecordingListener(firstMember);
-        RecordingListener atTwo = new RecordingListener(secondMember);
         GrpcPeerTransport one = start(firstMember, SECRET, atOne);
         GrpcPeerTransport two = start(secondMember, secret("not the same secret"), atTwo);
         one.joinGroup(group);
@@ -307,7 +283,6 @@ class GrpcPeerTransportTest {
 
     @Test
     void describeStoreAndAdoptGroupRequestsReachThePeer() {
-        RecordingListener atTwo = new RecordingListener(secondMember);
         GrpcPeerTransport one = start(firstMember, SECRET, new RecordingListener(firstMember));
         start(secondMember, SECRET, atTwo);
 
@@ -320,8 +295,8 @@ class GrpcPeerTransportTest {
                 .hasMessageContaining("FAILED_PRECONDITION: not other");
     }
 
-    /** Opens a stream by hand, says one thing more, and tells how it ended. */
-    private Status streamCloseStatus(StreamOpen open, RaftFrame... more) {
+    /** Opens a raw stream, sends the frames, and returns the status with which the stream ends. */
+    private Status streamCloseStatus(StreamOpen.Builder open, RaftFrame... more) {
         PeerProver prover = new PeerProver(SECRET, "test", new SecureRandom(), Duration.ofSeconds(60));
         ManagedChannel channel = prover.connect(address(ONE), 1 << 20);
         try {
@@ -361,41 +336,33 @@ class GrpcPeerTransportTest {
                 .setSession(1);
     }
 
+    private String rejectionOf(StreamOpen.Builder open) {
+        return streamCloseStatus(open).toString();
+    }
+
     @Test
     void mismatchedStreamHandshakeIsRejectedWithTheReason() {
-        RecordingListener atOne = new RecordingListener(firstMember);
         GrpcPeerTransport one = start(firstMember, SECRET, atOne);
-        assertThat(streamCloseStatus(streamOpen().build()).toString())
-                .contains("FAILED_PRECONDITION", "belongs to no group yet");
+        assertThat(rejectionOf(streamOpen())).contains("FAILED_PRECONDITION", "belongs to no group yet");
         one.joinGroup(group);
         UUID other = new UUID(8, 8);
 
-        assertThat(streamCloseStatus(streamOpen()
-                                .setGroupUuid(RaftFrameCodec.encode(other))
-                                .build())
-                        .toString())
+        assertThat(rejectionOf(streamOpen().setGroupUuid(RaftFrameCodec.encode(other))))
                 .contains(
                         "PERMISSION_DENIED", other.toString(), group.groupUuid().toString());
-        assertThat(streamCloseStatus(streamOpen()
-                                .setFromStoreUuid(RaftFrameCodec.encode(other))
-                                .build())
-                        .toString())
+        assertThat(rejectionOf(streamOpen().setFromStoreUuid(RaftFrameCodec.encode(other))))
                 .contains(
                         "PERMISSION_DENIED",
                         other.toString(),
                         secondMember.storeUuid().toString());
-        assertThat(streamCloseStatus(streamOpen().setVersion(2).build()).toString())
-                .contains("FAILED_PRECONDITION", "version 1, not 2");
-        assertThat(streamCloseStatus(streamOpen().setToId(3).build()).toString())
-                .contains("FAILED_PRECONDITION", "as replica 3");
-        assertThat(streamCloseStatus(streamOpen().setFromId(0).build()).toString())
-                .contains("FAILED_PRECONDITION");
+        assertThat(rejectionOf(streamOpen().setVersion(2))).contains("FAILED_PRECONDITION", "version 1, not 2");
+        assertThat(rejectionOf(streamOpen().setToId(3))).contains("FAILED_PRECONDITION", "as replica 3");
+        assertThat(rejectionOf(streamOpen().setFromId(0))).contains("FAILED_PRECONDITION");
         assertThat(atOne.received).isEmpty();
     }
 
     @Test
     void corruptEntryClosesTheStreamAndIsNotDelivered() {
-        RecordingListener atOne = new RecordingListener(firstMember);
         start(firstMember, SECRET, atOne).joinGroup(group);
         RaftFrame good = RaftFrameCodec.encode(
                 new RaftMessage.AppendRequest(3, 0, 0, 0, 1, List.of(entry(1, "payload")), false));
@@ -406,7 +373,7 @@ class GrpcPeerTransportTest {
                         .setEntries(com.google.protobuf.ByteString.copyFrom(entries)))
                 .build();
 
-        Status status = streamCloseStatus(streamOpen().build(), good, damaged);
+        Status status = streamCloseStatus(streamOpen(), good, damaged);
 
         assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         assertThat(status.getDescription()).contains("corrupt");
@@ -415,7 +382,6 @@ class GrpcPeerTransportTest {
 
     @Test
     void deadPeerIsReportedLostAndReconnectsWithANewSession() {
-        RecordingListener atOne = new RecordingListener(firstMember);
         GrpcPeerTransport one = start(firstMember, SECRET, atOne);
         GrpcPeerTransport two = start(secondMember, SECRET, new RecordingListener(secondMember));
         two.joinGroup(group);
@@ -438,10 +404,8 @@ class GrpcPeerTransportTest {
 
     @Test
     void peerThatNeverConnectedIsNotReportedAsLost() {
-        RecordingListener atOne = new RecordingListener(firstMember);
         GrpcPeerTransport transport = start(firstMember, SECRET, atOne);
         transport.joinGroup(group);
-        RecordingListener atTwo = new RecordingListener(secondMember);
         start(secondMember, SECRET, atTwo).joinGroup(group);
 
         awaitOpen(atOne);

@@ -55,7 +55,7 @@ final class ResolvedConfigTest {
 
     @Test
     void defaultsApplyWhereNothingIsSet() {
-        ResolvedConfig config = sources("replica.id: 1").load(KEYS);
+        ResolvedConfig config = load("replica.id: 1");
 
         assertThat(config.get(HEARTBEAT)).isEqualTo(Duration.ofMillis(50));
         assertThat(config.get(SERVERS)).isEmpty();
@@ -66,15 +66,15 @@ final class ResolvedConfigTest {
 
     @Test
     void booleansAreReadInAnyLetterCase() {
-        assertThat(sources("replica.id: 1\ntopic.autoCreate: FALSE").load(KEYS).get(AUTO_CREATE))
+        assertThat(load("replica.id: 1\ntopic.autoCreate: FALSE").get(AUTO_CREATE))
                 .isFalse();
-        assertThat(sources("replica.id: 1\ntopic.autoCreate: True").load(KEYS).get(AUTO_CREATE))
+        assertThat(load("replica.id: 1\ntopic.autoCreate: True").get(AUTO_CREATE))
                 .isTrue();
     }
 
     @Test
     void everyTypeIsReadFromYaml() {
-        ResolvedConfig config = sources("""
+        ResolvedConfig config = load("""
                         # a comment
                         raft:
                           heartbeat: 1.5s
@@ -94,7 +94,7 @@ final class ResolvedConfigTest {
                           unit: hours
                         data:
                           folder: /tmp/x
-                        """.replace("256MiB", "256MiB")).load(KEYS);
+                """);
 
         assertThat(config.get(HEARTBEAT)).isEqualTo(Duration.ofMillis(1500));
         assertThat(config.get(CACHE)).isEqualTo(256L << 20);
@@ -115,8 +115,7 @@ final class ResolvedConfigTest {
         assertThat(file.load(KEYS).get(HEARTBEAT)).isEqualTo(Duration.ofMillis(60));
         assertThat(environment.load(KEYS).get(HEARTBEAT)).isEqualTo(Duration.ofMillis(70));
         assertThat(environment.load(KEYS).origin(HEARTBEAT)).isEqualTo("ARGOSY_RAFT_HEARTBEAT");
-        assertThat(new ConfigSources(file.file(), environment.environment(), List.of("raft.heartbeat=80ms"))
-                        .load(KEYS)
+        assertThat(load(file.file(), environment.environment(), "raft.heartbeat=80ms")
                         .get(HEARTBEAT))
                 .isEqualTo(Duration.ofMillis(80));
     }
@@ -128,11 +127,10 @@ final class ResolvedConfigTest {
 
     @Test
     void mapsAndListsHaveAOneLineFormOutsideYaml() {
-        ResolvedConfig config = new ConfigSources(
-                        Optional.empty(),
-                        Map.of("ARGOSY_REPLICA_ID", "3", "ARGOSY_REPLICA_PEERS", "1=a:1, 2=b:2"),
-                        List.of("namesrv.servers=a:8082,b:8082"))
-                .load(KEYS);
+        ResolvedConfig config = load(
+                Optional.empty(),
+                Map.of("ARGOSY_REPLICA_ID", "3", "ARGOSY_REPLICA_PEERS", "1=a:1, 2=b:2"),
+                "namesrv.servers=a:8082,b:8082");
 
         assertThat(config.get(PEERS)).hasToString("{1=a:1, 2=b:2}");
         assertThat(config.get(SERVERS)).hasSize(2);
@@ -217,8 +215,7 @@ final class ResolvedConfigTest {
     void everySpellingOfNullIsNullUnlessItIsQuoted() {
         for (String spelling : List.of("~", "null", "Null", "NULL")) {
             String quoted = "'" + spelling + "'";
-            assertThat(sources("replica.id: 1\nraft: " + spelling + "\ndata.folder: " + spelling)
-                            .load(KEYS)
+            assertThat(load("replica.id: 1\nraft: " + spelling + "\ndata.folder: " + spelling)
                             .get(DIRECTORY))
                     .isEmpty();
             assertThat(YamlFile.parse("file", "key: " + quoted).valuesByKey(List.of("key")))
@@ -233,9 +230,7 @@ final class ResolvedConfigTest {
 
     @Test
     void sectionWithOnlyCommentsIsIgnored() {
-        assertThat(sources("replica.id: 1\nraft:\n#  heartbeat: 60ms\n")
-                        .load(KEYS)
-                        .get(HEARTBEAT))
+        assertThat(load("replica.id: 1\nraft:\n#  heartbeat: 60ms\n").get(HEARTBEAT))
                 .isEqualTo(Duration.ofMillis(50));
     }
 
@@ -251,11 +246,8 @@ final class ResolvedConfigTest {
         Map<String, String> foreign = Map.of("ARGOSY_REPLICA_ID", "1", "ARGOSY_JAVA_OPTS", "-Xmx1g");
         Map<String, String> misspelt = Map.of("ARGOSY_REPLICA_ID", "1", "ARGOSY_RAFT_HARTBEAT", "1s");
 
-        assertThat(new ConfigSources(Optional.empty(), foreign, List.of())
-                        .load(KEYS)
-                        .get(ID))
-                .isEqualTo(1);
-        assertThatThrownBy(() -> new ConfigSources(Optional.empty(), misspelt, List.of()).load(KEYS))
+        assertThat(load(Optional.empty(), foreign).get(ID)).isEqualTo(1);
+        assertThatThrownBy(() -> load(Optional.empty(), misspelt))
                 .hasMessage("environment: unknown variable 'ARGOSY_RAFT_HARTBEAT'; did you mean"
                         + " 'ARGOSY_RAFT_HEARTBEAT'?");
     }
@@ -284,7 +276,7 @@ final class ResolvedConfigTest {
 
     @Test
     void componentValidationFailureIsReportedAsAConfigError() {
-        ResolvedConfig config = sources("replica.id: 1\nraft.heartbeat: 60ms\n").load(KEYS);
+        ResolvedConfig config = load("replica.id: 1\nraft.heartbeat: 60ms\n");
 
         assertThatThrownBy(() -> config.build(HEARTBEAT, c -> {
                     throw new IllegalArgumentException("heartbeat above a third of the election timeout");
@@ -338,13 +330,9 @@ final class ResolvedConfigTest {
                 sources("replica.id: 1\nmemory: {oldCache: 1MiB}").file();
         Map<String, String> variables = Map.of("ARGOSY_MEMORY_OLD_CACHE", "2MiB");
 
-        assertThat(new ConfigSources(file, Map.of(), List.of()).load(KEYS).get(CACHE))
-                .isEqualTo(1L << 20);
-        assertThat(new ConfigSources(file, variables, List.of()).load(KEYS).get(CACHE))
-                .isEqualTo(2L << 20);
-        assertThat(new ConfigSources(file, variables, List.of("memory.oldCache=3MiB"))
-                        .load(KEYS)
-                        .explicitSettings())
+        assertThat(load(file, Map.of()).get(CACHE)).isEqualTo(1L << 20);
+        assertThat(load(file, variables).get(CACHE)).isEqualTo(2L << 20);
+        assertThat(load(file, variables, "memory.oldCache=3MiB").explicitSettings())
                 .contains("log.cache=3MiB (flag --memory.oldCache)");
         assertProblems(
                 "replica.id: 1\nmemory.oldCach: 1MiB",
@@ -356,12 +344,17 @@ final class ResolvedConfigTest {
         Optional<YamlFile> file =
                 sources("replica.id: 1\nmemory.oldCache: 1GiB").file();
 
-        assertThat(new ConfigSources(file, Map.of(), List.of("log.cache=1024MiB"))
-                        .load(KEYS)
-                        .get(CACHE))
-                .isEqualTo(1L << 30);
-        assertThatThrownBy(() -> new ConfigSources(file, Map.of(), List.of("log.cache=2GiB")).load(KEYS))
+        assertThat(load(file, Map.of(), "log.cache=1024MiB").get(CACHE)).isEqualTo(1L << 30);
+        assertThatThrownBy(() -> load(file, Map.of(), "log.cache=2GiB"))
                 .hasMessageContainingAll("flag --log.cache", "former name memory.oldCache (broker.yaml:2:18)");
+    }
+
+    private static ResolvedConfig load(String yaml) {
+        return sources(yaml).load(KEYS);
+    }
+
+    private static ResolvedConfig load(Optional<YamlFile> file, Map<String, String> environment, String... flags) {
+        return new ConfigSources(file, environment, List.of(flags)).load(KEYS);
     }
 
     private static ConfigSources sources(String yaml) {
@@ -369,7 +362,7 @@ final class ResolvedConfigTest {
     }
 
     private static void assertProblems(String yaml, String... problems) {
-        assertThatThrownBy(() -> sources(yaml).load(KEYS))
+        assertThatThrownBy(() -> load(yaml))
                 .isInstanceOfSatisfying(
                         ConfigException.class, e -> assertThat(e.problems()).containsExactly(problems));
     }

@@ -147,7 +147,7 @@ final class ClientListenerFactoryTest {
                 burst.add(SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), small.getPort())));
                 burst.get(i).configureBlocking(false);
             }
-            // Those that may stay say nothing and hear nothing; the others are closed, some after three seconds.
+            // Admitted connections stay idle. The others are closed, some after three seconds.
             await().until(() ->
                     burst.stream().filter(ClientListenerFactoryTest::isOpen).count() == 20);
 

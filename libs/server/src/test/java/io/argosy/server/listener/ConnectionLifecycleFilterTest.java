@@ -13,7 +13,7 @@ class ConnectionLifecycleFilterTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final Duration YEAR = Duration.ofDays(365);
 
-    /** Else a new one would be refused for a day after a lost one was called back. */
+    /** Otherwise a new certificate would be rejected for a day after a lost one was revoked. */
     @Test
     void certificateIssueTimeIsRecorded() throws Exception {
         Instant now = Instant.parse("2026-01-31T12:00:00Z");

@@ -8,7 +8,7 @@ final class FileDescriptorCounterTest {
 
     private long openCount = 690;
 
-    /** As the JDK does when there is no descriptor left for the folder that it counts. */
+    /** Behaves like the JDK when no descriptor is left to list the directory of descriptors. */
     private long count() {
         if (openCount == 700) {
             throw new InternalError("Unable to open directory /proc/self/fd");

@@ -55,7 +55,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Servers and callers with one secret, with two while it is being changed, and strangers. */
+/** Servers and callers with one secret, with two during a rotation, and without the secret. */
 class PeerTlsTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

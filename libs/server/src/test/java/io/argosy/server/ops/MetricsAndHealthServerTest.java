@@ -116,7 +116,7 @@ final class MetricsAndHealthServerTest {
                 .isEqualTo(405);
     }
 
-    /** Those that say nothing, and those that stop in the middle of their question, which take a thread each. */
+    /** Covers idle connections, and connections that stall within a request, which take a thread each. */
     @Test
     void unauthenticatedConnectionsAreLimitedAndBlockNoRequest() throws Exception {
         List<Socket> strangers = new ArrayList<>();

@@ -10,9 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * How much memory the start script takes a machine, container or service to have; from it comes the heap of a broker.
- */
+/** The memory limit that the start script detects for a machine, container or service, to size the heap. */
 final class MemoryLimitTest {
 
     private static final String SERVICE_CGROUP = "/system.slice/system-argosy\\x2dbroker.slice/argosy-broker@1.service";
@@ -59,7 +57,7 @@ final class MemoryLimitTest {
         assertThat(detectedLimitMib()).isEqualTo(768);
     }
 
-    /** It sees its own group as the top one, and may be told the path that the machine has for it. */
+    /** A container sees its own cgroup as the root, but may be given the cgroup's path on the host. */
     @Test
     void containerLimitIsReadFromTheRootCgroup() throws Exception {
         write("/proc/self/cgroup", "0::/docker/0123abcd");

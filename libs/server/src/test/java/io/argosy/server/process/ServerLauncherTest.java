@@ -63,7 +63,7 @@ final class ServerLauncherTest {
                 .isEqualToIgnoringNewLines("The namesrv cannot start: port 1 is taken");
     }
 
-    /** Such as a native library that cannot be loaded: the process must end, whatever is thrown. */
+    /** The process must exit on any throwable, such as the error for a missing native library. */
     @Test
     void errorAbortsStartupAndStopsStartedComponents() {
         List<String> stopped = new ArrayList<>();

@@ -165,7 +165,7 @@ class RemotingListenerTest {
         }
     }
 
-    /** Consumers up to 4.9.8 would go on behind messages that nobody has read. */
+    /** Consumers up to 4.9.8 would skip unread messages. */
     @Test
     void failedOffsetQueryGetsNoErrorResponse() throws Exception {
         Map<String, String> question = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0");

@@ -45,7 +45,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What clients of a real port may take up, with budgets of a few messages. */
+/** The resource limits of clients on a real port, with budgets of a few messages. */
 final class ClientResourceLimitsTest {
 
     private static final int BODY_BYTES = 1 << 20;
@@ -101,7 +101,7 @@ final class ClientResourceLimitsTest {
                 .build();
     }
 
-    /** Of a stream gRPC itself collects the messages. */
+    /** On a stream, gRPC itself assembles the messages. */
     @Test
     void largeStreamMessagesWaitForMemory() throws Exception {
         limits.requestBudget().forceReserve(BUDGET_BYTES * 3 / 4);
@@ -111,7 +111,7 @@ final class ClientResourceLimitsTest {
         assertThat(streamedSizes.poll(60, TimeUnit.SECONDS)).isLessThan(100);
         stream.sendMessage(command(BODY_BYTES));
         stream.sendMessage(command(20));
-        // What comes on one connection is looked at in its order.
+        // The server processes the frames of one connection in order.
         respondToNext(send(channel, 10, 60));
         assertThat(streamedSizes).isEmpty();
 
@@ -213,7 +213,7 @@ final class ClientResourceLimitsTest {
         ManagedChannel channel = channel();
         Future<SendMessageResponse> leaving = send(channel, BODY_BYTES, 60);
         Future<SendMessageResponse> staying = send(channel, BODY_BYTES, 60);
-        // What comes on one connection is looked at in its order.
+        // The server processes the frames of one connection in order.
         respondToNext(send(channel, 10, 60));
         leaving.cancel(true);
         respondToNext(send(channel, 10, 60));

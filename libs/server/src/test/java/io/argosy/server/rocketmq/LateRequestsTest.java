@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Calls that are over before all of their request has arrived: the other calls of the connection go on. */
+/** A call that ends before its whole request has arrived does not affect other calls on the connection. */
 final class LateRequestsTest {
 
     private static final int BUDGET_BYTES = 8 << 20;
@@ -137,7 +137,7 @@ final class LateRequestsTest {
         private final DataOutputStream out;
         private int lastStream = -1;
 
-        /** What may be sent on the connection. */
+        /** The connection's remaining flow-control window. */
         long windowBytes = 65_535;
 
         Connection(int port) throws IOException {

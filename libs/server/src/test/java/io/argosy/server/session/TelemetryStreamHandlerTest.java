@@ -60,7 +60,7 @@ final class TelemetryStreamHandlerTest {
             .setSubscription(
                     Subscription.newBuilder().setGroup(Resource.newBuilder().setName("g")))
             .build();
-    private static final TelemetryCommand PRINT_STACK_TRACE = TelemetryCommand.newBuilder()
+    private static final TelemetryCommand COMMAND = TelemetryCommand.newBuilder()
             .setPrintThreadStackTraceCommand(
                     PrintThreadStackTraceCommand.newBuilder().setNonce("n"))
             .build();
@@ -74,7 +74,7 @@ final class TelemetryStreamHandlerTest {
     private final DelayedActionScheduler scheduler =
             (delay, action) -> (delay.toSeconds() == 1 ? delayedTasks : longDelayedTasks).add(action);
     private final FakeAuthorizer authorizer = new FakeAuthorizer();
-    /** Whom the other servers were told of. */
+    /** The clients whose rejection was broadcast to the other servers. */
     private final List<String> broadcastRejections = new CopyOnWriteArrayList<>();
 
     private final ClientRejectionCache rejectionCache = new ClientRejectionCache(
@@ -108,12 +108,11 @@ final class TelemetryStreamHandlerTest {
         assertThat(server.shutdownNow().awaitTermination(60, TimeUnit.SECONDS)).isTrue();
     }
 
-    /** Users are whom they say they are. */
+    /** Accepts the authorization header as the user name. */
     private static final class FakeAuthorizer implements ClientSessionAuthorizer {
         private volatile WeakReference<ClientConnection> lastConnection = new WeakReference<>(null);
 
         private final Set<String> rejectedUsers = ConcurrentHashMap.newKeySet();
-        /** What is asked for beside the settings. */
         private final Set<AccessClaim> rejectedClaims = ConcurrentHashMap.newKeySet();
 
         @Override
@@ -178,6 +177,12 @@ final class TelemetryStreamHandlerTest {
 
         TestStream send(Settings settings) {
             call.sendMessage(TelemetryCommand.newBuilder().setSettings(settings).build());
+            return this;
+        }
+
+        /** Sends the settings and waits for the response. */
+        TestStream negotiate(Settings settings) {
+            send(settings).awaitResponse(0);
             return this;
         }
 
@@ -268,7 +273,7 @@ final class TelemetryStreamHandlerTest {
                                 .isTrue());
     }
 
-    /** It waits for its settings only once it knows the routes of all topics. */
+    /** The client waits for its settings only after it has the routes of all topics. */
     @Test
     void settingsAreResentToANodeJsClientWithSeveralTopics() {
         Settings several = CONSUMER.toBuilder()
@@ -285,11 +290,11 @@ final class TelemetryStreamHandlerTest {
             new TestStream(node, "node-of-one-topic").send(CONSUMER).awaitResponse(0);
             assertThat(delayedTasks).isEmpty();
 
-            TestStream conversation = new TestStream(node, "node").send(several);
+            TestStream stream = new TestStream(node, "node").send(several);
             for (int again = 1; again <= 5; again++) {
                 await().until(() -> !delayedTasks.isEmpty());
                 delayedTasks.remove().run();
-                assertThat(conversation.awaitResponse(again)).isEqualTo(conversation.awaitResponse(0));
+                assertThat(stream.awaitResponse(again)).isEqualTo(stream.awaitResponse(0));
             }
             assertThat(delayedTasks).isEmpty();
         } finally {
@@ -305,35 +310,31 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void everySettingsCommandIsAnswered() {
-        TestStream conversation =
-                new TestStream("c1").send(PRODUCER).send(PRODUCER).send(PRODUCER);
+        TestStream stream = new TestStream("c1").send(PRODUCER).send(PRODUCER).send(PRODUCER);
 
-        assertThat(conversation.awaitResponse(2).hasSettings()).isTrue();
+        assertThat(stream.awaitResponse(2).hasSettings()).isTrue();
     }
 
-    /** Node.js opens each stream that ends again after a second: two that end each other would do so for ever. */
+    /** Node.js reopens a closed stream after a second, so two streams that close each other would never stop. */
     @Test
     void commandsGoToTheNewestOfAClientsOpenStreams() {
-        TestStream older = new TestStream("c1").send(PRODUCER);
-        older.awaitResponse(0);
-        TestStream newer = new TestStream("c1").send(PRODUCER);
-        newer.awaitResponse(0);
+        TestStream older = new TestStream("c1").negotiate(PRODUCER);
+        TestStream newer = new TestStream("c1").negotiate(PRODUCER);
         assertThat(streams.size()).isEqualTo(1);
 
-        assertThat(offerCommand("c1", PRINT_STACK_TRACE)).isTrue();
-        assertThat(newer.awaitResponse(1)).isEqualTo(PRINT_STACK_TRACE);
+        assertThat(offerCommand("c1", COMMAND)).isTrue();
+        assertThat(newer.awaitResponse(1)).isEqualTo(COMMAND);
         newer.call.halfClose();
         newer.finalStatus.join();
-        await().until(() -> offerCommand("c1", PRINT_STACK_TRACE));
+        await().until(() -> offerCommand("c1", COMMAND));
 
-        assertThat(older.awaitResponse(1)).isEqualTo(PRINT_STACK_TRACE);
+        assertThat(older.awaitResponse(1)).isEqualTo(COMMAND);
         assertThat(older.finalStatus).isNotDone();
     }
 
     @Test
     void oldestStreamIsClosedAtThePerClientLimit() {
-        TestStream oldest = new TestStream("c1").send(PRODUCER);
-        oldest.awaitResponse(0);
+        TestStream oldest = new TestStream("c1").negotiate(PRODUCER);
 
         for (int i = 0; i < 8; i++) {
             new TestStream("c1").send(PRODUCER).awaitResponse(0);
@@ -344,24 +345,22 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void halfCloseEndsTheStream() {
-        TestStream conversation = new TestStream("c1").send(PRODUCER);
-        conversation.awaitResponse(0);
+        TestStream stream = new TestStream("c1").negotiate(PRODUCER);
 
-        conversation.call.halfClose();
+        stream.call.halfClose();
 
-        assertThat(conversation.finalStatus.join().isOk()).isTrue();
+        assertThat(stream.finalStatus.join().isOk()).isTrue();
         await().until(() -> streams.size() == 0);
     }
 
     @Test
     void commandsReachTheClient() {
-        TestStream conversation = new TestStream("c1").send(PRODUCER);
-        conversation.awaitResponse(0);
+        TestStream stream = new TestStream("c1").negotiate(PRODUCER);
 
-        assertThat(offerCommand("c1", PRINT_STACK_TRACE)).isTrue();
-        assertThat(offerCommand("c2", PRINT_STACK_TRACE)).isFalse();
+        assertThat(offerCommand("c1", COMMAND)).isTrue();
+        assertThat(offerCommand("c2", COMMAND)).isFalse();
 
-        assertThat(conversation.awaitResponse(1)).isEqualTo(PRINT_STACK_TRACE);
+        assertThat(stream.awaitResponse(1)).isEqualTo(COMMAND);
     }
 
     @Test
@@ -413,20 +412,17 @@ final class TelemetryStreamHandlerTest {
         return CONSUMER.toBuilder().setSubscription(subscription).build();
     }
 
-    private static void assertRejected(TestStream conversation, Code code) {
-        assertThat(conversation.awaitResponse(0).getStatus().getCode()).isEqualTo(code);
-        assertThat(conversation.awaitResponse(0).hasSettings()).isFalse();
-        assertThat(conversation.finalStatus.join().isOk()).isTrue();
+    private static void assertRejected(TestStream stream, Code code) {
+        assertThat(stream.awaitResponse(0).getStatus().getCode()).isEqualTo(code);
+        assertThat(stream.awaitResponse(0).hasSettings()).isFalse();
+        assertThat(stream.finalStatus.join().isOk()).isTrue();
     }
 
     @Test
     void settingsWithoutAValidClientAreAnInvalidArgument() {
-        assertThat(new TestStream("c1")
-                        .send(Settings.getDefaultInstance())
-                        .finalStatus
-                        .join()
-                        .getCode())
-                .isEqualTo(Status.Code.INVALID_ARGUMENT);
+        TestStream stream = new TestStream("c1").send(Settings.getDefaultInstance());
+
+        assertThat(stream.finalStatus.join().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
     }
 
     /** The pass that ends streams with old names may come before such a stream has any. */
@@ -450,11 +446,6 @@ final class TelemetryStreamHandlerTest {
         assertThat(next.finalStatus).isNotDone();
     }
 
-    private static final TelemetryCommand COMMAND = TelemetryCommand.newBuilder()
-            .setPrintThreadStackTraceCommand(
-                    PrintThreadStackTraceCommand.newBuilder().setNonce("n"))
-            .build();
-
     private boolean offerCommand(String client, TelemetryCommand command) {
         return streams.offer(client, "", command, ClientSessionAuthorizer.AccessClaim.ofGroup(""))
                 == TelemetryStreamHandler.OfferResult.SENT;
@@ -467,8 +458,7 @@ final class TelemetryStreamHandlerTest {
     @Test
     void declaredTopicsAreLimitedByPerUserSessionMemory() {
         ByteBudget memory = limits.sessionBudget();
-        TestStream first = openStreamAs("tenant").send(consumerSettings(4_000, "*"));
-        first.awaitResponse(0);
+        TestStream first = openStreamAs("tenant").negotiate(consumerSettings(4_000, "*"));
         assertThat(memory.usedBytes()).isGreaterThan(4_000 * 64);
         memory.forUser("tenant").forceReserve(memory.max() / 2);
 
@@ -487,8 +477,7 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void sameClientIdUnderTwoUsersIdentifiesTwoClients() {
-        TestStream shop = openStreamAs("shop").send(PRODUCER);
-        shop.awaitResponse(0);
+        TestStream shop = openStreamAs("shop").negotiate(PRODUCER);
         List<TestStream> others = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
             others.add(openStreamAs("neighbour").send(PRODUCER));
@@ -505,8 +494,7 @@ final class TelemetryStreamHandlerTest {
 
     @Test
     void streamRegistersOnItsFirstSettingsAndTimesOutWithoutThem() {
-        TestStream known = openStreamAs("shop").send(PRODUCER);
-        known.awaitResponse(0);
+        TestStream known = openStreamAs("shop").negotiate(PRODUCER);
         List<TestStream> silent =
                 IntStream.range(0, 10).mapToObj(i -> openStreamAs("shop")).toList();
         await().until(() -> longDelayedTasks.size() == 11);
@@ -522,8 +510,7 @@ final class TelemetryStreamHandlerTest {
     @Test
     void commandIsSentOnlyToAnAuthorizedClient() {
         ClientSessionAuthorizer.AccessClaim needs = ClientSessionAuthorizer.AccessClaim.forPublishing("secrets");
-        TestStream producer = openStreamAs("shop").send(PRODUCER);
-        producer.awaitResponse(0);
+        TestStream producer = openStreamAs("shop").negotiate(PRODUCER);
         String client = ClientKey.of("shop", "c1");
 
         authorizer.rejectedClaims.add(needs);
@@ -538,7 +525,7 @@ final class TelemetryStreamHandlerTest {
         assertThat(producer.receivedCommands).hasSize(2);
     }
 
-    /** Clients that make calls hear why from those. */
+    /** These clients learn the reason from the responses to their other requests. */
     @Test
     void unauthorizedClientGetsSettingsButNoCommands() {
         authorizer.rejectedUsers.add("shop");
@@ -572,7 +559,7 @@ final class TelemetryStreamHandlerTest {
         assertThat(rejectionCache.reasonOf(client)).isEmpty();
     }
 
-    /** It would open its stream again for ever, also when it is closed. */
+    /** The client would reopen its stream forever, even after the client is closed. */
     @Test
     void rejectedNodeJsClientKeepsItsStream() {
         ManagedChannel node = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())

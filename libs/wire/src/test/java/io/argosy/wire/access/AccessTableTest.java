@@ -114,9 +114,7 @@ class AccessTableTest {
                 .isEqualTo("shop");
     }
 
-    /**
-     * Older programs took the mark of a file for a part of the secret, and applications that read the file still do.
-     */
+    /** Older versions treated the byte order mark as part of the secret, and applications still do. */
     @Test
     void byteOrderMarkInASecretIsIgnored() {
         AccessTable marked = AccessTable.of(
@@ -192,7 +190,7 @@ class AccessTableTest {
                 .isEqualTo("shop");
     }
 
-    /** Clients of a cluster that an older program opened to keys go on, until an operator says otherwise. */
+    /** If an older version enabled access keys, clients keep working until an operator enforces expiry. */
     @Test
     void signatureExpiryIsReportedBeforeItIsEnforced() {
         long then = Instant.parse("2026-01-31T12:00:00Z").toEpochMilli();

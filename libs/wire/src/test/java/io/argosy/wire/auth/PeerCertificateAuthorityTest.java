@@ -231,7 +231,7 @@ class PeerCertificateAuthorityTest {
                 assertThat(rejected).singleElement().asString().contains("it may have a different cluster secret"));
     }
 
-    /** It is a stranger until it has proved the secret. */
+    /** A caller is unauthenticated until it has authenticated with the cluster secret. */
     @Test
     void callerWithOnlyACertificateIsLimitedToSmallRequests() throws Exception {
         PeerCredentials caller = caCredentials(TlsUse.REQUIRED);

@@ -284,9 +284,7 @@ class CompactBatchTest {
         }
     }
 
-    /**
-     * A checksum protects from accidents only: a wrong batch with a right checksum must not break the reader either.
-     */
+    /** A checksum detects only accidents, so the reader must also tolerate a bad batch with a valid checksum. */
     @Test
     void corruptByteWithAValidChecksumNeverCrashesTheReader() {
         for (ByteBuffer whole : List.of(uniformBatch(), mixedBatch(), pendingBatch(0, 0), pendingBatch(500, 7))) {

@@ -208,7 +208,7 @@ class BlockingRpcExecutorTest {
                 .build();
     }
 
-    /** What interceptors say of a call is known on its thread as well. */
+    /** Sets a context value, which must also be visible on the thread that runs the call. */
     private static final class ContextInterceptor implements ServerInterceptor {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What each official client dials when it is given a route: their sources say how it is put together. */
+/** The targets that each RocketMQ gRPC client derives from a route, according to its source code. */
 final class GrpcClientTypeTest {
 
     private static final List<String> IPV4 = List.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
@@ -124,7 +124,7 @@ final class GrpcClientTypeTest {
                 .containsExactly("ipv4:10.0.0.2:80,10.0.0.1:80,10.0.0.3:80");
     }
 
-    /** It ignores the scheme that it is given. */
+    /** The client ignores the scheme field of a route. */
     @Test
     void nodeJsClientGetsTheSchemeEmbeddedInItsHostList() {
         assertThat(formatAddresses(brokers(IPV4, GrpcClientType.NODE).get(0).getEndpoints()))
@@ -156,7 +156,7 @@ final class GrpcClientTypeTest {
         }
     }
 
-    /** It uses the first address alone, and after a failure a broker of another name. */
+    /** The client uses only the first address, and retries on a broker with another name. */
     @Test
     void dotnetClientGetsOneBrokerPerLiveReplica() {
         List<Broker> brokers = brokers(IPV4, GrpcClientType.DOTNET, 1);

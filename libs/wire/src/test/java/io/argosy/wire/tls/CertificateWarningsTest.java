@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code --check} says of certificates that can be read, and that others will refuse. */
+/** The warnings of {@code --check} for certificates that are readable, but that peers will reject. */
 final class CertificateWarningsTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -85,11 +85,11 @@ final class PemCodecTest {
         String text = "-----BEGIN " + label + " PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END " + label
                 + " PARAMETERS-----\n" + pemBlock(label + " PRIVATE KEY", legacyKey(keys.getPrivate(), kind));
 
-        // It fails if this is not the key of the certificate.
+        // Loading fails if the key does not match the certificate.
         assertThat(FILES.content(certificate(keys), text).key().getAlgorithm()).isEqualTo(label);
     }
 
-    /** What PKCS #8 wraps; with the curve, which other programs write there and Java does not. */
+    /** Returns the key inside PKCS #8, with the curve, which other programs include and Java omits. */
     private static byte[] legacyKey(PrivateKey key, String kind) {
         byte[] wrapped = key.getEncoded();
         if (kind.equals("RSA")) {
