@@ -40,7 +40,7 @@ public final class MutantRun {
 
     /**
      * @param seconds of a core, for each mutant
-     * @param minutes after which no mutant is tried any further; what is open goes on there the next time
+     * @param minutes the time limit; the next run resumes the unfinished mutants
      * @param filters a mutant is chosen if it contains any of them; all are if there is none
      */
     private record Options(long seconds, long minutes, boolean resume, boolean table, List<String> filters) {

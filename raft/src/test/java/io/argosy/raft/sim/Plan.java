@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
  * A seed, and what of that which it draws is overruled: to narrow a failure down, or to measure runs of one shape.
  *
  * @param excludedFaults kinds of faults that are left out
- * @param voters size of the group at its birth
- * @param seconds virtual seconds of trouble
+ * @param voters size of the group at bootstrap
+ * @param seconds virtual seconds of fault injection
  * @param rate requests per second
  * @param faultNumbers numbers of the nemesis's strikes that happen, the others don't; empty for all
  */

@@ -21,7 +21,7 @@ import java.util.function.LongSupplier;
 
 /**
  * One cluster on one thread, drawn from one seed: production replicas with their stores, on virtual time. A run has
- * three phases. Safety: load and trouble, for 5 to 20 seconds. Liveness: the trouble ends; within 30 seconds a leader
+ * three phases. Safety: load and faults, for 5 to 20 seconds. Liveness: the faults end; within 30 seconds a leader
  * must commit, and within two minutes every replica must have applied everything and repaired its damage. Up to ten
  * minutes more are granted while a leader stays and its followers make progress. Drain: every replica must hold what
  * was acknowledged.
@@ -142,7 +142,7 @@ public final class RaftSimulation {
         do {
             // Again if an answer took too long on a slow network: any founder can complete the group.
             bootstrapped = founder.replica().bootstrap();
-            runUntil("a birth ends", bootstrapped::isDone, 10_000 * MILLI);
+            runUntil("the bootstrap ends", bootstrapped::isDone, 10_000 * MILLI);
         } while (bootstrapped.isCompletedExceptionally() && events.nowNanos() < 10_000 * MILLI);
         bootstrapped.join();
     }
@@ -392,7 +392,7 @@ public final class RaftSimulation {
     }
 
     /**
-     * Whether the group must be able to go on: a majority of disks is whole, or all are there and none was damaged
+     * Whether the group must be able to continue: a majority of disks is intact, or all are there and none was damaged
      * except by losses of power. Then every replica runs that may have entries which others lost (docs/internals/raft-rules.md,
      * 9).
      */

@@ -69,7 +69,7 @@ class SeedsTest {
 
     /**
      * Bulk lane.
-     * 11, 19: a restarted hollow replica stopped once it had fetched older log.
+     * 11, 19: a restarted backfilling replica stopped once it had fetched older log.
      * 371: a loss of power while the log opened destroyed entries that were synced.
      * 496: a follower whose window was full of lost messages was never offered a snapshot.
      * 3877: a crash during the installation of a snapshot left a log with a term that was not on disk yet, and the
@@ -77,7 +77,7 @@ class SeedsTest {
      * 222790: a replica stopped when it was asked for a snapshot after it had been wiped and had applied nothing.
      * 222276, 300540: a repair that found the disk full at its beginning was never tried again.
      * 602986: reports of the network that arrived during two pauses overtook each other, in the simulator alone.
-     * 627397: a log that goes on after a snapshot of the state counted as truncated by it, in the simulator alone.
+     * 627397: a log that continues after a snapshot of the state counted as truncated by it, in the simulator alone.
      */
     @ParameterizedTest
     @ValueSource(longs = {11, 19, 371, 496, 3877, 222276, 222790, 300540, 602986, 627397})

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Frames that come in pieces, from other programs than ours were written for, or while memory is short. */
+/** Frames that arrive in pieces, from unexpected clients, or while memory is short. */
 class RemotingFrameHandlingTest {
 
     private static final int HEARTBEAT = 34;
@@ -220,13 +220,13 @@ class RemotingFrameHandlingTest {
         }
     }
 
-    /** They would take the error for the promise of a retry, and commit their place behind the message. */
+    /** Consumers would take the error as the promise of a retry, and commit an offset past the message. */
     @Test
     void goConsumersGetNoErrorWhenTheySendAMessageBack() throws Exception {
         Map<String, String> fields = Map.of("group", "g", "originTopic", "t", "offset", "0");
         RemotingFrame go = new RemotingFrame(
                 true, SEND_BACK.number(), ClientLanguageCodes.number("GO"), 317, 1, 0, "", fields, ByteString.EMPTY);
-        server.closed = Optional.of("an upgrade is under way");
+        server.closed = Optional.of("an upgrade is in progress");
         try (TestRemotingServer.Client client = server.connect()) {
             client.socket.getOutputStream().write(bytes(go).toByteArray());
             int ofJava = client.send(SEND_BACK.number(), fields, "");

@@ -154,11 +154,11 @@ final class ClientTlsTest {
     @Test
     void certificateSignedByTheCaIdentifiesItsUser() throws Exception {
         CertificateAuthority.IssuedCertificate shop = authority.forUser("shop", now, YEAR, RANDOM);
-        CertificateAuthority.IssuedCertificate stranger =
+        CertificateAuthority.IssuedCertificate untrusted =
                 CertificateAuthority.create(now, YEAR, RANDOM).forUser("shop", now, YEAR, RANDOM);
 
         assertThat(call(shop.key(), shop.certificate())).isEqualTo("shop");
-        assertThatThrownBy(() -> call(stranger.key(), stranger.certificate())).hasMessageContaining("UNAVAILABLE");
+        assertThatThrownBy(() -> call(untrusted.key(), untrusted.certificate())).hasMessageContaining("UNAVAILABLE");
     }
 
     /** A machine may have the name of a user. */

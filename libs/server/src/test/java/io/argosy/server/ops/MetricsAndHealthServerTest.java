@@ -119,23 +119,23 @@ final class MetricsAndHealthServerTest {
     /** Covers idle connections, and connections that stall within a request, which take a thread each. */
     @Test
     void unauthenticatedConnectionsAreLimitedAndBlockNoRequest() throws Exception {
-        List<Socket> strangers = new ArrayList<>();
+        List<Socket> stalled = new ArrayList<>();
         try {
             for (int i = 0; i < 20; i++) {
-                strangers.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
-                strangers.get(i).getOutputStream().write("GET /met".getBytes(StandardCharsets.US_ASCII));
+                stalled.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
+                stalled.get(i).getOutputStream().write("GET /met".getBytes(StandardCharsets.US_ASCII));
             }
             assertThat(get("/livez").statusCode()).isEqualTo(200);
 
             for (int i = 0; i < HttpServerFactory.CONNECTIONS_MAX; i++) {
-                strangers.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
+                stalled.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
             }
-            assertThat(strangers.get(strangers.size() - 1).getInputStream().read())
+            assertThat(stalled.get(stalled.size() - 1).getInputStream().read())
                     .as("the last one is ended at once")
                     .isEqualTo(-1);
         } finally {
-            for (Socket stranger : strangers) {
-                stranger.close();
+            for (Socket connection : stalled) {
+                connection.close();
             }
         }
     }
