@@ -154,10 +154,7 @@ public final class ArgosyMain extends RootCommandOptions implements Runnable {
             "--partition-key",
             "--message-group");
 
-    /**
-     * Returns the picocli command line with all subcommands, for tests and for programs that embed the CLI. It does not
-     * use the user's saved connection profiles.
-     */
+    /** Returns the full command tree for tests and embedding programs. It ignores the user's saved profiles. */
     public static CommandLine commandLine() {
         return commandLineFor(new String[0]);
     }

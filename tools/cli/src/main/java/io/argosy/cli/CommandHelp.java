@@ -55,10 +55,7 @@ final class CommandHelp {
 
     private CommandHelp() {}
 
-    /**
-     * Applies this help layout to the command and its subcommands. Subcommands that are added later do not get the
-     * layout.
-     */
+    /** Applies this help layout to the command and its current subcommands, but not to those added later. */
     static void install(CommandLine line) {
         Map<String, IHelpSectionRenderer> sections = new LinkedHashMap<>(line.getHelpSectionMap());
         sections.put(SECTION_KEY_SYNOPSIS, help -> synopsis(help.commandSpec()) + System.lineSeparator());
@@ -142,9 +139,7 @@ final class CommandHelp {
         return text.toString();
     }
 
-    /**
-     * Renders the examples section of the help. Long examples are not wrapped, so that they can be copied into a shell.
-     */
+    /** Long examples are not wrapped, so that they can be copied into a shell. */
     private static String exampleList(CommandSpec command) {
         List<String> examples = examples(command);
         return examples.isEmpty()

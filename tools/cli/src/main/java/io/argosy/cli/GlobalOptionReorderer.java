@@ -21,10 +21,7 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 final class GlobalOptionReorderer implements IParameterPreprocessor {
 
-    /**
-     * Loads the definitions of the global options lazily. Loading needs reflection, which a command line without
-     * leading options can then avoid.
-     */
+    /** Loads the global options lazily, so that a command line without leading options avoids the reflection. */
     private static final class OptionSpecHolder {
         static final CommandSpec SPEC = CommandSpec.forAnnotatedObject(new ClusterClientCommand() {});
     }
@@ -45,10 +42,7 @@ final class GlobalOptionReorderer implements IParameterPreprocessor {
         return args.subList(Math.min(at, args.size()), args.size());
     }
 
-    /**
-     * Returns the global option that a command-line word names, in any of the forms {@code --output},
-     * {@code --output=json} and {@code -ojson}.
-     */
+    /** Finds a global option in any of the forms {@code --output}, {@code --output=json} and {@code -ojson}. */
     private static Optional<OptionSpec> find(String word) {
         if (!word.startsWith("-") || word.length() < 2) {
             return Optional.empty();

@@ -23,16 +23,10 @@ enum ResourceNameKind {
     GROUP,
     PROFILE;
 
-    /**
-     * The timeout for fetching topic and consumer group names from the cluster. It is short, because the names serve
-     * only for shell completion and typo suggestions.
-     */
+    /** A short timeout, because the names serve only for shell completion and typo suggestions. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    /**
-     * Returns whether the argument names an existing topic, consumer group or profile, as the matching kind. Returns
-     * empty for all other arguments.
-     */
+    /** Returns the kind of existing resource that the argument names, or empty for all other arguments. */
     static Optional<ResourceNameKind> of(ArgSpec arg) {
         if (arg instanceof OptionSpec option) {
             return switch (option.longestName()) {

@@ -105,10 +105,7 @@ public final class AdminClient implements AutoCloseable {
         return secret.isPresent();
     }
 
-    /**
-     * Returns an object that encrypts users' secrets for storage. It encrypts locally if this client has the cluster
-     * secret, and otherwise asks a broker to do it.
-     */
+    /** Returns a sealer that encrypts users' secrets locally with the cluster secret, or else through a broker. */
     public UserSecretSealer secretSealer() {
         return transport instanceof UserAuthTransport user
                 ? UserSecretSealer.viaBroker(this, user)
@@ -192,11 +189,7 @@ public final class AdminClient implements AutoCloseable {
         return withRetries(request, CommandFailure::isRetryable);
     }
 
-    /**
-     * Retries the request until the timeout.
-     *
-     * @param retryable selects the failures that are retried
-     */
+    /** Retries the request until the timeout, as long as its failures match {@code retryable}. */
     public <T> T withRetries(Supplier<T> request, Predicate<CommandFailure> retryable) {
         return time.runWithTimeout(() -> retry(request, retryable));
     }
@@ -282,10 +275,7 @@ public final class AdminClient implements AutoCloseable {
                 failure -> failure.isRetryable() && failure.code().isEmpty());
     }
 
-    /**
-     * Sends the request to one replica of the broker group after another until one responds, without retrying. For
-     * callers that have their own retry policy.
-     */
+    /** Tries each replica once until one responds, for callers that have their own retry policy. */
     public <T extends Message> T requestOnce(Group group, Function<AdminBlockingStub, T> call) {
         return requestOnce(group, call, AdminCalls::statusOf);
     }
@@ -376,10 +366,7 @@ public final class AdminClient implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns an API with typed admin operations for one broker group. Its requests are sent and retried in the same
-     * way as by {@link #request}.
-     */
+    /** Returns typed admin operations for one broker group, which are sent and retried as by {@link #request}. */
     public BrokerGroupAdmin forGroup(Group group) {
         return new BrokerGroupAdmin() {
             @Override

@@ -15,11 +15,7 @@ interface AdminTransport {
     /** Returns the {@code host:port} for admin requests to the replica, or an empty string if it advertises none. */
     String address(Replica replica);
 
-    /**
-     * Opens a channel to the address.
-     *
-     * @throws CommandFailure if the replica is unreachable, does not respond in time, or rejects the credentials
-     */
+    /** @throws CommandFailure if the replica is unreachable, does not respond in time, or rejects the credentials */
     ManagedChannel connect(String address, Duration time);
 
     /** Adds the per-request credentials to the stub. */

@@ -28,15 +28,9 @@ public final class BrokerGroupFanOut {
     private final List<String> selectedGroups;
 
     private boolean partial;
-    /**
-     * The names of the broker groups that could not be reached. If there are any, the command's result counts as
-     * partial.
-     */
+    /** The broker groups that could not be reached. They make the command's result partial. */
     private final Set<String> skippedGroups = new TreeSet<>();
-    /**
-     * The names of the broker groups that were unreachable or had no leader. If there are any, {@code requireAllAvailable}
-     * fails.
-     */
+    /** The broker groups that were unreachable or had no leader. They make {@code requireAllAvailable} fail. */
     private final Set<String> unavailableGroups = new TreeSet<>();
 
     public record GroupResult<T>(Group group, T response) {
@@ -47,28 +41,18 @@ public final class BrokerGroupFanOut {
 
     private record LeaderCheckedResult<T>(T response, boolean leaderless) {}
 
-    /**
-     * Creates a fan-out that sends requests to all broker groups.
-     *
-     * @param notes receives notes and warnings for the user
-     */
+    /** Selects all broker groups. {@code notes} receives notes and warnings for the user. */
     public BrokerGroupFanOut(Consumer<String> notes) {
         this(notes, List.of());
     }
 
-    /**
-     * Creates a fan-out that sends requests to the named broker groups.
-     *
-     * @param selectedGroups the names of the broker groups to use; empty for all
-     */
+    /** @param selectedGroups the names of the broker groups to use; empty for all */
     public BrokerGroupFanOut(Consumer<String> notePrinter, List<String> selectedGroups) {
         this.notePrinter = notePrinter;
         this.selectedGroups = selectedGroups;
     }
 
-    /**
-     * Returns the broker groups that the caller named when creating this object, or all broker groups if it named none.
-     */
+    /** Returns the selected broker groups. */
     public List<Group> groups(AdminClient admin) {
         return admin.groups(selectedGroups);
     }
@@ -96,10 +80,7 @@ public final class BrokerGroupFanOut {
         return results.stream().map(part -> part.group().name()).collect(Collectors.joining(","));
     }
 
-    /**
-     * Queries the broker groups in parallel, like {@link #query}. Also warns about each broker group without a leader,
-     * because its response may be stale.
-     */
+    /** Like {@link #query}, but warns about each broker group without a leader, whose response may be stale. */
     public <T> List<GroupResult<T>> request(AdminClient admin, List<Group> groups, Function<Group, T> request) {
         List<GroupResult<LeaderCheckedResult<T>>> results = query(
                 admin, groups, group -> new LeaderCheckedResult<>(request.apply(group), isLeaderless(admin, group)));
@@ -135,10 +116,7 @@ public final class BrokerGroupFanOut {
         return collectResults(admin, groups, change, true);
     }
 
-    /**
-     * Applies a change by sending the same admin request to each broker group. Failures are handled as in
-     * {@link #change}.
-     */
+    /** Sends the same change to each broker group. Failures are handled as in {@link #change}. */
     public <R extends Message> List<GroupResult<R>> send(
             AdminClient admin, List<Group> groups, Function<AdminBlockingStub, R> call) {
         return change(admin, groups, group -> admin.request(group, call));
@@ -194,10 +172,7 @@ public final class BrokerGroupFanOut {
         notePrinter.accept(note);
     }
 
-    /**
-     * Marks the result as partial, so that the command exits with code 5. Prints nothing, so the caller must tell the
-     * user the reason.
-     */
+    /** Makes the command exit with code 5. Prints nothing, so the caller must tell the user the reason. */
     public void markPartial() {
         partial = true;
     }

@@ -33,11 +33,7 @@ public record ClusterConnectionConfig(
 
     private static final Duration ATTEMPT_TIMEOUT_MAX = Duration.ofSeconds(3);
 
-    /**
-     * The TLS settings for connections to the cluster.
-     *
-     * @param problem why these settings are invalid; empty if they are valid
-     */
+    /** @param problem why these settings are invalid; empty if they are valid */
     public record Tls(
             boolean enabled,
             boolean insecure,
@@ -68,10 +64,7 @@ public record ClusterConnectionConfig(
                 RetryListener.NONE);
     }
 
-    /**
-     * Returns a copy for use inside a server, such as the console. The copy prints no progress, and its errors do not
-     * mention the CLI profile.
-     */
+    /** Returns a copy for servers such as the console, which prints no progress and names no profile in errors. */
     public ClusterConnectionConfig nonInteractive() {
         return new ClusterConnectionConfig(
                 endpoints, Optional.empty(), namespace, timeout, secretFile, user, tls, RetryListener.NONE);
@@ -124,18 +117,12 @@ public record ClusterConnectionConfig(
         }
     }
 
-    /**
-     * Returns the client certificate, key and CA for connecting to an admin port that requires mutual TLS. Returns
-     * empty unless all three are configured.
-     */
+    /** Returns the client certificate, key and CA for mutual TLS with an admin port, if all three are configured. */
     public Optional<PeerFiles> peerFiles() {
         return tls.certificate.flatMap(own -> tls.caFile.map(caFile -> new PeerFiles(own, caFile)));
     }
 
-    /**
-     * Returns the client settings for admin requests that authenticate as a user. Such requests go to the brokers'
-     * client ports instead of their admin ports.
-     */
+    /** Returns the settings for admin requests as a user, which go to the client ports instead of the admin ports. */
     ClientSettings clientSettings() {
         CommandFailure.usageIf(tls.problem);
         return new ClientSettings(

@@ -155,10 +155,7 @@ public final class ClusterSecretTransport implements AdminTransport {
         };
     }
 
-    /**
-     * Returns false: another replica may accept the cluster secret that one has rejected, because misconfigured servers
-     * can have different secrets.
-     */
+    /** Misconfigured servers can have different cluster secrets, so another replica may accept this one. */
     @Override
     public boolean isRejectionFinal() {
         return false;

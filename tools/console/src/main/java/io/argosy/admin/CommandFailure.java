@@ -165,10 +165,7 @@ public final class CommandFailure extends RuntimeException {
         return emptyOnFailure(CommandFailure::isNotFound, request);
     }
 
-    /**
-     * Runs the request and returns its response. Returns empty if it fails and {@code tolerated} accepts the failure;
-     * other failures are rethrown.
-     */
+    /** Returns the response, or empty if the request fails and {@code tolerated} accepts the failure. */
     public static <T> Optional<T> emptyOnFailure(Predicate<CommandFailure> tolerated, Supplier<T> request) {
         try {
             return Optional.of(request.get());

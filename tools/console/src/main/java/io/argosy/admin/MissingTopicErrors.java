@@ -4,10 +4,7 @@ import io.argosy.client.ArgosyException;
 import io.argosy.wire.name.Namespaces;
 import io.argosy.wire.name.ShellQuoting;
 
-/**
- * Builds the error for a "topic not found" response, distinguishing a missing topic from a cluster without broker
- * groups.
- */
+/** Builds "topic not found" errors that distinguish a missing topic from a cluster without broker groups. */
 public final class MissingTopicErrors {
 
     public static final int TOPIC_NOT_FOUND = 40402;

@@ -8,10 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/**
- * Sends requests to several servers in parallel, one thread each, so that the timeouts of unresponsive servers do not
- * add up.
- */
+/** Sends requests in parallel, one thread each, so that the timeouts of unresponsive servers do not add up. */
 public final class ParallelRequests {
 
     private ParallelRequests() {}

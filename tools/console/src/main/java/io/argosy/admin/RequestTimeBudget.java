@@ -19,10 +19,7 @@ final class RequestTimeBudget {
      */
     private static final Duration STEP_TIMEOUT_MIN = Duration.ofSeconds(1);
 
-    /**
-     * Shortens the connect timeout for a replica that has timed out before: it gets at most the request timeout divided
-     * by this number.
-     */
+    /** A replica that has timed out before gets at most the request timeout divided by this number to connect. */
     private static final int UNRESPONSIVE_DIVISOR = 5;
 
     private final Duration timeout;
@@ -35,18 +32,12 @@ final class RequestTimeBudget {
         this.nanoClock = nanoClock;
     }
 
-    /**
-     * Runs a request with the timeout as the deadline for all its attempts. If the thread is already inside such a
-     * request, the outer deadline applies.
-     */
+    /** Applies one deadline to all attempts of a request. In a nested call on one thread, the outer one applies. */
     <T> T runWithTimeout(Supplier<T> request) {
         return runWithin(timeout, request);
     }
 
-    /**
-     * Runs a request with a deadline that has already passed, so that it is not retried and each network call gets only
-     * the minimum time.
-     */
+    /** Uses an expired deadline, so that the request is not retried and each call gets only the minimum time. */
     <T> T runSingleAttempt(Supplier<T> request) {
         return runWithin(Duration.ZERO, request);
     }
@@ -84,10 +75,7 @@ final class RequestTimeBudget {
         return stepTimeout(wasUnresponsive(address) ? min(share, timeout.dividedBy(UNRESPONSIVE_DIVISOR)) : share);
     }
 
-    /**
-     * Returns how long to wait for a connected replica's response. This is all the time left, because some requests,
-     * such as message searches, are slow.
-     */
+    /** Allows a connected replica all the remaining time, because requests such as message searches are slow. */
     Duration responseTimeout() {
         return stepTimeout(remaining());
     }

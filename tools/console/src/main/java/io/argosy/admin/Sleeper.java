@@ -9,11 +9,7 @@ public final class Sleeper {
 
     private Sleeper() {}
 
-    /**
-     * Sleeps for the given time.
-     *
-     * @throws CommandFailure if the thread is interrupted
-     */
+    /** @throws CommandFailure if the thread is interrupted */
     public static void sleep(Duration time) {
         try {
             TimeUnit.NANOSECONDS.sleep(time.toNanos());
@@ -22,10 +18,7 @@ public final class Sleeper {
         }
     }
 
-    /**
-     * Limits a sender to {@code perSecond} messages per second. Blocks until enough time has passed since
-     * {@code startNanos} for the {@code sent} messages so far.
-     */
+    /** Blocks until the messages sent since {@code startNanos} are within the rate of {@code perSecond}. */
     public static void throttle(long startNanos, long sent, int perSecond) {
         long dueNanos = startNanos + sent * 1_000_000_000L / perSecond;
         for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {

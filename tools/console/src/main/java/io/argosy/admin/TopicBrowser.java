@@ -46,10 +46,7 @@ public final class TopicBrowser implements AutoCloseable {
     private final PullConsumer consumer;
     private final Set<String> tags;
     private final long firstOffset;
-    /**
-     * The queues that still have unread messages from before this browser was opened. Each maps to its end offset at
-     * that time.
-     */
+    /** The end offset that each queue had when this browser was opened, until the queue is read that far. */
     private final Map<QueueRef, Long> unfinishedQueues = new HashMap<>();
 
     private final String topic;
@@ -135,10 +132,7 @@ public final class TopicBrowser implements AutoCloseable {
         }
     }
 
-    /**
-     * Parses the {@code --from} option, which says where reading starts: "beginning", "end", an offset, -N for the last
-     * N messages, or a time.
-     */
+    /** Parses {@code --from}: "beginning", "end", an offset, -N for the last N messages, or a time. */
     public static StartPosition start(String where) {
         if (where.equals("beginning")) {
             return PullConsumer::beginningOffset;

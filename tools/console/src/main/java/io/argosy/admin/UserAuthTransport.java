@@ -21,11 +21,7 @@ final class UserAuthTransport implements AdminTransport {
     private final boolean encrypted;
     private final SignedCallFactory calls;
 
-    /**
-     * Creates the transport.
-     *
-     * @param settings the client settings, including the user's access key
-     */
+    /** @param settings the client settings, including the user's access key */
     UserAuthTransport(ClientSettings settings) {
         this.encrypted = settings.tls();
         this.calls = new SignedCallFactory("argosy@" + ProcessHandle.current().pid(), settings);
@@ -58,10 +54,7 @@ final class UserAuthTransport implements AdminTransport {
         throw toCommandFailure(address, Status.DEADLINE_EXCEEDED);
     }
 
-    /**
-     * Runs the action once the channel has either connected or failed to connect. A failure is not reported here,
-     * because the first request on the channel will report its cause.
-     */
+    /** A failure to connect is not reported here, because the first request on the channel reports its cause. */
     private static void onConnectedOrFailed(ManagedChannel channel, Runnable action) {
         ConnectivityState state = channel.getState(true);
         if (state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING) {

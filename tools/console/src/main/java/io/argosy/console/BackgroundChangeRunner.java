@@ -30,10 +30,7 @@ final class BackgroundChangeRunner implements AutoCloseable {
 
     private final Duration timeout;
 
-    /**
-     * One element per running command: the name of the user who started it. The list's size is used to limit the number
-     * of threads. Access is synchronized on the list.
-     */
+    /** The user of each running command. Its size limits the threads. Access is synchronized on the list. */
     private final List<String> runningUsers = new ArrayList<>();
 
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
@@ -44,11 +41,7 @@ final class BackgroundChangeRunner implements AutoCloseable {
             new SynchronousQueue<>(),
             DaemonThreads.named("console-change"));
 
-    /**
-     * Creates a runner.
-     *
-     * @param timeout how long a request waits for a command's result
-     */
+    /** @param timeout how long a request waits for a command's result */
     BackgroundChangeRunner(Duration timeout) {
         this.timeout = timeout;
     }

@@ -8,10 +8,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Caches the result or failure of an expensive query for a few seconds. Thread-safe; concurrent callers wait for one
- * execution.
- */
+/** Caches a query's result or failure for a few seconds. Thread-safe; concurrent callers wait for one execution. */
 final class CachedQuery<R extends QueryResult> {
 
     private static final long TTL_NANOS = Duration.ofSeconds(4).toNanos();
@@ -22,10 +19,7 @@ final class CachedQuery<R extends QueryResult> {
 
     private long cachedAtNanos;
 
-    /**
-     * The cached outcome, as a supplier that returns the last result or rethrows the last failure. Null before the
-     * first query.
-     */
+    /** Returns the last result or rethrows the last failure. Null before the first query. */
     private @Nullable Supplier<R> cachedOutcome;
 
     CachedQuery(ClusterQueryRunner reader, ClusterQuery<R> query, LongSupplier nanoClock) {

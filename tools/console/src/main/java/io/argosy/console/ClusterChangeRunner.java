@@ -9,10 +9,7 @@ import io.argosy.admin.change.ClusterChange;
 import java.util.List;
 import java.util.StringJoiner;
 
-/**
- * Applies changes to the cluster with one set of credentials: those of a logged-in user, or the console's own.
- * Thread-safe.
- */
+/** Applies changes to the cluster with the credentials of one logged-in user or of the console. Thread-safe. */
 @FunctionalInterface
 public interface ClusterChangeRunner {
 
@@ -24,11 +21,7 @@ public interface ClusterChangeRunner {
      */
     record ChangeOutput(int exitCode, String out, String err) {}
 
-    /**
-     * Applies a change, and returns its output and exit code.
-     *
-     * @param brokerGroups the names of the broker groups to change; empty for all
-     */
+    /** @param brokerGroups the names of the broker groups to change; empty for all */
     ChangeOutput run(ClusterChange change, List<String> brokerGroups);
 
     static ClusterChangeRunner of(ClusterConnectionConfig cluster) {

@@ -55,10 +55,7 @@ final class ClusterPoller implements AutoCloseable {
     /** The maximum pause between polls, even if a poll is slow because a machine is down. */
     private static final Duration POLL_DELAY_MAX = Duration.ofSeconds(20);
 
-    /**
-     * The query for the cluster's status, without consumer group checks. The poller judges consumer groups itself,
-     * because its repeated samples also give it their rates.
-     */
+    /** Omits the consumer group checks. The poller runs those itself, because its samples also give it rates. */
     static final DescribeCluster STATUS_QUERY = new DescribeCluster(false);
 
     private final ClusterQueryRunner reader;
@@ -114,10 +111,7 @@ final class ClusterPoller implements AutoCloseable {
         thread.execute(this::poll);
     }
 
-    /**
-     * Restarts the measurement of a consumer group's consumption rate after its offsets were reset, so that skipped
-     * messages do not count as consumed.
-     */
+    /** Restarts the consumer group's rate measurement, so that skipped messages do not count as consumed. */
     void onOffsetReset(String group) {
         thread.execute(() -> rates.forEach((key, rate) -> {
             if (key.startsWith("group " + group + " ")) {
@@ -256,10 +250,7 @@ final class ClusterPoller implements AutoCloseable {
         return groups;
     }
 
-    /**
-     * Returns the dead-letter counts. Counting reads messages, so it is repeated only after a dead-letter queue or its
-     * redrive offsets have changed.
-     */
+    /** Counting reads messages, so it is repeated only after a dead-letter queue or its redrive offsets change. */
     private List<DeadLetterTotals> deadLetters(List<ListTopics.Row> topics, List<GroupStatsSample> groups) {
         List<Object> fingerprint = new ArrayList<>();
         topics.stream()

@@ -20,11 +20,7 @@ public interface ClusterQueryRunner {
      */
     record Response<R>(R report, boolean complete, String warnings) {}
 
-    /**
-     * Runs a query.
-     *
-     * @throws CommandFailure if there is no result
-     */
+    /** @throws CommandFailure if there is no result */
     <R extends QueryResult> Response<R> read(ClusterQuery<R> query);
 
     default <R extends QueryResult> R report(ClusterQuery<R> query) {

@@ -59,10 +59,7 @@ final class ConsoleApiHandler {
     /** The maximum number of transactions listed per broker group. */
     private static final int TRANSACTIONS_MAX = 100;
 
-    /**
-     * The console's list of restorable resources shows at most this many deleted topics, and as many deleted consumer
-     * groups.
-     */
+    /** The maximum number of deleted topics, and of deleted consumer groups, that the console lists. */
     private static final int DELETED_SHOWN_MAX = 100;
 
     private static final int DEAD_LETTERS_SHOWN = 8;
@@ -113,11 +110,7 @@ final class ConsoleApiHandler {
         this.clock = clock;
     }
 
-    /**
-     * Handles a read request.
-     *
-     * @param path the decoded path below {@code /api/}
-     */
+    /** @param path the decoded path below {@code /api/} */
     JsonResponse handleRead(String path, Map<String, String> query) {
         int slash = path.indexOf('/');
         String page = slash < 0 ? path : path.substring(0, slash);
@@ -230,10 +223,7 @@ final class ConsoleApiHandler {
         return new JsonResponse(200, response);
     }
 
-    /**
-     * Adds the most recently deleted topics or consumer groups to the response, along with the number of all restorable
-     * ones.
-     */
+    /** Adds the most recently deleted topics or consumer groups, and the number of all restorable ones. */
     private void deleted(ObjectNode response, DeletedResource.Kind kind) {
         ListResult<DeletedResource> all = reader.report(new ListDeletedResources(kind));
         ArrayNode shown =
@@ -437,10 +427,7 @@ final class ConsoleApiHandler {
                 .orElse(List.of());
     }
 
-    /**
-     * Adds each connected consumer's consumption rate to {@code members}, in messages per second summed over all broker
-     * groups.
-     */
+    /** Adds each connected consumer's messages per second, summed over all broker groups. */
     private static void members(ObjectNode members, List<ListClients.Row> clients) {
         Map<String, Double> rates = new LinkedHashMap<>();
         for (ListClients.Row row : clients) {

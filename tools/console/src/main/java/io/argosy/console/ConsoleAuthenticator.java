@@ -45,10 +45,7 @@ final class ConsoleAuthenticator {
         this.userHandlerFactory = userHandlerFactory;
     }
 
-    /**
-     * Returns the API handler that acts with the permissions of the request's sender, or empty if the request is not
-     * authenticated.
-     */
+    /** Returns the API handler with the sender's permissions, or empty if the request is not authenticated. */
     Optional<ConsoleApiHandler> authenticate(HttpExchange exchange) {
         if (requiresLogin.getAsBoolean()) {
             return sessions.of(exchange).map(LoginSessionStore.Session::api);

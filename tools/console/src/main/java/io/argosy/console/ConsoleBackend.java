@@ -9,10 +9,7 @@ public record ConsoleBackend(ClusterQueryRunner reader, ClusterChangeRunner chan
         return new ConsoleBackend(ClusterQueryRunner.of(cluster), ClusterChangeRunner.of(cluster));
     }
 
-    /**
-     * Creates a backend that acts with a user's credentials. The secret is not verified here, but by the cluster on
-     * each request.
-     */
+    /** Creates a backend with a user's credentials. Only the cluster verifies the secret, on each request. */
     @FunctionalInterface
     public interface UserBackendFactory {
         ConsoleBackend forUser(String user, String secret);

@@ -19,10 +19,7 @@ import java.util.stream.Stream;
  */
 final class LoginSessionStore {
 
-    /**
-     * A session expires after this long without a request. An open console page polls every few seconds, which keeps
-     * its session alive.
-     */
+    /** A session expires after this long without a request. An open page keeps it alive by polling. */
     static final Duration IDLE_TIMEOUT = Duration.ofMinutes(30);
 
     /** The maximum lifetime of a session, regardless of activity. */
@@ -50,11 +47,7 @@ final class LoginSessionStore {
     private final RandomGenerator random;
     private final String cookieName;
 
-    /**
-     * Creates an empty session store.
-     *
-     * @param port the console's port, which makes the cookie name unique among consoles on one host
-     */
+    /** @param port the console's port, which makes the cookie name unique among consoles on one host */
     LoginSessionStore(InstantSource clock, RandomGenerator random, int port) {
         this.clock = clock;
         this.random = random;

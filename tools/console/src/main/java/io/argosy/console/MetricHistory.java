@@ -4,10 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
-/**
- * The history of one metric: two hours at one-minute resolution, and 24 hours at five-minute resolution. Not
- * thread-safe.
- */
+/** One metric's history: two hours in one-minute steps, and 24 hours in five-minute steps. Not thread-safe. */
 final class MetricHistory {
 
     enum ChartRange {

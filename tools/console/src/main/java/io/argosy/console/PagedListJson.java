@@ -20,9 +20,7 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/**
- * Filters, sorts and paginates lists of topics and consumer groups, and converts them to JSON for the console's pages.
- */
+/** Filters, sorts and paginates the console's lists of topics and consumer groups, and converts them to JSON. */
 final class PagedListJson {
 
     static final int PAGE_SIZE = 25;
@@ -76,9 +74,7 @@ final class PagedListJson {
         };
     }
 
-    /**
-     * Returns the requested sort order of consumer groups. By default, critical ones come first, and then lagging ones.
-     */
+    /** Returns the requested order. By default, critical consumer groups come first, and then lagging ones. */
     static Comparator<GroupSummary> groupOrder(Map<String, String> query) {
         Comparator<GroupSummary> byName = Comparator.comparing(GroupSummary::name);
         Comparator<GroupSummary> byLag = Comparator.comparingLong(
@@ -95,11 +91,7 @@ final class PagedListJson {
         };
     }
 
-    /**
-     * Converts a topic to JSON.
-     *
-     * @param nowMillis the end time of its rate history
-     */
+    /** @param nowMillis the end time of the topic's rate history */
     static ObjectNode json(TopicSummary topic, long nowMillis) {
         ObjectNode node = JsonDocuments.object()
                 .put("name", topic.name())
@@ -158,10 +150,7 @@ final class PagedListJson {
         return node;
     }
 
-    /**
-     * Adds the numbers of critical, lagging, paused and unknown consumer groups to the JSON. The browser cannot count
-     * them itself, because it receives only one page of the list.
-     */
+    /** Counts critical, lagging, paused and unknown consumer groups, because the browser receives only one page. */
     static void putStateCounts(ObjectNode node, List<GroupSummary> groups) {
         node.put("wrong", count(groups, ConsumerGroupHealth::isCritical))
                 .put("late", count(groups, ConsumerGroupHealth::isLagging))

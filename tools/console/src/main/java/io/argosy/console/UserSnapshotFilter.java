@@ -23,11 +23,7 @@ final class UserSnapshotFilter implements Supplier<CachedClusterSnapshot> {
     private final CachedQuery<ListResult<ListTopics.Row>> topics;
     private final CachedQuery<ListResult<GroupStatsSample>> groups;
 
-    /**
-     * Creates a filtered view.
-     *
-     * @param reader runs queries as the user
-     */
+    /** @param reader runs queries as the user */
     UserSnapshotFilter(ClusterPoller poller, ClusterQueryRunner reader, LongSupplier nanoClock) {
         this.poller = poller;
         this.cluster = new CachedQuery<>(reader, ClusterPoller.STATUS_QUERY, nanoClock);

@@ -115,10 +115,7 @@ final class BackupHandOverCommand extends MultiBrokerGroupCommand {
         }
     }
 
-    /**
-     * Fails unless every broker group is ready for the planned switch to a standby cluster. Called before any broker
-     * group stops serving clients.
-     */
+    /** Fails unless every broker group is ready for the hand-over. Called before any of them stops serving clients. */
     private static void requireAllReady(AdminClient admin, BrokerGroupFanOut fanOut) {
         List<Row> rows = new DescribeBackup().run(admin, fanOut).items();
         fanOut.requireAllAvailable("a hand-over needs all broker groups");

@@ -43,10 +43,7 @@ final class BackupStoreOptions {
         return keyFile.isPresent() ? ArchiveKeys.load(keyFile.get()) : ArchiveKeys.NONE;
     }
 
-    /**
-     * Opens the object store or directory that holds the backup. A relative directory path is allowed here, although a
-     * broker's configuration does not allow one.
-     */
+    /** Opens the backup's store. Unlike a broker's configuration, it allows a relative directory path. */
     ObjectStore open() throws IOException {
         StoreOptions defaults = StoreOptions.DEFAULT;
         try {

@@ -22,10 +22,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * {@code argosy backup verify}: checks that a backup is complete and intact, by reading it directly from where it is
- * stored.
- */
+/** {@code argosy backup verify}: reads a backup directly from its store, and checks that it is complete and intact. */
 @Command(
         name = "verify",
         description = {

@@ -36,10 +36,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * {@code argosy backup promote}: makes restored or standby broker groups stop replaying the backup and start serving
- * clients.
- */
+/** {@code argosy backup promote}: makes restored or standby broker groups stop replaying and serve clients. */
 @Command(
         name = "promote",
         description = {
@@ -227,10 +224,7 @@ final class PromoteCommand extends ClusterClientCommand implements Runnable {
                         : " and starts a copy without a backup");
     }
 
-    /**
-     * Waits until one replica of the broker group has replayed the backup, and returns that replica. There is no
-     * timeout while a replay is running.
-     */
+    /** Waits for a replica that has replayed the backup. There is no timeout while a replay is running. */
     private Replica awaitReplay(AdminClient admin, AdminClient probe, RestoringGroup first) {
         int shownPercent = -1;
         RestoringGroup group = first;

@@ -77,10 +77,7 @@ record RestoringGroup(String name, List<Replica> replicas) {
         }
     }
 
-    /**
-     * The timeout for a status request to one replica during {@code argosy backup promote}. It is short, so that a
-     * powered-off replica does not hold up the command.
-     */
+    /** A short timeout for status requests, so that a powered-off replica does not delay the promotion. */
     static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(5);
 
     static final OutputFields<Replica> FIELDS = new OutputFields<Replica>()

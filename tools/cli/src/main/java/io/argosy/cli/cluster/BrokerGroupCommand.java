@@ -187,10 +187,7 @@ public final class BrokerGroupCommand extends ParentCommand {
             },
             footer = "argosy broker-group remove g2 --yes")
     static final class Remove extends StageChangeCommand {
-        /**
-         * The maximum number of removal attempts. A concurrent log write, such as an offset commit, makes an attempt
-         * fail.
-         */
+        /** A concurrent log write, such as an offset commit, makes a removal attempt fail. */
         private static final int ATTEMPTS_MAX = 20;
 
         @Mixin

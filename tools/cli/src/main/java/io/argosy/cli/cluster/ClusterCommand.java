@@ -29,7 +29,6 @@ import picocli.CommandLine.Option;
         footer = "argosy cluster status")
 public final class ClusterCommand extends ParentCommand {
 
-    /** {@code argosy cluster status}: shows the health of all broker groups and replicas. */
     @Command(
             name = "status",
             description = {

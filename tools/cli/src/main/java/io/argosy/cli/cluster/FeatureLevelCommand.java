@@ -28,10 +28,7 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * {@code argosy raft features}: shows, caps or raises the feature level of each broker group. The feature level
- * determines which newer broker features are enabled.
- */
+/** {@code argosy raft features}: shows, caps or raises the feature level of each broker group. */
 @Command(
         name = "features",
         description = {
@@ -143,11 +140,7 @@ final class FeatureLevelCommand extends MultiBrokerGroupCommand {
         return replicas.stream().allMatch(replica -> replica.problem.isEmpty());
     }
 
-    /**
-     * The software version of one replica, and the highest feature level that it supports.
-     *
-     * @param level the supported feature level, or 0 if the replica does not respond
-     */
+    /** @param level the highest supported feature level, or 0 if the replica does not respond */
     private record ReplicaFeatureLevel(int id, String version, int level, String problem) {
 
         static ReplicaFeatureLevel of(int id, Optional<DescribeReplicaResponse> response, int newest) {

@@ -69,7 +69,6 @@ import picocli.CommandLine.Parameters;
         footer = "argosy log dump /var/lib/argosy/data")
 public final class InspectRaftLogCommand extends ParentCommand {
 
-    /** {@code argosy log dump}: prints the entries of log segments, offline and read-only. */
     @picocli.CommandLine.Command(
             name = "dump",
             description = {

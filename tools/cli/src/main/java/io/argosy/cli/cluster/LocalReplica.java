@@ -73,10 +73,7 @@ record LocalReplica(BrokerConfig config) {
                 replicas);
     }
 
-    /**
-     * Returns a member's admin address. If the configuration file does not list the member, assumes that its admin port
-     * is its peer port plus one.
-     */
+    /** For a member that the configuration file does not list, assumes the peer port plus one. */
     private String adminAddress(MemberInfo member) {
         Optional<HostPort> added = Optional.of(member.getPeerAddress())
                 .filter(text -> !text.isEmpty())

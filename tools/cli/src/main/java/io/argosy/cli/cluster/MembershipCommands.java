@@ -28,7 +28,6 @@ final class MembershipCommands {
 
     private MembershipCommands() {}
 
-    /** {@code argosy raft add}: adds a new replica as a learner. */
     @Command(
             name = "add",
             description = {
@@ -48,7 +47,6 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft promote}: promotes a learner to voter once it has caught up. */
     @Command(
             name = "promote",
             description = {"Promotes a learner to a voter once it has caught up."},
@@ -68,7 +66,6 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft remove}: removes a replica from its broker group. */
     @Command(
             name = "remove",
             description = {
@@ -84,7 +81,6 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft replace}: adds and promotes a new replica, then removes the old replica. */
     @Command(
             name = "replace",
             description = {
@@ -145,7 +141,6 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft priority}: sets a replica's priority in leader elections. */
     @Command(
             name = "priority",
             description = {
@@ -169,7 +164,6 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft flush}: sets whether a broker group fsyncs messages before it acknowledges them. */
     @Command(
             name = "flush",
             description = {
@@ -199,7 +193,6 @@ final class MembershipCommands {
         }
     }
 
-    /** {@code argosy raft transfer}: transfers leadership to another voter. */
     @Command(
             name = "transfer",
             description = {

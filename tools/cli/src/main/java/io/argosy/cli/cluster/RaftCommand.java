@@ -13,9 +13,7 @@ import java.util.HexFormat;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * {@code argosy raft}: manages the replicas of a broker group, including membership, leadership, upgrades and repair.
- */
+/** {@code argosy raft}: manages the membership, leadership, upgrades and repair of a broker group's replicas. */
 @Command(
         name = "raft",
         description = "Manages the replicas of a broker group: membership, leadership, upgrades and repair.",
@@ -39,7 +37,6 @@ import picocli.CommandLine.Option;
         footer = "argosy raft status")
 public final class RaftCommand extends ParentCommand {
 
-    /** {@code argosy raft bootstrap}: initializes a new broker group from empty replicas. */
     @Command(
             name = "bootstrap",
             description = {

@@ -84,11 +84,7 @@ final class RaftStatusCommand extends MultiBrokerGroupCommand {
                 .toList();
     }
 
-    /**
-     * The table row of one member.
-     *
-     * @param peer the member's replication progress, as seen by the queried replica
-     */
+    /** @param peer the member's replication progress, as seen by the queried replica */
     private record MemberRow(
             MemberInfo member, DescribeReplicaResponse status, Optional<PeerProgress> peer, boolean drained) {
 

@@ -35,10 +35,7 @@ final class ReplicaAddressOptions {
         return withPortOffset(0);
     }
 
-    /**
-     * Returns the {@code --peer} address with {@code ports} added to its port number. Used to derive the default client
-     * and admin addresses.
-     */
+    /** Derives a default client or admin address by adding {@code ports} to the port of {@code --peer}. */
     String withPortOffset(int ports) {
         int colon = peer.lastIndexOf(':');
         try {

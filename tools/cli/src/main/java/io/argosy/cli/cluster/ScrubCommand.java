@@ -24,10 +24,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * {@code argosy raft scrub}: makes replicas verify the checksums of all stored data and repair corruption from other
- * replicas.
- */
+/** {@code argosy raft scrub}: makes replicas verify all stored checksums and repair corruption from their peers. */
 @Command(
         name = "scrub",
         description = {
@@ -89,10 +86,7 @@ final class ScrubCommand extends MultiBrokerGroupCommand {
         }
     }
 
-    /**
-     * Returns the prefix of a replica ID in the output, such as "replica g1/". The broker group's name is included only
-     * if several broker groups are scrubbed.
-     */
+    /** Returns the prefix of a replica ID, such as "replica g1/". Omits the broker group if it is the only one. */
     private static String label(Group group, List<Group> groups) {
         return groups.size() == 1 ? "replica " : "replica " + group.name() + "/";
     }

@@ -156,20 +156,14 @@ public final class ApplyCommand extends ClusterClientCommand implements Callable
         }
     }
 
-    /**
-     * Prints one configuration change as a line of text. Prints nothing for JSON or YAML output, where the final report
-     * lists all changes.
-     */
+    /** Prints nothing for JSON or YAML output, where the final report lists all changes. */
     private void print(Change change) {
         if (connection.output().isTable()) {
             connection.showText(JSON_KIND, change.json(), change.text());
         }
     }
 
-    /**
-     * Prints the final report of {@code argosy apply}. Only the first {@code applied} changes in the list were actually
-     * made.
-     */
+    /** Prints the final report. Only the first {@code applied} changes were made. */
     private void report(Plan plan, List<Change> changes, int applied) {
         ObjectNode body = JsonDocuments.object();
         ArrayNode items = body.putArray("changes");

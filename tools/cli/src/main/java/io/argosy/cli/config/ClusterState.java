@@ -35,10 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterState {
 
-    /**
-     * The current configuration of one topic, as a map from the name of each broker group that hosts the topic to the
-     * topic's settings there.
-     */
+    /** The current settings of one topic in each broker group that hosts it. */
     record TopicState(SortedMap<String, TopicInfo> byBrokerGroup) {
 
         /**
@@ -108,10 +105,7 @@ final class ClusterState {
                 .toList();
     }
 
-    /**
-     * Returns the lowest feature level (data format version) of any broker group, which limits the features that the
-     * cluster can use.
-     */
+    /** Returns the lowest feature level of any broker group. */
     int featureLevel() {
         return queryAll(this::featureLevelAt).stream()
                 .mapToInt(GroupResult::response)

@@ -34,9 +34,7 @@ final class ConfigFileParser {
     /** The maximum nesting of YAML merge keys. It stops the endless expansion of a mapping that merges itself. */
     private static final int MERGE_DEPTH_MAX = 16;
 
-    /**
-     * The maximum number of entries after YAML aliases are expanded. Nested aliases could otherwise exhaust the memory.
-     */
+    /** The entry limit after expanding YAML aliases. Nested aliases could otherwise exhaust the memory. */
     private static final int ENTRIES_MAX = 2_000_000;
 
     private final ConfigFile file;

@@ -39,10 +39,7 @@ final class ConfigSchema {
     /** The value of the {@code kind} field in the JSON output of {@code argosy export}. */
     static final String JSON_KIND = "ClusterConfig";
 
-    /**
-     * One user, paired with the cluster-wide settings that contain the user. The settings are needed because
-     * permissions are stored there, not in the user.
-     */
+    /** A user with the cluster-wide settings, which hold its permissions. */
     record UserEntry(ClusterSettings.Builder settings, User.Builder user) {}
 
     /** The name of a namespace, paired with the cluster-wide settings in which the namespace is stored. */
@@ -55,10 +52,7 @@ final class ConfigSchema {
             (settings, mode) -> settings.setAccess(mode)
                     .setSignaturesEnd(settings.getSignaturesEnd() || mode != AccessMode.ACCESS_MODE_OFF));
 
-    /**
-     * The {@code cluster} section of a configuration file. Other sections list named resources, such as topics, but
-     * this section contains its settings directly.
-     */
+    /** The only section that holds its settings directly instead of listing named resources. */
     static final Section<ClusterSettings.Builder, ClusterSettings.Builder> CLUSTER = new Section<>(
             "cluster",
             "cluster",
@@ -149,10 +143,7 @@ final class ConfigSchema {
                             topic -> topic.settings().getPermission(),
                             AlterTopicRequest.Builder::setPermission)));
 
-    /**
-     * The section for consumer groups. A consumer group's current settings are represented by the request that would
-     * set them.
-     */
+    /** A consumer group's current settings are represented by the request that would set them. */
     static final Section<ConfigureGroupRequest, ConfigureGroupRequest.Builder> GROUPS = new Section<>(
             "groups",
             "group",

@@ -35,10 +35,7 @@ final class Plan {
         }
     }
 
-    /**
-     * A resource, such as a topic, that is missing from the configuration files but that {@code --prune} does not
-     * delete, with the reason for keeping it.
-     */
+    /** A resource that the configuration files do not list, but that {@code --prune} does not delete. */
     record KeptResource(Section<?, ?> section, String name, String reason) {}
 
     /**
@@ -90,10 +87,7 @@ final class Plan {
         return options;
     }
 
-    /**
-     * Returns the name of the user who runs the command, or an empty string if the command authenticates with the
-     * cluster secret.
-     */
+    /** Returns the user who runs the command, or an empty string if it uses the cluster secret. */
     String callerName() {
         return caller.getUser();
     }
@@ -206,10 +200,7 @@ final class Plan {
         return removed;
     }
 
-    /**
-     * Decides whether {@code --prune} must keep a resource that the configuration files do not list, because the
-     * resource is still in use.
-     */
+    /** Decides whether {@code --prune} must keep an unlisted resource because it is still in use. */
     @FunctionalInterface
     interface UsageCheck {
 
@@ -217,10 +208,7 @@ final class Plan {
         Optional<String> reasonToKeep(String name);
     }
 
-    /**
-     * Finds a connected client that uses a resource, according to the predicate. Returns a message that names this
-     * client, or empty if there is none.
-     */
+    /** Returns a message that names a connected client that matches the predicate, if there is one. */
     Optional<String> findClientUsing(Predicate<ClientInfo> uses) {
         return cluster.clients().stream()
                 .filter(uses)

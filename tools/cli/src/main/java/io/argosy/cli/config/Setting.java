@@ -42,11 +42,7 @@ record Setting<S, B, V>(
         return getter.apply(state).map(type.formatter());
     }
 
-    /**
-     * Parses a value of this setting.
-     *
-     * @throws IllegalArgumentException if the value is invalid
-     */
+    /** @throws IllegalArgumentException if the value is invalid */
     Value<S, B, V> parse(List<String> items, String location) {
         return new Value<>(this, type.parser().apply(items), location);
     }

@@ -124,9 +124,7 @@ record ValueType<V>(boolean isList, Function<List<String>, V> parser, Function<V
                 millis -> TextNode.valueOf(millis == 0 ? DEFAULT : Durations.format(millis)));
     }
 
-    /**
-     * Returns the type of a list of durations, stored in milliseconds. The word "default" is stored as an empty list.
-     */
+    /** Returns the type of a list of durations in milliseconds. "default" is stored as an empty list. */
     static ValueType<List<Long>> durationsOrDefault(int countMax, Duration max) {
         return new ValueType<>(
                 true,

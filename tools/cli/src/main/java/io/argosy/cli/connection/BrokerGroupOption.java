@@ -6,9 +6,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code --broker-group} option, which limits a command to some broker groups. The default is all broker groups.
- */
+/** The {@code --broker-group} option, which limits a command to some broker groups instead of all. */
 public final class BrokerGroupOption {
     @Option(
             names = "--broker-group",
@@ -17,11 +15,7 @@ public final class BrokerGroupOption {
             description = "Limit the command to these broker groups (comma-separated)")
     private List<String> names = new ArrayList<>();
 
-    /**
-     * Returns an object that sends a request to each of the broker groups that this option selects.
-     *
-     * @param notes receives notes and warnings for the user
-     */
+    /** @param notes receives notes and warnings for the user */
     public BrokerGroupFanOut fanOut(Consumer<String> notes) {
         return new BrokerGroupFanOut(notes, names);
     }

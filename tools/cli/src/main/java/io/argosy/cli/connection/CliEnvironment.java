@@ -5,9 +5,7 @@ import io.argosy.benchmarks.ConnectionOptionDefaults;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * The inputs of a command other than its arguments: environment variables, and the user's saved connection profiles.
- */
+/** The inputs of a command besides its arguments: environment variables and saved profiles. */
 public record CliEnvironment(Map<String, String> environment, Optional<ProfileStore> profiles) {
 
     public CliEnvironment {
@@ -19,10 +17,7 @@ public record CliEnvironment(Map<String, String> environment, Optional<ProfileSt
         return new CliEnvironment(environment, ProfileStore.of(environment, System.getProperty("user.home", "")));
     }
 
-    /**
-     * Returns an environment with this process's variables but no saved connection profiles, for tests and programs
-     * that embed the CLI.
-     */
+    /** Returns this process's variables without saved profiles, for tests and programs that embed the CLI. */
     public static CliEnvironment embedded() {
         return new CliEnvironment(System.getenv(), Optional.empty());
     }

@@ -31,9 +31,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
-/**
- * The connection, login and TLS options of all commands that contact a cluster. Creates the clients for these commands.
- */
+/** The connection, login and TLS options of commands that contact a cluster, and the factory for their clients. */
 public final class ClusterConnectionOptions extends OutputOptions implements ClusterConnectionConfig.RetryListener {
 
     public static final String ENDPOINTS_DEFAULT = "127.0.0.1:8081";
@@ -88,10 +86,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
 
     private String namespace = "";
 
-    /**
-     * Whether {@link #onConnecting} has already scheduled a check of the cluster's reachability. That check tells the
-     * user why connecting is slow.
-     */
+    /** Whether {@link #onConnecting} has already scheduled its reachability check. */
     private boolean checkScheduled;
 
     /** The options of a command; empty if the command does not contact a cluster. */
@@ -263,9 +258,7 @@ public final class ClusterConnectionOptions extends OutputOptions implements Clu
         CommandFailure.usageIf(tls.problem());
     }
 
-    /**
-     * Schedules a reachability check after one second, so that a command that cannot connect does not appear to hang.
-     */
+    /** Schedules a reachability check after one second, so that a failing connection does not appear to hang. */
     @Override
     public void onConnecting() {
         if (checkScheduled || !output().isTable()) {

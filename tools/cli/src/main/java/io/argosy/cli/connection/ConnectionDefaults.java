@@ -57,9 +57,7 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
                         : around.current().map(name -> around.requireProfiles().readForConnecting(name)));
     }
 
-    /**
-     * Returns whether the command line gives a server address, with {@code --endpoints} or a required {@code --admin}.
-     */
+    /** Returns whether the command line has {@code --endpoints} or a required {@code --admin}. */
     private static boolean hasExplicitAddress(CommandSpec command) {
         OptionSpec admin = command.findOption("--admin");
         return ConnectionOptionDefaults.commandLineValue(command, "endpoints").isPresent()
@@ -91,10 +89,7 @@ public final class ConnectionDefaults implements ConnectionOptionDefaults {
         return profile.map(ConnectionProfile::name);
     }
 
-    /**
-     * Returns the source of an option's value, for display: the command line, an environment variable, a profile or the
-     * default.
-     */
+    /** Names the source of an option's value: the command line, an environment variable, a profile or the default. */
     public String origin(String option) {
         if (ConnectionOptionDefaults.commandLineValue(command, option)
                 .filter(value -> !value.equals("false"))

@@ -48,11 +48,7 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
     private static final Set<String> FLAGS = Set.of("tls", "tls-insecure");
     private static final String CLUSTER_DIR_KEY = "runs-in";
 
-    /**
-     * Validates the options.
-     *
-     * @throws IllegalArgumentException if an option is missing or invalid
-     */
+    /** @throws IllegalArgumentException if an option is missing or invalid */
     public ConnectionProfile {
         options = Map.copyOf(options);
         if (!options.containsKey("endpoints")) {
@@ -140,10 +136,7 @@ public record ConnectionProfile(String name, Map<String, String> options, Option
         }
     }
 
-    /**
-     * Returns whether the PID file names a running Argosy server. Checks the process's command line, because the PID
-     * may have been reused.
-     */
+    /** Also checks the process's command line, because the PID may have been reused. */
     private static boolean isServerRunning(Path pidFile, Path directory) throws IOException {
         try {
             return ProcessHandle.of(Long.parseLong(Files.readString(pidFile).strip()))

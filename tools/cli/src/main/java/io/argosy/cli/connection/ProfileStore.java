@@ -117,10 +117,7 @@ public final class ProfileStore {
                 .or(() -> readProfileName(LOCAL_PROFILE_FILE).filter(this::isClusterRunning));
     }
 
-    /**
-     * Returns the profile that would be the default if its locally started cluster were still running, or empty if
-     * there is none.
-     */
+    /** Returns the profile that would be the default if its local cluster were still running. */
     Optional<ConnectionProfile> stoppedProfile() {
         return readProfileName(LOCAL_PROFILE_FILE)
                 .flatMap(this::localProfile)
@@ -145,11 +142,7 @@ public final class ProfileStore {
         }
     }
 
-    /**
-     * Selects the default profile.
-     *
-     * @param name the profile's name, or {@link #NO_PROFILE} to use no profile
-     */
+    /** @param name the profile's name, or {@link #NO_PROFILE} to use no profile */
     public void setDefault(String name) {
         if (name.equals(NO_PROFILE)) {
             delete(directory.resolve(SELECTED_PROFILE_FILE));

@@ -18,11 +18,7 @@ public record ResolvedSubcommand(CommandLine command, List<String> name, List<St
         arguments = List.copyOf(arguments);
     }
 
-    /**
-     * Resolves the subcommand that the arguments select.
-     *
-     * @param program the root command, {@code argosy}
-     */
+    /** @param program the root command, {@code argosy} */
     public static ResolvedSubcommand of(CommandLine program, List<String> args) {
         CommandLine command = program;
         int depth = 0;

@@ -5,10 +5,7 @@ import io.argosy.admin.BrokerGroupFanOut;
 import io.argosy.client.ClusterDescription.Group;
 import picocli.CommandLine.Mixin;
 
-/**
- * The base class of commands that target one broker group: the group named by {@code --broker-group}, or the cluster's
- * only group.
- */
+/** The base class of commands that target the broker group named by {@code --broker-group}, or the only one. */
 public abstract class SingleBrokerGroupCommand extends ClusterClientCommand implements Runnable {
 
     @Mixin

@@ -21,10 +21,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * {@code argosy dlq}: inspects and redrives dead-letter messages, which are messages that have used up their delivery
- * attempts.
- */
+/** {@code argosy dlq}: inspects and redrives dead-letter messages. */
 @Command(
         name = "dlq",
         description = {
@@ -43,7 +40,6 @@ public final class DlqCommand extends ParentCommand {
 
     private static final int BODY_CHARS_MAX = 60;
 
-    /** {@code argosy dlq list}: lists the consumer groups that have dead-letter messages. */
     @Command(
             name = "list",
             description = {
@@ -68,7 +64,6 @@ public final class DlqCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy dlq show}: shows a consumer group's dead-letter messages and why each failed. */
     @Command(
             name = "show",
             description = {

@@ -48,7 +48,6 @@ import picocli.CommandLine.Parameters;
         footer = {"argosy group list", "argosy group describe billing"})
 public final class ConsumerGroupCommand extends ParentCommand {
 
-    /** {@code argosy group describe}: shows a consumer group's offsets and lag for each queue. */
     @Command(
             name = "describe",
             description = {

@@ -55,9 +55,7 @@ import picocli.CommandLine.Parameters;
         footer = "argosy group explain billing")
 final class ExplainGroupCommand extends ClusterClientCommand implements Callable<Integer> {
 
-    /**
-     * The default time between the two samples of a consumer group's lag, from which its consumption rate is computed.
-     */
+    /** The default time between the two samples from which the consumption rate is computed. */
     static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(3);
 
     @Parameters(paramLabel = "GROUP", description = "Name of the consumer group")

@@ -16,16 +16,10 @@ import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.Optional;
 
-/**
- * Checks whether a consumer group is paused, so that {@code argosy consume} can distinguish a pause from an empty
- * topic.
- */
+/** Lets {@code argosy consume} distinguish a paused consumer group from an empty topic. */
 public final class GroupPauseCheck {
 
-    /**
-     * The timeout for asking the brokers whether a consumer group is paused. It is short, because the answer is only a
-     * hint for the user.
-     */
+    /** A short timeout, because the result is only a hint for the user. */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private GroupPauseCheck() {}

@@ -20,10 +20,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The commands that change a consumer group's settings: {@code argosy group create}, {@code alter}, {@code pause} and
- * {@code resume}.
- */
+/** {@code argosy group create}, {@code alter}, {@code pause} and {@code resume}. */
 final class GroupSettingsCommands {
 
     private static final Map<String, IfAllFail> IF_ALL_FAIL = Map.of(
@@ -140,10 +137,7 @@ final class GroupSettingsCommands {
             return request;
         }
 
-        /**
-         * Parses {@code --ack-timeout} into milliseconds, with 0 for the value "default". Only the broker validates the
-         * range.
-         */
+        /** Parses {@code --ack-timeout}, with 0 for "default". Only the broker validates the range. */
         private static long ackTimeoutMillis(String text) {
             Optional<Duration> timeout = text.equals("default") ? Optional.of(Duration.ZERO) : Durations.parse(text);
             CommandFailure.usageIf(
@@ -153,7 +147,6 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** {@code argosy group create}: creates a consumer group with custom settings. */
     @Command(
             name = "create",
             description = {
@@ -175,7 +168,6 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** {@code argosy group alter}: changes the settings of a consumer group. */
     @Command(
             name = "alter",
             description = {
@@ -197,7 +189,6 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** {@code argosy group pause}: pauses delivery to a consumer group for a given time. */
     @Command(
             name = "pause",
             description = {
@@ -225,7 +216,6 @@ final class GroupSettingsCommands {
         }
     }
 
-    /** {@code argosy group resume}: resumes delivery to a paused consumer group. */
     @Command(
             name = "resume",
             description = "Resumes delivery to a paused consumer group.",

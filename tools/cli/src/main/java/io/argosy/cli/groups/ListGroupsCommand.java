@@ -99,10 +99,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
             description = "List the deleted consumer groups that can be restored, most recently deleted first")
     private boolean deleted;
 
-    /**
-     * Each consumer group's statistics from the previous query. Comparing them with the current statistics gives the
-     * rates at which messages arrive and are consumed.
-     */
+    /** The statistics of the previous query, from which arrival and consumption rates are computed. */
     private Map<GroupKey, GroupStatsSample> previousSamples = Map.of();
 
     @Override
@@ -184,10 +181,7 @@ public final class ListGroupsCommand extends ClusterClientCommand implements Cal
                 .list("ConsumerGroup", connection.output().isTable() ? withoutInternal(rows) : rows, ListGroups.FIELDS);
     }
 
-    /**
-     * Removes the internal consumer groups that track the progress of dead-letter redrives, because their lag would
-     * mislead the user.
-     */
+    /** Removes the internal consumer groups of redrives, because their lag would mislead the user. */
     private static List<GroupStatsSample> withoutInternal(List<GroupStatsSample> rows) {
         return rows.stream()
                 .filter(row -> !row.name().startsWith(ResourceNames.REDRIVE_PREFIX))

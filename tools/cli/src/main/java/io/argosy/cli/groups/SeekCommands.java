@@ -79,7 +79,6 @@ final class SeekCommands {
         }
     }
 
-    /** {@code argosy group seek}: resets a consumer group's offsets in a topic, backward or forward. */
     @Command(
             name = "seek",
             description = {
@@ -107,7 +106,6 @@ final class SeekCommands {
         }
     }
 
-    /** {@code argosy group skip}: skips a consumer group's unread messages that are older than a given age. */
     @Command(
             name = "skip",
             description = "Makes a consumer group skip the unread messages of a topic that are older than a given age.",

@@ -55,10 +55,7 @@ final class BulkMessageSender {
     private final LongAdder acknowledged = new LongAdder();
     private final LongAdder failed = new LongAdder();
     private final AtomicReference<@Nullable FailedSend> firstFailure = new AtomicReference<>();
-    /**
-     * The input line numbers of the messages that failed. The set stays small, because sending stops after
-     * {@link #FAILURES_MAX} failures.
-     */
+    /** Stays small, because sending stops after {@link #FAILURES_MAX} failures. */
     private final NavigableSet<Long> failedLines = new ConcurrentSkipListSet<>();
 
     private final boolean hasLineNumbers;
@@ -71,11 +68,7 @@ final class BulkMessageSender {
     /** Why sending stopped before the end of the input, or empty if it did not. */
     private String stopReason = "";
 
-    /**
-     * Creates a sender.
-     *
-     * @param hasLineNumbers whether the messages come from a file, so that reports include line numbers
-     */
+    /** @param hasLineNumbers whether the messages come from a file, so that reports include line numbers */
     BulkMessageSender(boolean hasLineNumbers, long linesSkipped) {
         this.hasLineNumbers = hasLineNumbers;
         this.lastLine = linesSkipped;
@@ -225,10 +218,7 @@ final class BulkMessageSender {
         return ranges;
     }
 
-    /**
-     * Returns whether {@link #stop} was called. In that case the caller of {@code stop} reports the progress, so the
-     * sending thread must not.
-     */
+    /** Returns whether {@link #stop} was called. Its caller then reports the progress; the sending thread must not. */
     boolean isStopped() {
         return stopped;
     }

@@ -52,24 +52,16 @@ import picocli.CommandLine.Parameters;
         })
 public final class ConsumeCommand extends ClusterClientCommand implements Callable<Integer> {
 
-    /**
-     * When idle, the command asks the brokers whether the consumer group is paused. If one such request takes longer
-     * than this, the command stops asking.
-     */
+    /** An idle command stops checking whether the consumer group is paused if one check takes longer than this. */
     private static final long PAUSE_RESPONSE_NANOS = Duration.ofSeconds(3).toNanos();
 
-    /**
-     * The maximum batch size when receiving for a consumer group. It is small, because messages that are received but
-     * not printed must be handed back to the broker.
-     */
+    /** A small batch size, because messages that are received but not printed must be returned to the broker. */
     private static final int BATCH_SIZE_MAX = 32;
 
     private static final int RECEIVE_MAX_QUIET = 256;
     /** The maximum long-poll time of one request. */
     private static final Duration POLL_TIMEOUT_MAX = Duration.ofSeconds(10);
-    /**
-     * The long-poll time with {@code --until-end}. It is short, because the command exits once no more messages arrive.
-     */
+    /** A short long-poll time for {@code --until-end}, which exits once no more messages arrive. */
     private static final Duration POLL_AT_END = Duration.ofMillis(500);
 
     /**
@@ -143,10 +135,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
 
     private long consumedCount;
     private long lastMessageNanos;
-    /**
-     * Whether the command still asks the brokers if the consumer group is paused. Turned off once such a request is too
-     * slow.
-     */
+    /** Turned off once a check takes longer than {@link #PAUSE_RESPONSE_NANOS}. */
     private boolean checksPause = true;
 
     /** The latest notice that the consumer group is paused, or empty if it was not paused when last asked. */
@@ -340,10 +329,7 @@ public final class ConsumeCommand extends ClusterClientCommand implements Callab
 
     // --- stop conditions
 
-    /**
-     * Returns how long the command waits for a new message before it exits. This is {@code --idle}, or else
-     * {@code --timeout}, which older scripts pass for this purpose.
-     */
+    /** Returns how long to wait for a new message: {@code --idle}, or else {@code --timeout} as in older scripts. */
     private Optional<Duration> idle() {
         return idle != null || untilEnd ? Optional.ofNullable(idle) : connection.explicitTimeout();
     }

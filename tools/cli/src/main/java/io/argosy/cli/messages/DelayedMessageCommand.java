@@ -30,7 +30,6 @@ import picocli.CommandLine.Parameters;
         footer = "argosy timer list reminders")
 public final class DelayedMessageCommand extends ParentCommand {
 
-    /** {@code argosy timer list}: lists the delayed messages that are due next. */
     @Command(
             name = "list",
             description = {
@@ -67,7 +66,6 @@ public final class DelayedMessageCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy timer histogram}: counts pending delayed messages by delivery time. */
     @Command(
             name = "histogram",
             description = {
@@ -105,7 +103,6 @@ public final class DelayedMessageCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy timer recall}: cancels a delayed message that is not due yet. */
     @Command(
             name = "recall",
             description = "Recalls (cancels) a delayed message. Exits with code 4 if the message is already due.",

@@ -15,9 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * {@code argosy message explain}: traces a message from its send through each delivery, failure and acknowledgement.
- */
+/** {@code argosy message explain}: traces a message's send, deliveries, failures and acknowledgements. */
 @Command(
         name = "explain",
         description = {

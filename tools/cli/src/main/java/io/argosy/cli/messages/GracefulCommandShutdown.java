@@ -12,10 +12,7 @@ import java.util.function.Supplier;
  */
 final class GracefulCommandShutdown implements AutoCloseable {
 
-    /**
-     * How long the JVM's exit waits for the command to finish, at most. The limit keeps an unresponsive cluster from
-     * blocking Ctrl-C.
-     */
+    /** How long the JVM's exit waits for the command, so that an unresponsive cluster cannot block Ctrl-C. */
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
     private final Thread worker = Thread.currentThread();

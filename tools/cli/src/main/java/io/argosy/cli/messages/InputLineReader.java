@@ -89,11 +89,7 @@ final class InputLineReader implements AutoCloseable {
         }
     }
 
-    /**
-     * Reads lines from a stream.
-     *
-     * @param name the input's name in error messages
-     */
+    /** @param name the input's name in error messages */
     static InputLineReader of(InputStream in, String name, int lineBytesMax) throws IOException {
         InputLineReader source = new InputLineReader(in, name, lineBytesMax);
         source.checkByteOrderMark();

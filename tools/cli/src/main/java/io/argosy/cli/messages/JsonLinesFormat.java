@@ -43,10 +43,7 @@ final class JsonLinesFormat implements LineToMessageParser {
     /** The maximum number of bytes that one byte of a message body can take up after JSON escaping. */
     private static final int ESCAPED_BYTES_MAX = 6;
 
-    /**
-     * The bytes of a JSON line that are allowed for everything except the message body, such as keys and
-     * properties.
-     */
+    /** The bytes that a JSON line may use besides the message body, for example for keys and properties. */
     private static final int OTHER_BYTES_MAX = 1 << 20;
 
     private final SortedSet<String> unknownFields = new TreeSet<>();

@@ -22,10 +22,7 @@ interface LineToMessageParser {
      */
     Message.Builder read(String topic, byte[] line);
 
-    /**
-     * Skips the given number of input lines, and returns a source of the remaining lines, each of which is then passed
-     * to {@link #read}.
-     */
+    /** Skips the given number of input lines, and returns the remaining lines for {@link #read}. */
     default BulkMessageSender.BodySource openSource(InputLineReader lines, long skipLines) throws IOException {
         lines.skip(skipLines);
         return lines::next;
@@ -110,11 +107,7 @@ interface LineToMessageParser {
             }
         }
 
-        /**
-         * One field of the template.
-         *
-         * @param delimiter the delimiter after the field; empty for the last field, which takes the rest of the line
-         */
+        /** @param delimiter the text after the field; empty for the last field, which takes the rest of the line */
         @SuppressWarnings("ArrayRecordComponent") // The array is only read, and records are never compared.
         private record Field(MessageField part, byte[] delimiter) {}
 

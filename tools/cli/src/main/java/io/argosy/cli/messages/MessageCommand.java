@@ -40,7 +40,6 @@ import picocli.CommandLine.Parameters;
         footer = {"argosy message query --key order-13", "argosy message list orders"})
 public final class MessageCommand extends ParentCommand {
 
-    /** {@code argosy message get}: shows a message by its ID. */
     @Command(
             name = "get",
             description = {
@@ -110,7 +109,6 @@ public final class MessageCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy message query}: finds messages by message key. */
     @Command(
             name = "query",
             description = {
@@ -149,7 +147,6 @@ public final class MessageCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy message list}: lists the messages of a topic. */
     @Command(
             name = "list",
             description = {

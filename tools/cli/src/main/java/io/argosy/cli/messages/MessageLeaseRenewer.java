@@ -18,10 +18,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class MessageLeaseRenewer implements AutoCloseable {
 
-    /**
-     * How long received messages are hidden from other consumers. If this process is killed, they are redelivered after
-     * this time.
-     */
+    /** If this process is killed, its messages are redelivered after this time. */
     static final Duration INVISIBLE_DURATION = Duration.ofSeconds(30);
 
     private final SimpleConsumer consumer;
@@ -47,10 +44,7 @@ final class MessageLeaseRenewer implements AutoCloseable {
         setInvisibleFor(leasedMessages, INVISIBLE_DURATION);
     }
 
-    /**
-     * Hides the messages from other consumers for the given time from now. If that fails for a message, it is
-     * redelivered when its current lease expires.
-     */
+    /** If the change fails for a message, that message is redelivered when its current lease expires. */
     private void setInvisibleFor(List<ReceivedMessage> messages, Duration time) {
         for (ReceivedMessage message : messages) {
             try {

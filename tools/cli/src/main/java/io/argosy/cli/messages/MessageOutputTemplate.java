@@ -12,10 +12,7 @@ import java.util.function.Function;
  */
 final class MessageOutputTemplate {
 
-    /**
-     * The list of fields for the help text. Percent signs are doubled, because picocli treats the text as a format
-     * string.
-     */
+    /** The fields for the help text. Percent signs are doubled, because picocli treats it as a format string. */
     static final String HELP =
             "%%k key, %%g message group, %%v body, %%t time, %%i id, %%b broker group, %%q queue, %%o offset; \\t and \\n";
 
@@ -35,11 +32,7 @@ final class MessageOutputTemplate {
         this.format = format;
     }
 
-    /**
-     * Parses a template.
-     *
-     * @throws CommandFailure if the template contains an unknown field
-     */
+    /** @throws CommandFailure if the template contains an unknown field */
     static MessageOutputTemplate of(String format) {
         for (int at = format.indexOf('%'); at >= 0; at = format.indexOf('%', at + 2)) {
             if (at + 1 == format.length()
@@ -56,11 +49,7 @@ final class MessageOutputTemplate {
         return format.replace("%%", "").contains("%v");
     }
 
-    /**
-     * Formats a message.
-     *
-     * @param safe whether to escape control characters in the message
-     */
+    /** @param safe whether to escape control characters in the message */
     String text(DisplayMessage message, boolean safe) {
         StringBuilder text = new StringBuilder();
         for (int at = 0; at < format.length(); at++) {

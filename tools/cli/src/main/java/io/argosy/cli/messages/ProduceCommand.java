@@ -161,10 +161,7 @@ public final class ProduceCommand extends ClusterClientCommand implements Callab
 
     private long startNanos;
 
-    /**
-     * The number of input lines that had more CSV columns than {@code --format} has fields. Used for a warning at the
-     * end.
-     */
+    /** The number of input lines with more CSV cells than {@code --format} has fields, for the final warning. */
     private long linesWithExtraCells;
 
     /** The mutually exclusive options that set the delivery time of delayed messages. */

@@ -114,10 +114,7 @@ public final class TailCommand extends ClusterClientCommand implements Callable<
      */
     private record NewestMessages(List<DisplayMessage> messages, String endToken, boolean complete) {}
 
-    /**
-     * Fetches the newest messages page by page. A page can be short if messages are large or the filter matches few of
-     * them.
-     */
+    /** Fetches page by page. A page can be short if messages are large or the filter matches few of them. */
     private NewestMessages fetchNewest(AdminClient admin, Group group, FindMessagesRequest.Builder request) {
         long endNanos = System.nanoTime() + connection.timeout().toNanos();
         int wanted = Math.max(1, lines);

@@ -21,7 +21,6 @@ import picocli.CommandLine.Parameters;
         footer = "argosy txn list --parked")
 public final class TxnCommand extends ParentCommand {
 
-    /** {@code argosy txn list}: lists open transactions, oldest first. */
     @Command(
             name = "list",
             description = {
@@ -69,7 +68,6 @@ public final class TxnCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy txn commit}: commits an open transaction, so that its message is delivered. */
     @Command(
             name = "commit",
             description = "Commits an open transaction, so that its message is delivered.",
@@ -81,7 +79,6 @@ public final class TxnCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy txn rollback}: rolls back an open transaction, so that its message is never delivered. */
     @Command(
             name = "rollback",
             description = "Rolls back an open transaction, so that its message is never delivered.",

@@ -8,10 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Copies the {@link AlertThreshold} values into the Prometheus alert rules, so that the alerts and Argosy's own health
- * checks use the same thresholds.
- */
+/** Copies each {@link AlertThreshold} into the Prometheus alert rules, so that alerts and health checks agree. */
 final class AlertThresholdWriter {
 
     /** Matches an alert's name and expression. */

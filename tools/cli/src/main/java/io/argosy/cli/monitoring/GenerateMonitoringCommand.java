@@ -55,7 +55,6 @@ public final class GenerateMonitoringCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy generate grafana}: prints a Grafana dashboard with a chart for each metric. */
     @Command(
             name = "grafana",
             description = {
@@ -76,7 +75,6 @@ public final class GenerateMonitoringCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy generate alerts}: prints Prometheus alert rules. */
     @Command(
             name = "alerts",
             description = "Prints Prometheus alert rules. Save them to a file, and add that file to rule_files in"

@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/**
- * Generates the Grafana dashboard: the key charts at the top, followed by collapsed rows with a chart for every metric.
- */
+/** Generates the Grafana dashboard: the key charts, followed by collapsed rows with a chart for every metric. */
 final class GrafanaDashboardGenerator {
 
     private static final int WIDTH = 24;
@@ -61,11 +59,7 @@ final class GrafanaDashboardGenerator {
     private int nextId = 1;
     private int gridY;
 
-    /**
-     * Creates a generator.
-     *
-     * @param job a regular expression for the Prometheus job name; must not contain quotes
-     */
+    /** @param job a regular expression for the Prometheus job name; must not contain quotes */
     GrafanaDashboardGenerator(List<Metric> metrics, String job) {
         this.metrics = metrics;
         this.job = job;

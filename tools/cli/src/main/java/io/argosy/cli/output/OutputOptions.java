@@ -76,9 +76,7 @@ public class OutputOptions {
                 .filter(writer -> kind(writer) == StandardOutput.Destination.TERMINAL);
     }
 
-    /**
-     * Returns a screen for redrawing a table in place. Empty unless the format is a table and the output is a terminal.
-     */
+    /** Returns a screen for redrawing in place, if the format is a table and the output is a terminal. */
     public final Optional<TerminalScreen> screen() {
         return Optional.of(out())
                 .filter(writer -> format == OutputFormat.TABLE && kind(writer) == StandardOutput.Destination.TERMINAL)

@@ -22,11 +22,7 @@ public final class ProgressLine implements AutoCloseable {
     private final Optional<Thread> reporter;
     private volatile long endNanos;
 
-    /**
-     * Starts counting.
-     *
-     * @param terminal the writer for the progress line, or empty to count without printing
-     */
+    /** @param terminal the writer for the progress line, or empty to count without printing */
     public ProgressLine(String label, Optional<PrintWriter> terminal) {
         this.label = label;
         this.reporter = terminal.map(where -> DaemonThreads.named("progress").newThread(() -> report(where)));

@@ -61,10 +61,7 @@ public final class ResultPrinter {
         }
     }
 
-    /**
-     * Prints one result of a command that emits results continuously. {@code fields} defines the result's JSON form,
-     * and {@code text} its text form.
-     */
+    /** Prints one result of a continuous stream, as JSON with {@code fields} or as {@code text}. */
     public <T> void item(String kind, T item, OutputFields<T> fields, Supplier<String> text) {
         item(kind, isTable() ? JsonDocuments.object() : fields.json(item), text);
     }

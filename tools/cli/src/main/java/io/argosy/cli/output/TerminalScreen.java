@@ -23,11 +23,7 @@ public final class TerminalScreen {
         this(terminal, TerminalScreen::terminalRows);
     }
 
-    /**
-     * Creates a screen.
-     *
-     * @param rows supplies the terminal's current height
-     */
+    /** @param rows supplies the terminal's current height */
     TerminalScreen(PrintWriter terminal, IntSupplier rows) {
         this.terminal = terminal;
         this.rows = rows;

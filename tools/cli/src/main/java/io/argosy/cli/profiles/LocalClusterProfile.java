@@ -69,10 +69,7 @@ public record LocalClusterProfile(String name, boolean isCurrent) {
         }
     }
 
-    /**
-     * Returns the option that selects this profile, with a leading space, or an empty string if the profile is the
-     * default.
-     */
+    /** Returns the option that selects this profile with a leading space, or nothing for the default profile. */
     public String profileArgs() {
         return isCurrent ? "" : " --profile " + name;
     }

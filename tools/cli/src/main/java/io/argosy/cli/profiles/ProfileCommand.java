@@ -176,11 +176,7 @@ public final class ProfileCommand extends ParentCommand {
             footer = "argosy profile list")
     static final class ListAll extends ProfileStoreCommand {
 
-        /**
-         * The table row of one profile.
-         *
-         * @param profile empty if the profile's file is invalid
-         */
+        /** @param profile empty if the profile's file is invalid */
         private record Row(String name, boolean isCurrent, Optional<ConnectionProfile> profile) {
 
             String state() {

@@ -45,9 +45,7 @@ public final class GenerateCertsCommand extends ParentCommand {
     private static final String CA_NAME = "authority";
     private static final Duration CA_VALIDITY = Duration.ofDays(3650);
 
-    /**
-     * The {@code --out} and {@code --days} options. Reads and writes the certificates and keys in the output directory.
-     */
+    /** The {@code --out} and {@code --days} options, and access to the certificates and keys in that directory. */
     static final class CertificateDirectory {
 
         private static final SecureRandom RANDOM = new SecureRandom();
@@ -103,10 +101,7 @@ public final class GenerateCertsCommand extends ParentCommand {
                     .put("authority", certificateFile(CA_NAME).toAbsolutePath().toString());
         }
 
-        /**
-         * Writes a key and its certificate. Each file is replaced atomically, because servers may reload it at any
-         * time.
-         */
+        /** Replaces a key and its certificate, each atomically, because servers may reload them at any time. */
         void write(String name, PrivateKey key, X509Certificate certificate) {
             try {
                 Files.createDirectories(directory);
@@ -133,7 +128,6 @@ public final class GenerateCertsCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy tls init}: creates a CA if there is none, and a certificate for each server. */
     @Command(
             name = "init",
             description = {
@@ -231,7 +225,6 @@ public final class GenerateCertsCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy tls client}: creates a client certificate that authenticates a user. */
     @Command(
             name = "client",
             description = {

@@ -41,9 +41,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/**
- * {@code argosy dev}: runs a development cluster with a name server, three replicas and the web console in one process.
- */
+/** {@code argosy dev}: runs a name server, three replicas and the web console in one process. */
 @Command(
         name = "dev",
         description = {
@@ -240,10 +238,7 @@ public final class DevClusterCommand implements Runnable {
         out.flush();
     }
 
-    /**
-     * Returns how to invoke the CLI in the printed examples: {@code argosy} if it is on the PATH, and otherwise the
-     * launcher script's path.
-     */
+    /** Returns the command for printed examples: {@code argosy} if it is on the PATH, or else the launcher's path. */
     private static String command() {
         for (String directory : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
             if (!directory.isEmpty() && Files.isExecutable(Path.of(directory, "argosy"))) {

@@ -62,7 +62,6 @@ public abstract class RunServerCommand implements Runnable {
                 "options cannot come before this command: '" + spec.name() + "' must be the first word after 'argosy'");
     }
 
-    /** {@code argosy broker}: runs a broker in the foreground. */
     @Command(
             name = "broker",
             description = {
@@ -73,7 +72,6 @@ public abstract class RunServerCommand implements Runnable {
             footer = "argosy broker --config broker.yaml")
     public static final class Broker extends RunServerCommand {}
 
-    /** {@code argosy namesrv}: runs a name server in the foreground. */
     @Command(
             name = "namesrv",
             description = {

@@ -4,10 +4,7 @@ import io.argosy.admin.CommandFailure;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Unmatched;
 
-/**
- * A placeholder that lists {@code argosy sim}, the deterministic simulation, in the help. The launcher script runs the
- * real command.
- */
+/** A placeholder that lists {@code argosy sim} in the help. The launcher script runs the real command. */
 @Command(
         name = "sim",
         description = {

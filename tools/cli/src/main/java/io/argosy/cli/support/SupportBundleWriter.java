@@ -35,16 +35,10 @@ import java.util.zip.ZipOutputStream;
  */
 final class SupportBundleWriter {
 
-    /**
-     * The size limit of each cluster-wide file in the support bundle, such as the cluster status. Files that come from
-     * a replica are limited by that replica.
-     */
+    /** The size limit of each cluster-wide file, such as the cluster status. Replicas limit their own files. */
     private static final int FILE_CHARS_MAX = 4 << 20;
 
-    /**
-     * Matches the file paths that are allowed in the ZIP file. No path segment may start with a dot, so that unpacking
-     * cannot escape the target directory.
-     */
+    /** No segment of a ZIP path may start with a dot, so that unpacking cannot escape the target directory. */
     private static final Pattern SAFE_PATH = Pattern.compile("[\\w-][\\w.-]*(/[\\w-][\\w.-]*){0,8}");
 
     private final ZipOutputStream zip;

@@ -7,10 +7,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/**
- * The {@code --when-full} option, which selects whether a full log deletes a topic's oldest messages or rejects new
- * ones.
- */
+/** The {@code --when-full} option: whether a full log deletes a topic's oldest messages or rejects new ones. */
 final class FullLogPolicyOption {
 
     private static final String DELETE_OLDEST = "delete-oldest";

@@ -35,7 +35,6 @@ import picocli.CommandLine.Parameters;
         footer = {"argosy topic create orders --queues 8", "argosy topic list"})
 public final class TopicCommand extends ParentCommand {
 
-    /** {@code argosy topic create}: creates a topic in one or more broker groups. */
     @Command(
             name = "create",
             description = "Creates a topic. By default, one broker group hosts all queues of the topic. To use"
@@ -103,7 +102,6 @@ public final class TopicCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy topic describe}: shows a topic's settings, sizes and queues. */
     @Command(
             name = "describe",
             description = {

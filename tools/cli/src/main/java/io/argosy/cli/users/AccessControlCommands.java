@@ -35,7 +35,6 @@ public final class AccessControlCommands {
 
     private AccessControlCommands() {}
 
-    /** {@code argosy cluster access}: shows or changes the access control mode (off, log or on). */
     @Command(
             name = "access",
             description = {
@@ -134,7 +133,6 @@ public final class AccessControlCommands {
         }
     }
 
-    /** {@code argosy cluster home}: selects the broker group that handles all changes to users and permissions. */
     @Command(
             name = "home",
             description = {
@@ -166,7 +164,6 @@ public final class AccessControlCommands {
         }
     }
 
-    /** {@code argosy cluster rekey}: re-encrypts the users' secrets when the cluster secret is rotated. */
     @Command(
             name = "rekey",
             description = {

@@ -29,6 +29,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -105,7 +106,6 @@ public final class AclCommand extends ParentCommand {
                 .orElse("unknown");
     }
 
-    /** {@code argosy acl grant}: grants a permission to a user. */
     @Command(
             name = "grant",
             description = {
@@ -146,7 +146,6 @@ public final class AclCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy acl revoke}: revokes a permission from a user. */
     @Command(
             name = "revoke",
             description = "Revokes a permission. Write the permission exactly as it was granted. Connected clients"
@@ -179,7 +178,6 @@ public final class AclCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy acl list}: lists the granted permissions. */
     @Command(name = "list", description = "Lists the granted permissions.", footer = "argosy acl list shop")
     static final class ListAll extends ClusterClientCommand implements Runnable {
         @Parameters(
@@ -203,7 +201,6 @@ public final class AclCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy acl test}: checks whether a user may perform an action on a resource. */
     @Command(
             name = "test",
             description = {
@@ -238,7 +235,6 @@ public final class AclCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy acl missing}: lists the permissions that clients recently needed but did not have. */
     @Command(
             name = "missing",
             description = {
@@ -284,14 +280,9 @@ public final class AclCommand extends ParentCommand {
             var items = missing.stream()
                     .map(right -> FIELDS.json(right).put("otherNamespace", !own.isInUserNamespace(right)))
                     .toList();
-            connection
-                    .output()
-                    .list(
-                            "MissingRight",
-                            items,
-                            () -> TerminalTable.of(FIELDS, missing)
-                                    + formatBlock(commands)
-                                    + asShellComments(crossing));
+            Supplier<String> text =
+                    () -> TerminalTable.of(FIELDS, missing) + formatBlock(commands) + asShellComments(crossing);
+            connection.output().list("MissingRight", items, text);
         }
 
         private static String formatBlock(Collection<String> lines) {
@@ -299,10 +290,7 @@ public final class AclCommand extends ParentCommand {
             return lines.isEmpty() ? "" : newline + String.join(newline, lines) + newline;
         }
 
-        /**
-         * Formats {@code acl grant} commands as shell comments below a warning. Used for grants that would give a user
-         * access to another tenant's namespace.
-         */
+        /** Formats grants that would give access to another tenant's namespace as shell comments below a warning. */
         private static String asShellComments(Collection<String> commands) {
             String warning = "these permissions are in a namespace where the user has no permissions yet: ask the"
                     + " owners of the namespace before you grant them";
@@ -332,10 +320,7 @@ public final class AclCommand extends ParentCommand {
                 .json("last", right -> Instant.ofEpochMilli(right.getLastMillis()))
                 .json("command", ListMissing::command);
 
-        /**
-         * Returns the command that grants the missing permission, or empty if the client was not authenticated as a
-         * user.
-         */
+        /** Returns the command that grants the permission, or empty if the client was not authenticated. */
         private static Optional<String> command(MissingRight right) {
             return right.getUser().isEmpty()
                     ? Optional.empty()

@@ -37,7 +37,6 @@ import picocli.CommandLine.TypeConversionException;
         footer = "argosy audit list")
 public final class AuditCommand extends ParentCommand {
 
-    /** {@code argosy audit list}: lists audit events, newest first. */
     @Command(
             name = "list",
             description = {
@@ -225,9 +224,7 @@ public final class AuditCommand extends ParentCommand {
             };
         }
 
-        /**
-         * Returns the event's outcome. It is unknown if, for example, the replica stopped while applying the change.
-         */
+        /** The outcome is unknown if, for example, the replica stopped while applying the change. */
         private static String outcome(NotedChange change) {
             AdminCode code = change.getOutcome().getCode();
             return switch (change.getNote().getKind()) {

@@ -30,7 +30,6 @@ public final class ClientCommand extends ParentCommand {
                 .toList();
     }
 
-    /** {@code argosy client list}: lists connected and recently disconnected clients. */
     @Command(
             name = "list",
             description = {

@@ -67,11 +67,7 @@ public final class ClusterSettingsEditor {
         private final Set<ByteString> encryptedSecrets;
         public final ClusterSettings.Builder settings;
 
-        /**
-         * Creates a mutable copy of the settings for one attempt to change them.
-         *
-         * @param encryptedSecrets collects the encrypted user secrets of all attempts, so that a retry can recognize them
-         */
+        /** @param encryptedSecrets collects the user secrets of all attempts, so that a retry recognizes them */
         private SettingsDraft(ClusterSettings settings, UserSecretSealer sealer, Set<ByteString> encryptedSecrets) {
             this.settings = settings.toBuilder();
             this.sealer = sealer;
@@ -140,17 +136,14 @@ public final class ClusterSettingsEditor {
         }
     }
 
-    /**
-     * One broker group's copy of the cluster-wide settings.
-     *
-     * @param table the settings and their version, or empty if the broker group has no settings yet
-     */
-    private record BrokerGroupCopy(
-            Group group,
-            Optional<SettingsTable> table,
-            boolean enforcesTenantLimits,
-            boolean enforcesReserves,
-            boolean enforcesQueueQuotas) {}
+    /** One broker group's copy of the cluster-wide settings. */
+    private record BrokerGroupCopy(Group group, DescribeSettingsResponse response) {
+
+        /** Returns the settings and their version, or empty if the broker group has no settings yet. */
+        Optional<SettingsTable> table() {
+            return response.hasTable() ? Optional.of(response.getTable()) : Optional.empty();
+        }
+    }
 
     private final AdminClient admin;
     private final Consumer<String> notePrinter;
@@ -200,12 +193,7 @@ public final class ClusterSettingsEditor {
             Group group = groups.get(i);
             try {
                 DescribeSettingsResponse response = responses.get(i).get();
-                copies.add(new BrokerGroupCopy(
-                        group,
-                        response.hasTable() ? Optional.of(response.getTable()) : Optional.empty(),
-                        response.getEnforcesTenantLimits(),
-                        response.getEnforcesReserves(),
-                        response.getEnforcesQueueQuotas()));
+                copies.add(new BrokerGroupCopy(group, response));
                 if (!response.getReady()) {
                     groupFailures.add(CommandFailure.rejected("broker group " + group.name()
                             + " cannot store users and permissions yet: upgrade all its replicas to this version, then run 'argosy"
@@ -234,8 +222,9 @@ public final class ClusterSettingsEditor {
     private static Optional<SettingsTable> newestSettings(List<BrokerGroupCopy> copies) {
         Map<ByteString, String> clusters = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
         for (BrokerGroupCopy part : copies) {
-            part.table.ifPresent(table -> clusters.merge(
-                    table.getStamp().getClusterId(), part.group.name(), (one, other) -> one + ", " + other));
+            part.table()
+                    .ifPresent(table -> clusters.merge(
+                            table.getStamp().getClusterId(), part.group.name(), (one, other) -> one + ", " + other));
         }
         if (clusters.size() > 1) {
             throw CommandFailure.rejected("these broker groups have conflicting users and permissions: ("
@@ -244,7 +233,7 @@ public final class ClusterSettingsEditor {
                     + " group GROUP and discard the others, run 'argosy cluster home GROUP --replace'");
         }
         return copies.stream()
-                .flatMap(part -> part.table.stream())
+                .flatMap(part -> part.table().stream())
                 .max(Comparator.comparing(SettingsTable::getStamp, VERSION_ORDER));
     }
 
@@ -287,7 +276,7 @@ public final class ClusterSettingsEditor {
             requireLimitsEnforced(before, next, copies);
             SettingsStamp stamp = nextStamp(table.map(SettingsTable::getStamp));
             try {
-                if (compareAndSet(homeGroup(stamp.getHome()), stamp, next.toByteString(), changeTime(table))) {
+                if (compareAndSet(homeGroup(stamp.getHome()), stamp, next.toByteString(), expectedVersion(table))) {
                     awaitPropagation(stamp);
                     return next;
                 }
@@ -322,14 +311,14 @@ public final class ClusterSettingsEditor {
     private static void requireLimitsEnforced(
             ClusterSettings before, ClusterSettings next, List<BrokerGroupCopy> copies) {
         for (BrokerGroupCopy part : copies) {
-            if (!part.enforcesTenantLimits && ClusterSettingsValidator.addsTenantLimits(before, next)) {
+            if (!part.response.getEnforcesTenantLimits() && ClusterSettingsValidator.addsTenantLimits(before, next)) {
                 throw featureLevelFailure(
                         "--topics, --groups and --remoting-admin false need", Feature.TENANT_LIMITS, part);
             }
-            if (!part.enforcesQueueQuotas && ClusterSettingsValidator.addsQueueQuotas(before, next)) {
+            if (!part.response.getEnforcesQueueQuotas() && ClusterSettingsValidator.addsQueueQuotas(before, next)) {
                 throw featureLevelFailure("--queues needs", Feature.QUEUE_QUOTAS, part);
             }
-            if (!part.enforcesReserves && ClusterSettingsValidator.addsReservedSpace(before, next)) {
+            if (!part.response.getEnforcesReserves() && ClusterSettingsValidator.addsReservedSpace(before, next)) {
                 throw featureLevelFailure("the reserve of a namespace needs", Feature.RESERVES, part);
             }
         }
@@ -352,7 +341,7 @@ public final class ClusterSettingsEditor {
         return failure.isRetryable() || failure.isOutcomeUnknown();
     }
 
-    private static OptionalLong changeTime(Optional<SettingsTable> table) {
+    private static OptionalLong expectedVersion(Optional<SettingsTable> table) {
         return OptionalLong.of(
                 table.map(settingsTable -> settingsTable.getStamp().getVersion())
                         .orElse(0L));
@@ -368,7 +357,7 @@ public final class ClusterSettingsEditor {
         List<BrokerGroupCopy> copies = readCopies();
         Optional<SettingsTable> own = copies.stream()
                 .filter(part -> part.group.name().equals(next.name()))
-                .flatMap(part -> part.table.stream())
+                .flatMap(part -> part.table().stream())
                 .findFirst();
         SettingsTable table = (replace ? own : newestSettings(copies))
                 .orElseThrow(() -> groupFailures.isEmpty()
@@ -376,7 +365,7 @@ public final class ClusterSettingsEditor {
                                 "there are no users and permissions yet; create a user first with 'argosy user create'")
                         : groupFailures.get(0));
         int era = copies.stream()
-                .flatMap(part -> part.table.stream())
+                .flatMap(part -> part.table().stream())
                 .mapToInt(settingsTable -> settingsTable.getStamp().getEra())
                 .max()
                 .orElse(0);
@@ -392,7 +381,7 @@ public final class ClusterSettingsEditor {
                 .findFirst();
         SettingsTable moved = table.toBuilder().setStamp(stamp).build();
         boolean done = before.isPresent()
-                ? handOver(before.get(), next, moved, changeTime(Optional.of(table)))
+                ? handOver(before.get(), next, moved, expectedVersion(Optional.of(table)))
                 : write(next, moved, OptionalLong.empty());
         if (!done) {
             throw CommandFailure.failed(
@@ -403,8 +392,7 @@ public final class ClusterSettingsEditor {
                     .map(BrokerGroupCopy::group)
                     .filter(group -> !group.name().equals(next.name()))
                     .toList();
-            // Write to the other broker groups in parallel, so that the timeouts of those without a leader do not add
-            // up.
+            // Write in parallel, so that the timeouts of broker groups without a leader do not add up.
             admin.inParallel(others, group -> problem(group, moved))
                     .forEach(response -> response.get().ifPresent(notePrinter));
         }
@@ -412,10 +400,8 @@ public final class ClusterSettingsEditor {
     }
 
     /**
-     * Makes {@code next} the home, which is the broker group that handles all changes to the cluster-wide settings.
-     * This is done by writing settings that name the new home. They go to the current home if it has a leader, and
-     * otherwise directly to the new home. Their version has a higher epoch, so they replace the copies in all other
-     * broker groups.
+     * Writes settings that name {@code next} as the home: to the current home if it has a leader, or else to the new
+     * home. Their version has a higher epoch, so they replace the copies in all other broker groups.
      */
     private boolean handOver(Group home, Group next, SettingsTable moved, OptionalLong changed) {
         try {
@@ -430,11 +416,8 @@ public final class ClusterSettingsEditor {
 
     private Optional<String> problem(Group group, SettingsTable moved) {
         try {
-            var unused = write(
-                    group,
-                    moved,
-                    OptionalLong
-                            .empty()); // A conflict is harmless: the broker group may have copied the settings already.
+            // A conflict is harmless: the broker group may have copied the settings already.
+            var unused = write(group, moved, OptionalLong.empty());
             return Optional.empty();
         } catch (CommandFailure e) {
             if (!isRetryable(e)) {
@@ -446,9 +429,7 @@ public final class ClusterSettingsEditor {
         }
     }
 
-    /**
-     * Writes the settings to a broker group, retrying while it has no leader. Returns false if a concurrent change won.
-     */
+    /** Writes the settings, retrying while the broker group has no leader. Returns false if a concurrent change won. */
     private boolean write(Group brokerGroup, SettingsTable table, OptionalLong changed) {
         return admin.withRetries(
                         () -> compareAndSet(brokerGroup, table.getStamp(), table.getContent(), changed),
@@ -483,10 +464,7 @@ public final class ClusterSettingsEditor {
                         + " cluster home GROUP'"));
     }
 
-    /**
-     * Replaces a broker group's copy of the cluster-wide settings, provided that its version is still the expected one.
-     * Returns false if another client changed the settings first.
-     */
+    /** Replaces a broker group's settings if they still have the expected version. Returns false otherwise. */
     private boolean compareAndSet(Group brokerGroup, SettingsStamp stamp, ByteString content, OptionalLong changed) {
         ReplaceSettingsRequest.Builder request = ReplaceSettingsRequest.newBuilder()
                 .setTable(SettingsTable.newBuilder().setStamp(stamp).setContent(content));

@@ -104,7 +104,6 @@ public final class NamespaceCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy namespace create}: isolates a namespace. */
     @Command(
             name = "create",
             description = {
@@ -155,7 +154,6 @@ public final class NamespaceCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy namespace alter}: changes the limit for the reserves of a namespace's topics. */
     @Command(
             name = "alter",
             description = "Changes the limit for the reserves of an isolated namespace's topics.",
@@ -260,7 +258,6 @@ public final class NamespaceCommand extends ParentCommand {
         return JsonDocuments.object().put("name", name).put("separate", isolated);
     }
 
-    /** {@code argosy namespace list}: lists the isolated namespaces and the namespaces of connected clients. */
     @Command(
             name = "list",
             description = "Lists the isolated namespaces, and any other namespaces that connected clients use.",
@@ -291,7 +288,6 @@ public final class NamespaceCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy namespace delete}: ends the isolation of a namespace, and keeps its topics. */
     @Command(
             name = "delete",
             description = {

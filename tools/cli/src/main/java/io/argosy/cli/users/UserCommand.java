@@ -114,7 +114,6 @@ public final class UserCommand extends ParentCommand {
                         + " switch the clients to the new secret");
     }
 
-    /** {@code argosy user create}: creates a user and prints its secret. */
     @Command(
             name = "create",
             description = "Creates a user and prints its secret. Save the secret, because it cannot be shown again.",
@@ -193,7 +192,6 @@ public final class UserCommand extends ParentCommand {
                         + (secretOption.isGiven() ? "" : "secret key  " + secret + "   (shown only now)" + newline));
     }
 
-    /** {@code argosy user list}: lists the users with their permission counts, quotas and client addresses. */
     @Command(
             name = "list",
             description = {
@@ -237,12 +235,7 @@ public final class UserCommand extends ParentCommand {
             connection.output().list("User", rows, FIELDS);
         }
 
-        /**
-         * The table row of one user.
-         *
-         * @param oldSecretUsedMillis for a user who has two secrets during a rotation, the milliseconds since a client last
-         *     authenticated with the older secret
-         */
+        /** @param oldSecretUsedMillis during a rotation, the time since a client last used the older secret */
         private record Row(User user, long permissionCount, int addresses, Optional<Long> oldSecretUsedMillis) {
 
             String secretsText() {
@@ -281,7 +274,6 @@ public final class UserCommand extends ParentCommand {
             .json("quotas", QuotaOptions::json)
             .json("remotingAdmin", user -> !user.getRemotingAdminDisabled());
 
-    /** {@code argosy user alter}: changes a user's status or quotas, or revokes its certificates. */
     @Command(
             name = "alter",
             description = {
@@ -362,7 +354,6 @@ public final class UserCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy user secret}: rotates a user's secret. */
     @Command(
             name = "secret",
             description = {
@@ -410,7 +401,6 @@ public final class UserCommand extends ParentCommand {
         }
     }
 
-    /** {@code argosy user delete}: deletes a user and its permissions. */
     @Command(
             name = "delete",
             description = "Deletes a user and its permissions. Its clients are rejected immediately.",

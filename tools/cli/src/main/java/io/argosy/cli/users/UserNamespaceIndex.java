@@ -9,9 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * Maps each user to the namespaces in which it has permissions, to detect attempts to access other tenants' namespaces.
- */
+/** Maps each user to the namespaces in which it has permissions, to detect access attempts across tenants. */
 final class UserNamespaceIndex {
 
     private final List<String> isolatedNamespaces;
@@ -36,10 +34,7 @@ final class UserNamespaceIndex {
         return own.isEmpty() || own.contains(namespace(right.getResource()));
     }
 
-    /**
-     * Returns the namespace of a resource, such as {@code shop} for {@code topic:shop%orders}. Returns an empty string
-     * if the resource is not in an isolated namespace.
-     */
+    /** Returns the isolated namespace, such as {@code shop} for {@code topic:shop%orders}, or an empty string. */
     private String namespace(String resource) {
         String name = resource.substring(resource.indexOf(':') + 1);
         return isolatedNamespaces.stream()

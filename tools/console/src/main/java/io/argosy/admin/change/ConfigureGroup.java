@@ -25,10 +25,7 @@ public record ConfigureGroup(ConfigureGroupRequest request) implements ClusterCh
 
     private static final Duration KEEP_FILTERS_DEFAULT = Duration.ofDays(1);
 
-    /**
-     * How long every delivery to a consumer group must fail before the broker assumes an outage and stops counting
-     * delivery attempts.
-     */
+    /** How long all deliveries must fail before the broker assumes an outage and stops counting attempts. */
     private static final Duration BACKOFF_AFTER = Duration.ofSeconds(30);
 
     public static ConfigureGroupRequest.Builder pause(Duration time, String reason) {

@@ -122,11 +122,7 @@ public record CreateTopic(
         return takers.subList(0, count);
     }
 
-    /**
-     * Creates the topic in one broker group.
-     *
-     * @param share the number of queues in this broker group; 0 for its default
-     */
+    /** @param share the number of queues in this broker group; 0 for its default */
     private CreateTopicResponse create(AdminClient admin, Group brokerGroup, int share) {
         CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder()
                 .setName(name)
@@ -145,10 +141,7 @@ public record CreateTopic(
         return ifNotExists && response.getStatus().getCode() == AdminCode.ADMIN_CODE_ALREADY_EXISTS;
     }
 
-    /**
-     * Fails if the topic was created without the requested {@code --when-full} policy, which older brokers silently
-     * ignore.
-     */
+    /** Fails if the topic lacks the requested {@code --when-full} policy, which older brokers silently ignore. */
     private void checkWhenFullPolicy(TopicInfo topic) {
         if (whenFull == WhenFull.WHEN_FULL_REFUSE && topic.getWhenFull() != whenFull) {
             throw CommandFailure.rejected("topic " + topic.getName()

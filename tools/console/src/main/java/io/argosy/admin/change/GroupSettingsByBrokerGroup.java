@@ -14,9 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * The settings of one consumer group as stored by each broker group. Broker groups that did not respond are left out.
- */
+/** The settings of one consumer group in each broker group that responded. */
 public final class GroupSettingsByBrokerGroup {
     /** The settings by broker group. A value is empty if the consumer group does not exist there. */
     private final Map<Group, Optional<ConfigureGroupRequest>> settings = new LinkedHashMap<>();
@@ -41,10 +39,7 @@ public final class GroupSettingsByBrokerGroup {
         return List.copyOf(settings.keySet());
     }
 
-    /**
-     * Returns the broker groups that have the consumer group if the argument is true, and those that lack it if the
-     * argument is false.
-     */
+    /** Returns the broker groups that have the consumer group, or with {@code false} those that lack it. */
     public List<Group> groupsByPresence(boolean present) {
         return settings.keySet().stream()
                 .filter(brokerGroup -> settingsIn(brokerGroup).isPresent() == present)

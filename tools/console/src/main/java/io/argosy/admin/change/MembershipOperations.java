@@ -26,9 +26,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/**
- * Sends membership changes and leadership transfers to the leader of a broker group, and retries transient rejections.
- */
+/** Sends membership changes and leadership transfers to a broker group's leader, and retries transient rejections. */
 public final class MembershipOperations {
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(200);
@@ -63,10 +61,7 @@ public final class MembershipOperations {
 
     private MembershipOperations() {}
 
-    /**
-     * Returns the default retry policy, which retries during elections and concurrent changes until the command's
-     * timeout.
-     */
+    /** Retries during elections and concurrent changes until the command's timeout. */
     private static RetryPolicy defaultRetry(AdminClient admin) {
         return new RetryPolicy(TRANSIENT_REASONS, admin.timeout(), System::nanoTime, reported -> {});
     }

@@ -21,11 +21,7 @@ import java.util.Optional;
 /** Resets the offsets of a consumer group in one topic. */
 public record ResetGroupOffsets(SeekGroupRequest request) implements ClusterChange {
 
-    /**
-     * The table row of one queue.
-     *
-     * @param multiGroup whether the topic spans several broker groups
-     */
+    /** @param multiGroup whether the topic spans several broker groups */
     private record QueueRow(SoughtQueue queue, String brokerGroup, boolean multiGroup) {}
 
     private static final OutputFields<QueueRow> FIELDS = new OutputFields<QueueRow>()

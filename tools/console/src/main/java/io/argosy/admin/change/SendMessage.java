@@ -56,12 +56,7 @@ public record SendMessage(Message message, Compression compression) implements C
         }
     }
 
-    /**
-     * Formats a send receipt for the user.
-     *
-     * @param multiGroup whether the topic spans several broker groups; if so, the text also names the queue's broker
-     *     group
-     */
+    /** @param multiGroup whether the topic spans several broker groups, so that the text must name one */
     private static String describe(SendReceipt receipt, boolean multiGroup) {
         if (receipt.recallHandle().isPresent()) {
             return "stored " + receipt.messageId() + " as a delayed message; to cancel it, run 'argosy timer recall "

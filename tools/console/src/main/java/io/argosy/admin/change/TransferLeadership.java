@@ -28,11 +28,7 @@ public record TransferLeadership(int targetId) implements ClusterChange {
                 describeTransfer(targetId, status));
     }
 
-    /**
-     * Describes the result of a leadership transfer.
-     *
-     * @param to the requested leader, or 0 if the command named no replica
-     */
+    /** @param to the requested leader, or 0 if the command named no replica */
     public static String describeTransfer(int to, DescribeReplicaResponse status) {
         int taken = to == 0 || status.getLeaderId() == 0 ? status.getLeaderId() : to;
         int priority = ObservedReplica.member(status, taken)

@@ -47,10 +47,7 @@ public final class Durations {
         return format(duration.toMillis());
     }
 
-    /**
-     * Formats a duration without rounding, in the largest unit that divides it evenly, such as "90s" or
-     * "3d".
-     */
+    /** Formats a duration exactly, in the largest unit that divides it, such as "90s" or "3d". */
     public static String format(long millis) {
         if (millis % 1000 != 0) {
             return millis + "ms";

@@ -52,10 +52,7 @@ public final class OutputFields<T> {
         return json(name, item -> Optional.of(value.apply(item)).filter(text -> !text.isEmpty()));
     }
 
-    /**
-     * Reuses the JSON fields of another definition. Their values are taken from the nested object that {@code part}
-     * extracts from each item.
-     */
+    /** Adds the JSON fields of another definition, with the values of the object that {@code part} extracts. */
     public <P> OutputFields<T> json(Function<T, P> part, OutputFields<P> others) {
         others.fields.forEach(field -> json(field.name, part.andThen(field.value)));
         return this;
@@ -77,10 +74,7 @@ public final class OutputFields<T> {
                 .addAll(items.stream().map(this::json).toList());
     }
 
-    /**
-     * Returns the table cells of each item. Control characters are escaped, because some values come from untrusted
-     * clients.
-     */
+    /** Escapes control characters, because some values come from untrusted clients. */
     public List<List<String>> cells(List<T> items) {
         List<Column<T>> shown = orderedColumns();
         return items.stream()

@@ -57,10 +57,7 @@ public final class TextFormatting {
         return perSecond > 0 && perSecond < 10 ? format("%.1f", perSecond) : number(Math.round(perSecond));
     }
 
-    /**
-     * Formats names as the final arguments of a shell command. Quotes special characters, and inserts {@code --} if a
-     * name starts with a dash.
-     */
+    /** Quotes names as the last arguments of a shell command, after {@code --} if a name starts with a dash. */
     public static String trailingArgs(String... names) {
         StringBuilder words = new StringBuilder();
         boolean dash = false;

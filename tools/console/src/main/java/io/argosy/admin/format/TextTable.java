@@ -26,11 +26,7 @@ public final class TextTable {
 
     private static final Pattern NUMBER = Pattern.compile("-|\\d[\\d.,]*");
 
-    /**
-     * The layout of one column.
-     *
-     * @param index the position of the column's cell in each row
-     */
+    /** @param index the position of the column's cell in each row */
     private record Column(Heading heading, int index, boolean number, int width) {
 
         int widthMin() {
@@ -46,10 +42,7 @@ public final class TextTable {
 
     private final int columnsMax;
     private final List<Column> columns = new ArrayList<>();
-    /**
-     * The column whose long value, such as an ID, is printed on a separate line below each row because the table is too
-     * wide. Empty if no column is treated this way.
-     */
+    /** The column, such as a long ID, that is printed below each row because the table is too wide. */
     private Optional<Column> overflowColumn = Optional.empty();
 
     private TextTable(List<Heading> headings, List<List<String>> rows, int columnsMax) {

@@ -111,11 +111,7 @@ public record AggregatedGroupStats(
         }
     }
 
-    /**
-     * Aggregates the samples of one consumer group.
-     *
-     * @param rows one sample for each broker group that has the consumer group
-     */
+    /** @param rows one sample for each broker group that has the consumer group */
     public static AggregatedGroupStats of(List<GroupStatsSample> rows) {
         return of(rows, true);
     }
@@ -132,11 +128,7 @@ public record AggregatedGroupStats(
         return of(reading.stream().map(row -> row.forTopic(topic)).toList(), separate);
     }
 
-    /**
-     * Aggregates a consumer group's statistics over all broker groups.
-     *
-     * @param exact false if the samples include messages of unwanted topics, which marks the result as not known
-     */
+    /** @param exact false if the samples include messages of unwanted topics, which marks the result as not known */
     private static AggregatedGroupStats of(List<GroupStatsSample> rows, boolean exact) {
         // Use the largest client count of any broker group instead of the sum, because one client may read from
         // several.
@@ -228,10 +220,7 @@ public record AggregatedGroupStats(
         return counters;
     }
 
-    /**
-     * Groups the samples by consumer group name. Leaves out the internal consumer groups that track dead-letter
-     * redrives.
-     */
+    /** Groups the samples by name, without the internal consumer groups of redrives. */
     public static Map<String, List<GroupStatsSample>> byConsumerGroup(List<GroupStatsSample> rows) {
         Map<String, List<GroupStatsSample>> groups = groupBy(rows, GroupStatsSample::name);
         groups.keySet().removeIf(name -> name.startsWith(ResourceNames.REDRIVE_PREFIX));

@@ -20,10 +20,7 @@ public enum AlertThreshold {
     HELD_MEMORY_SHARE(0.9, "ArgosyHeldMemoryFull"),
     /** The fraction of free disk space below which a disk is reported as nearly full. */
     DISK_FREE_SHARE(0.15, "ArgosyDiskNearlyFull"),
-    /**
-     * More leader changes than this within ten minutes are reported as a problem. A rolling restart of three replicas
-     * does not exceed it.
-     */
+    /** The leader changes tolerated in ten minutes. A rolling restart of three replicas does not exceed it. */
     LEADER_CHANGES(3, "ArgosyLeaderChangesOften"),
     REPLICA_LAG_SECONDS(10, "ArgosyReplicaLags"),
     /** The clock skew, in seconds, beyond which replicas treat a clock as wrong. */

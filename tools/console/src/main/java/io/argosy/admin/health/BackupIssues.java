@@ -17,11 +17,7 @@ final class BackupIssues {
 
     private BackupIssues() {}
 
-    /**
-     * Returns the health issues of one broker group's continuous backup.
-     *
-     * @param responses the statuses of the replicas of the broker group
-     */
+    /** @param responses the statuses of the replicas of the broker group */
     static List<HealthIssue> of(String group, List<DescribeReplicaResponse> responses) {
         // Use the backup status that the leader reports, because it is the most complete. Without a leader, use a
         // follower's status, which still shows gaps in the backup and a planned switch to a standby cluster.

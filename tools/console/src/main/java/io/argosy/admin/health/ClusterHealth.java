@@ -77,11 +77,7 @@ public record ClusterHealth(List<HealthIssue> issues) {
                 : List.of();
     }
 
-    /**
-     * Adds a health issue of the given kind for each description.
-     *
-     * @param lines the descriptions, each of which names the affected servers
-     */
+    /** Adds an issue without a subject for each line. The lines name the affected servers themselves. */
     private static void add(List<HealthIssue> issues, HealthIssueKind kind, List<String> lines) {
         lines.forEach(line -> issues.add(new HealthIssue(kind, "", line)));
     }

@@ -16,10 +16,7 @@ public final class ConsumerConflictIssues {
 
     private ConsumerConflictIssues() {}
 
-    /**
-     * Returns the health issue for a conflict between two consumers. Returns empty if the conflict is of an unknown
-     * kind, which a newer broker may report.
-     */
+    /** Returns empty for an unknown kind of conflict, which a newer broker may report. */
     public static Optional<HealthIssue> of(String group, MemberConflict conflict) {
         String topic = conflict.getTopic();
         String client = conflict.getClientId();

@@ -2,10 +2,7 @@ package io.argosy.admin.health;
 
 import io.argosy.admin.health.AggregatedGroupStats.Backlog;
 
-/**
- * The health of a consumer group, derived from its latest measurements by {@link #of}. It does not depend on the
- * previous state.
- */
+/** The health of a consumer group. {@link #of} derives it from the latest measurements, not from earlier states. */
 public enum ConsumerGroupHealth {
     /** No statistics are available, because no leader responds or the leader runs an older version. */
     UNKNOWN,
@@ -30,20 +27,14 @@ public enum ConsumerGroupHealth {
     CONFLICT,
     /** The consumer group keeps up, except for failed messages that are being retried. */
     FAILING,
-    /**
-     * The consumer group keeps up, except for messages that only the filter of an offline consumer matches. Those
-     * messages wait for that consumer.
-     */
+    /** The consumer group keeps up, except for messages that only the filter of an offline consumer matches. */
     ABSENT_FILTER,
     /** The consumer group keeps up, except in a topic to which its consumers no longer subscribe. */
     LEFT_TOPIC;
 
     private static final double LAGGING_SECONDS = 10;
 
-    /**
-     * Unacknowledged messages that consumers are still processing count as lag only once the oldest is this many
-     * seconds old.
-     */
+    /** Messages that are still being processed count as lag only once the oldest has this age. */
     private static final double PROCESSING_SECONDS = 300;
 
     /**
@@ -55,10 +46,7 @@ public enum ConsumerGroupHealth {
     /** The time without an acknowledgement after which a consumer group counts as stalled. */
     private static final double STALL_SECONDS = 55;
 
-    /**
-     * The consumption rate and the arrival rate count as equal if they differ by less than this fraction of the arrival
-     * rate.
-     */
+    /** The consumption and arrival rates are equal if they differ by less than this fraction of the arrival rate. */
     private static final double RATE_TOLERANCE = 0.02;
 
     private static final double RATE_TOLERANCE_MIN = 0.1;

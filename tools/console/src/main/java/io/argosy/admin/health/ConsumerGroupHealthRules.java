@@ -125,11 +125,7 @@ public final class ConsumerGroupHealthRules {
         return measurements.description().map(list).orElse(List.of()).stream();
     }
 
-    /**
-     * Extracts a list about messages that are being retried from the consumer group's description; {@code list} selects
-     * which list. Leaves out the topics in which every delivery fails, because such a topic gets one health issue of
-     * its own.
-     */
+    /** Returns details of retried messages, except for topics in backoff, which get their own issue. */
     private <T> Stream<T> retryDetails(Function<DescribeGroupResponse, List<T>> list, Function<T, String> topic) {
         return fromDescription(list).filter(each -> !stats.backoffByTopic().containsKey(topic.apply(each)));
     }
@@ -364,10 +360,7 @@ public final class ConsumerGroupHealthRules {
                         .put("more", more));
     }
 
-    /**
-     * Builds the issue for messages that are being retried. Used when only their number is known, not which messages
-     * they are.
-     */
+    /** Builds the issue for messages that are being retried, if only their number is known. */
     private HealthIssue failingIssue(String topic, long messages) {
         return issue(
                 HealthIssueKind.FAILING,

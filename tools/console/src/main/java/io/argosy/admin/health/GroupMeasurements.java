@@ -31,11 +31,7 @@ public record GroupMeasurements(
     /** The furthest into the future that lag is predicted, because current rates say little about later times. */
     private static final double FORECAST_SECONDS = 24 * 3600;
 
-    /**
-     * A consumer that has disconnected.
-     *
-     * @param timedOut whether it timed out instead of closing normally
-     */
+    /** @param timedOut whether the consumer timed out instead of closing normally */
     public record DisconnectedConsumer(String clientId, Instant disconnectedAt, boolean timedOut) {}
 
     public GroupMeasurements {
@@ -48,10 +44,7 @@ public record GroupMeasurements(
                 name, stats, OptionalDouble.empty(), OptionalDouble.empty(), 0, List.of(), Optional.empty());
     }
 
-    /**
-     * A consumer group's consumption rate ({@code consumeRate}) and the arrival rate in one topic, in messages per second,
-     * measured over {@code seconds}.
-     */
+    /** A consumer group's rates in one topic, in messages per second, measured over {@code seconds}. */
     public record TopicRates(String topic, OptionalDouble consumeRate, OptionalDouble arrivalRate, double seconds) {}
 
     /**
@@ -74,10 +67,7 @@ public record GroupMeasurements(
         return of(name, now).withRates(topicRates);
     }
 
-    /**
-     * Returns a copy whose consumption and arrival rates are the sums of the given per-topic rates. Topics to which the
-     * consumer group no longer subscribes are left out.
-     */
+    /** Returns a copy with the sums of the given rates, counting only topics that are still subscribed. */
     public GroupMeasurements withRates(List<TopicRates> topicRates) {
         List<TopicRates> read = topicRates.stream()
                 .filter(speed -> !stats.abandonedTopics().containsKey(speed.topic))
@@ -88,11 +78,7 @@ public record GroupMeasurements(
                 read.stream().mapToDouble(TopicRates::seconds).min().orElse(0));
     }
 
-    /**
-     * Returns a copy with the given rates.
-     *
-     * @param seconds the time between the two samples
-     */
+    /** @param seconds the time between the two samples */
     public GroupMeasurements withRates(OptionalDouble taken, OptionalDouble arrived, double seconds) {
         return new GroupMeasurements(name, stats, taken, arrived, seconds, disconnected, description);
     }
@@ -123,10 +109,7 @@ public record GroupMeasurements(
         return stats.unread().lag();
     }
 
-    /**
-     * Returns the seconds until the consumer group catches up at the current rates, or empty if its lag is not
-     * shrinking.
-     */
+    /** Returns the time to catch up at the current rates, or empty if the lag is not shrinking. */
     public OptionalDouble etaSeconds() {
         return state() == ConsumerGroupHealth.SHRINKS
                 ? OptionalDouble.of(stats.subscribed().lag() / (consumeRate.orElseThrow() - arrivalRate.orElseThrow()))
@@ -152,10 +135,7 @@ public record GroupMeasurements(
         return seconds <= FORECAST_SECONDS ? OptionalDouble.of(seconds) : OptionalDouble.empty();
     }
 
-    /**
-     * Returns how fast the age of the oldest unread message grows, in seconds per second; 0 if it does not grow or is
-     * unknown.
-     */
+    /** Returns the seconds per second by which the oldest unread age grows; 0 if it does not grow or is unknown. */
     private double ageGrowthRate(ConsumerGroupHealth state) {
         if (consumeRate.isEmpty() || arrivalRate.isEmpty() || state == ConsumerGroupHealth.KEEPS) {
             return 0;

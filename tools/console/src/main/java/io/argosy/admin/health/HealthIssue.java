@@ -20,10 +20,7 @@ import java.util.Map;
 public record HealthIssue(
         HealthIssueKind kind, String subject, String description, String suggestedFix, ObjectNode details) {
 
-    /**
-     * The most issues of one kind that are shown for consumer groups, so that many issues of one kind cannot crowd out
-     * the other kinds.
-     */
+    /** The limit of shown consumer group issues per kind, so that one kind cannot crowd out the others. */
     private static final int SHOWN_MAX = 5;
 
     public HealthIssue(HealthIssueKind kind, String subject, String description) {
@@ -41,10 +38,7 @@ public record HealthIssue(
         return issues.stream().sorted(Comparator.comparing(HealthIssue::kind)).toList();
     }
 
-    /**
-     * Shortens a list of issues for display. Of the issues about consumer groups, keeps only the first few of each
-     * kind. All other issues are kept.
-     */
+    /** Keeps only the first few consumer group issues of each kind, and all other issues. */
     public static List<HealthIssue> limitForDisplay(List<HealthIssue> issues) {
         Map<HealthIssueKind, Integer> counts = new EnumMap<>(HealthIssueKind.class);
         List<HealthIssue> shown = new ArrayList<>();

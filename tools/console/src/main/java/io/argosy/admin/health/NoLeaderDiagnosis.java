@@ -14,10 +14,7 @@ public final class NoLeaderDiagnosis {
 
     private NoLeaderDiagnosis() {}
 
-    /**
-     * Returns whether the replica is new or has lost its data. Such a replica neither votes nor registers with name
-     * servers.
-     */
+    /** Returns whether the replica is new or wiped. Such a replica neither votes nor registers with name servers. */
     public static boolean isEmpty(DescribeReplicaResponse status) {
         return status.getRole().equals("STRANGER") || status.getRole().equals("UNBORN");
     }

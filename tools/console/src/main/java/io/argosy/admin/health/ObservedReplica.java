@@ -36,10 +36,7 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
                 .toList();
     }
 
-    /**
-     * Returns the ID of the broker group's leader. Trusts the replicas' own reports over the name servers, which learn
-     * of a lost leader late.
-     */
+    /** Trusts the replicas' own reports over the name servers, which learn of a lost leader late. */
     public static Optional<Integer> leaderId(Group group, List<ObservedReplica> all) {
         List<DescribeReplicaResponse> responses = responses(group, all).stream()
                 .filter(status -> !NoLeaderDiagnosis.isEmpty(status))
@@ -63,9 +60,7 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
         return progress(leader, replica.replicaId()).filter(peer -> learner);
     }
 
-    /**
-     * Returns the milliseconds since the replica last responded to its leader, if the leader considers it unresponsive.
-     */
+    /** Returns the time since the replica last responded to its leader, if the leader considers it unresponsive. */
     public Optional<Long> unresponsiveMillis(List<ObservedReplica> all) {
         return leaderOf(group, all)
                 .flatMap(leader -> progress(leader, replica.replicaId()))
@@ -83,11 +78,7 @@ public record ObservedReplica(Group group, Replica replica, Optional<DescribeRep
                 && (leaderOf(group, all).isPresent() ? unresponsiveMillis(all).isPresent() : !replica.connected());
     }
 
-    /**
-     * Builds a health issue about this replica.
-     *
-     * @param rest the description that follows the replica's name
-     */
+    /** @param rest the description that follows the replica's name */
     HealthIssue issue(HealthIssueKind kind, String rest) {
         return new HealthIssue(kind, name(), "replica " + name() + rest);
     }

@@ -7,9 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.DoubleStream;
 
-/**
- * Detects that a running replica is slow or close to a resource limit, using the same metrics as the Prometheus alerts.
- */
+/** Detects that a running replica is slow or near a resource limit, from the metrics of the Prometheus alerts. */
 record ReplicaOverloadCheck(ObservedReplica observed, DescribeReplicaResponse status) {
 
     private static final String WORKING_MEMORY_GAUGE = "argosy_working_memory_bytes";

@@ -16,9 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/**
- * Detects health issues about unread messages: they are at risk, retention has deleted them, or they block new messages.
- */
+/** Detects unread messages that are at risk, were deleted by retention, or block new messages. */
 public final class UnreadRetentionIssues {
 
     /** The most topics that are named in issues of one kind, per broker group. The metrics cover the others. */
@@ -26,11 +24,7 @@ public final class UnreadRetentionIssues {
 
     private UnreadRetentionIssues() {}
 
-    /**
-     * Returns the issues that the replicas report.
-     *
-     * @param responses the statuses of the replicas of one broker group
-     */
+    /** @param responses the statuses of the replicas of one broker group */
     public static List<HealthIssue> of(List<DescribeReplicaResponse> responses) {
         List<HealthIssue> issues = new ArrayList<>();
         for (DescribeReplicaResponse status : responses) {

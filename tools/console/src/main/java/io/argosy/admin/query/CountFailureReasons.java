@@ -26,11 +26,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
 
     public static final long COUNT_DEFAULT = 10_000;
 
-    /**
-     * The dead-letter counts by cause.
-     *
-     * @param causes the counts, most frequent cause first
-     */
+    /** @param causes the counts, most frequent cause first */
     public record Result(String group, long storedCount, long readCount, List<CauseCount> causes)
             implements QueryResult {
         @Override
@@ -92,10 +88,7 @@ public record CountFailureReasons(String group, long count) implements ClusterQu
             .jsonIfSet("failure", CauseCount::failure)
             .jsonIfSet("failureKind", deadLetters -> deadLetters.cause.failureKind);
 
-    /**
-     * A start position that selects the newest {@code countMax} messages of each queue. As a side effect, it sums the
-     * number of messages stored in the queues.
-     */
+    /** Starts at the newest {@code countMax} messages of each queue, and sums the queues' stored messages. */
     private static final class NewestMessagesStart implements TopicBrowser.StartPosition {
         private final long countMax;
         private long totalCount;

@@ -20,10 +20,7 @@ import java.util.TreeMap;
 /** A deleted topic or consumer group that can still be restored, in one broker group. */
 public record DeletedResource(DeletedInfo info, Group brokerGroup) {
 
-    /**
-     * If the same name was deleted in several broker groups within this time, the deletions are assumed to come from
-     * one command.
-     */
+    /** Deletions of one name in several broker groups within this time are assumed to come from one command. */
     private static final long SAME_DELETION_MILLIS = Duration.ofMinutes(1).toMillis();
 
     private static final long RESTORABLE_MILLIS = Duration.ofDays(1).toMillis();

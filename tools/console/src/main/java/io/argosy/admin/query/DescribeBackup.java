@@ -51,9 +51,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
                             + " DURATION' before then");
         }
 
-        /**
-         * Returns one line of text for each problem of the backup, and for each period that is missing from the backup.
-         */
+        /** Returns one line for each problem and each gap of the backup. */
         public List<String> details() {
             List<String> lines = new ArrayList<>();
             if (!backup.getProblem().isEmpty()) {
@@ -118,9 +116,7 @@ public record DescribeBackup() implements ClusterQuery.Admin<ListResult<Describe
                 : Optional.of(Instant.ofEpochMilli(millis).toString());
     }
 
-    /**
-     * Formats the earliest restorable time, rounded up to a whole second so that the displayed time is restorable too.
-     */
+    /** Rounds up to a whole second, so that the displayed time is restorable too. */
     private static Optional<String> earliestRestoreTime(long millis) {
         return millis == 0
                 ? Optional.empty()

@@ -145,11 +145,7 @@ public record DescribeCluster(boolean checkConsumerGroups) implements ClusterQue
         return observed;
     }
 
-    /**
-     * The table row of one replica.
-     *
-     * @param allReplicas all replicas of the cluster, including this one
-     */
+    /** @param allReplicas all replicas of the cluster, including this one */
     public record ReplicaRow(ObservedReplica observed, List<ObservedReplica> allReplicas) {
 
         <V> Optional<V> statusValue(Function<DescribeReplicaResponse, V> value) {

@@ -31,11 +31,7 @@ import java.util.function.Function;
 /** Describes the offsets, failures, filters and settings of a consumer group in all broker groups. */
 public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeGroup.Result> {
 
-    /**
-     * The consumer group's offsets in one queue.
-     *
-     * @param multiGroup whether several broker groups have the consumer group
-     */
+    /** @param multiGroup whether several broker groups have the consumer group */
     public record QueueOffsets(GroupQueueInfo queue, String brokerGroup, boolean multiGroup) {}
 
     public static final OutputFields<QueueOffsets> OFFSET_FIELDS = new OutputFields<QueueOffsets>()
@@ -130,11 +126,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
                         brokerGroup -> admin.forGroup(brokerGroup).describeGroup(name)));
     }
 
-    /**
-     * The description of a consumer group.
-     *
-     * @param results the response of each broker group that has the consumer group
-     */
+    /** @param results the response of each broker group that has the consumer group */
     public record Result(String name, List<GroupResult<DescribeGroupResponse>> results) implements QueryResult {
 
         public List<QueueOffsets> queues() {
@@ -180,10 +172,7 @@ public record DescribeGroup(String name) implements ClusterQuery.Admin<DescribeG
             return new TreeSet<>(collectItems(DescribeGroupResponse::getClientIdsList));
         }
 
-        /**
-         * Merges the broker groups' responses into one. Includes only the fields that the consumer group health checks
-         * need.
-         */
+        /** Merges the fields that the health checks need from all broker groups' responses. */
         public DescribeGroupResponse mergedResponse() {
             return DescribeGroupResponse.newBuilder()
                     .addAllFailing(collectItems(DescribeGroupResponse::getFailingList))

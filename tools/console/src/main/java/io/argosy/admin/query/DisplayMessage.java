@@ -209,10 +209,7 @@ public record DisplayMessage(
         return ResourceNames.isDlqTopic(topic);
     }
 
-    /**
-     * Returns a key that identifies the original message. Copies made by dead-lettering or redriving the message have
-     * the same key.
-     */
+    /** Returns a key that a message shares with its dead-letter and redriven copies. */
     List<String> originalKey() {
         return List.of(brokerGroup, id, isDeadLetter() ? property(DeadLetterProperties.ORIGIN_TOPIC) : topic);
     }

@@ -22,10 +22,7 @@ public final class GroupSettingsFormat {
             .json("pausedUntil", settings -> settingsIfPaused(settings).map(GroupSettingsFormat::pausedUntil))
             .json("pauseReason", settings -> settingsIfPaused(settings).map(GroupSettingsInfo::getPauseReason));
 
-    /**
-     * Returns the given settings if they say that the consumer group is paused right now. Returns empty if there is no
-     * pause or its end time has passed.
-     */
+    /** Returns the given settings if they have a pause that has not ended yet. */
     public static Optional<GroupSettingsInfo> settingsIfPaused(GroupSettingsInfo settings) {
         return Optional.of(settings).filter(any -> settings.getPausedUntilMillis() > System.currentTimeMillis());
     }

@@ -12,11 +12,7 @@ import java.util.Optional;
 /** Lists the broker groups, and the data that remains in each broker group that is being drained. */
 public record ListBrokerGroups() implements ClusterQuery.Admin<ListResult<ListBrokerGroups.Row>> {
 
-    /**
-     * The table row of one broker group.
-     *
-     * @param drainStatus the remaining data; empty if the group is not being drained or could not be queried
-     */
+    /** @param drainStatus the remaining data; empty if the group is not being drained or could not be queried */
     public record Row(Group group, Optional<BrokerGroupDrainStatus> drainStatus) {}
 
     private static final OutputFields<Row> FIELDS = new OutputFields<Row>()

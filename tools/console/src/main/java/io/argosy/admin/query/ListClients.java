@@ -41,10 +41,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
             return now.minusMillis(millisAgo).truncatedTo(ChronoUnit.SECONDS);
         }
 
-        /**
-         * Extracts a value from the client's information if the client has disconnected. Returns empty for a connected
-         * client.
-         */
+        /** Extracts a value from a disconnected client. Returns empty for a connected client. */
         public <V> Optional<V> ifDisconnected(Function<ClientInfo, V> value) {
             return isConnected() ? Optional.empty() : Optional.of(value.apply(client));
         }
@@ -121,10 +118,7 @@ public record ListClients(String group) implements ClusterQuery.Admin<ListResult
         return client.getClientType() != 0 || !client.getGroup().isEmpty();
     }
 
-    /**
-     * Returns the client's programming language for display. Argosy's own push consumer reports "ARGOSY" so that
-     * brokers can recognize it, and that value is shown as "JAVA".
-     */
+    /** Shows "JAVA" for Argosy's push consumer, which reports "ARGOSY" so that brokers can recognize it. */
     private static String language(ClientInfo client) {
         return client.getLanguage().equals("ARGOSY") ? "JAVA" : client.getLanguage();
     }

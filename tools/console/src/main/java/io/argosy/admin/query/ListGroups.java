@@ -138,10 +138,7 @@ public record ListGroups() implements ClusterQuery.Admin<ListResult<GroupStatsSa
         return row.group().figures().map(figure);
     }
 
-    /**
-     * Returns {@code figure} if the broker reports detailed per-topic statistics. Returns empty for an older broker,
-     * whose value would be a misleading 0.
-     */
+    /** Returns empty for an older broker without detailed topic statistics, whose value would be a misleading 0. */
     private static Optional<Long> detailedStatistic(TopicLag topic, long figure) {
         return topic.figures().hasDone() ? Optional.of(figure) : Optional.empty();
     }

@@ -17,9 +17,7 @@ import java.util.Map;
 import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 
-/**
- * Searches all broker groups for messages, page by page, until the limit, the end of the log or the timeout is reached.
- */
+/** Searches all broker groups for messages, page by page, until the limit, the end of the log or the timeout. */
 public final class MessageFinder {
 
     /**
@@ -67,11 +65,7 @@ public final class MessageFinder {
         return id.equals(upper) || !ID_PATTERN.matcher(id).matches() ? List.of(id) : List.of(id, upper);
     }
 
-    /**
-     * Returns the error for a message that was not found.
-     *
-     * @param complete whether the whole log was searched
-     */
+    /** @param complete whether the whole log was searched */
     public static CommandFailure notFound(String id, boolean complete) {
         String reason;
         if (!ID_PATTERN.matcher(id).matches()) {

@@ -67,10 +67,7 @@ public final class MessageTraceFormat {
         return millis == 0 ? "" : time(millis);
     }
 
-    /**
-     * Returns whether a transaction that was opened at the given time has been open too long (parked), according to
-     * this machine's clock.
-     */
+    /** Returns whether a transaction that was opened at the given time is parked, by this machine's clock. */
     public static boolean isParked(Instant stored) {
         return Duration.between(stored, Instant.now()).toMillis() > PARKED_AFTER.toMillis();
     }

@@ -36,10 +36,7 @@ import java.util.stream.Stream;
  */
 final class StoredDataHealthCheck {
 
-    /**
-     * The most long-open ("parked") transactions that are fetched from one broker group. The number is limited because
-     * each costs a disk read.
-     */
+    /** The limit of parked transactions to fetch from one broker group, because each costs a disk read. */
     private static final int PARKED_MAX = 100;
 
     private final AdminClient admin;
@@ -95,9 +92,7 @@ final class StoredDataHealthCheck {
         return new Group(group.name(), group.uuid(), group.term(), Optional.empty(), replicas);
     }
 
-    /**
-     * Checks for transactions that have been open too long (parked). Any replica can list them, even without a leader.
-     */
+    /** Checks for parked transactions. Any replica can list them, even without a leader. */
     private void checkTransactions(List<Group> asked) {
         ListTransactionsRequest request = ListTransactionsRequest.newBuilder()
                 .setParked(true)
@@ -174,10 +169,7 @@ final class StoredDataHealthCheck {
         issues.addAll(ConsumerGroupHealthRules.of(measurements, deadLetters));
     }
 
-    /**
-     * Queries the broker groups in parallel and concatenates their results. If a query fails, records a health issue
-     * instead of throwing.
-     */
+    /** Queries in parallel and concatenates the results. A failed query becomes a health issue. */
     private <T> List<T> queryAll(List<Group> groups, String subject, Function<Group, List<T>> request) {
         List<T> all = new ArrayList<>();
         List<Supplier<List<T>>> responses = ParallelRequests.start(groups, request);
